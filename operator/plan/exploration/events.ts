@@ -329,14 +329,10 @@ function rolloutAged(rollout: GreenRollout, age: (at: number) => number): GreenR
 function aged(trial: CanaryTrial, age: (at: number) => number): CanaryTrial {
   // A trial that has ended waits for nothing, so its times stay.
   if (trial.outcome) return trial;
-  const { chosenAt, since, counted } = trial;
-  return {
-    ...trial,
-    chosenAt: age(chosenAt),
-    since: since === undefined ? undefined : age(since),
-    // New samples come with time. After an interruption they count from a later moment on.
-    counted: counted >= now ? counted - now + age(now) : counted,
-  };
+  const { chosenAt, since } = trial;
+  // New samples come with time. After an interruption they count from a later moment on.
+  const counted = trial.counted >= now ? trial.counted - now + age(now) : trial.counted;
+  return { ...trial, chosenAt: age(chosenAt), since: since && age(since), counted };
 }
 
 const emptied = {

@@ -9,6 +9,7 @@ import { letters } from "./figures/figure.ts";
 import type { LoadTarget } from "./load/protocol.ts";
 import { benchmarkSwarm } from "./manifest.ts";
 import { here } from "./peers/build/checkout.ts";
+import { verifyRow } from "./proofs.ts";
 import type { Chain, StartOptions, System } from "./system.ts";
 import { startWithGateway } from "./with-gateway.ts";
 
@@ -62,6 +63,7 @@ export async function startBenchFleet(options: BenchFleetOptions): Promise<Bench
       release = fleet.hold([leader.identity]);
       return leader.name;
     },
+    verifyRow: (row) => verifyRow(fleet, row),
     async close() {
       release();
       await fleet.close();

@@ -30,6 +30,8 @@ export interface Chain {
   readonly pids: () => readonly (number | undefined)[];
   /** Kills the current leader with SIGKILL and does not restart it; resolves with its name. */
   readonly killLeader: () => Promise<string>;
+  /** Verifies offline the proof that this row of a sheet has settled. Rejects with the reason if it does not hold. */
+  readonly verifyRow?: (row: Uint8Array) => Promise<void>;
   /** Ends the processes and removes their data. */
   readonly close: () => Promise<void>;
 }

@@ -1,5 +1,12 @@
 /** (b) From acceptance to settlement at fixed rates: 100 messages a second, and half of saturation. */
+import { createClient } from "@connectrpc/connect";
+import { createSession } from "../../proto/session.ts";
+import { AdminService } from "../../proto/validator/v1/validator_pb.js";
+import { validatorTransport } from "../../proto/validator-transport.ts";
+import type { IntervalHooks } from "../load/generator.ts";
 import type { LoadResult } from "../load/protocol.ts";
+import { cpuSeconds } from "../processes.ts";
+import type { Chain } from "../system.ts";
 import { type Figure, fullMessage, type Measurement, onFreshChain } from "./figure.ts";
 import { sound, withoutSamples } from "./saturation.ts";
 
@@ -14,18 +21,22 @@ export const latency: Figure = {
   async run(context) {
     const { warmupMs, measureMs } = context;
     const halfRate = (await context.saturation(fullMessage)).paymentsPerSecond / 2 / fullMessage;
-    return onFreshChain(context, {}, async (_chain, load) => {
-      const at = async (perSecond: number, payments: number, warm: number): Promise<LoadResult> => {
+    return onFreshChain(context, {}, async (chain, load) => {
+      const at = async (perSecond: number, payments: number, warm: number, hooks?: IntervalHooks) => {
         await load.prepare(Math.ceil(((warm + measureMs) / 1000) * perSecond) + 1, payments);
-        const result = await load.run({ kind: "open", perSecond, warmupMs: warm, measureMs });
+        const result = await load.run({ kind: "open", perSecond, warmupMs: warm, measureMs }, hooks);
         sound(result);
         return result;
       };
-      const light = await at(lightRate, lightPayments, Math.max(warmupMs, leastWarmupMs));
+      const usages: Promise<Usage>[] = [];
+      const look = () => chain.target.system === "validator-swarm" && usages.push(usageOf(chain));
+      const hooks = { measuring: look, measured: look };
+      const light = await at(lightRate, lightPayments, Math.max(warmupMs, leastWarmupMs), hooks);
       const half = await at(halfRate, fullMessage, warmupMs);
       return {
         measurements: [
           ...rows(`${lightRate} messages/s of ${lightPayments} payment`, light, 20),
+          ...blockRows(await Promise.all(usages)),
           { name: "half of saturation, offered", value: halfRate * fullMessage, unit: "payments/s" },
           ...rows(`half of saturation, messages of ${fullMessage} payments`, half),
         ],
@@ -34,6 +45,28 @@ export const latency: Figure = {
     });
   },
 };
+
+/** Final blocks so far, and the mean CPU time of a validator, s. */
+interface Usage {
+  readonly blocks: number;
+  readonly cpu: number;
+}
+
+async function usageOf({ target, pids }: Chain): Promise<Usage> {
+  const times = pids().flatMap((pid) => (pid === undefined ? [] : [cpuSeconds(pid)]));
+  const [url = ""] = target.urls;
+  const session = createSession(url, () => ({}));
+  const admin = createClient(AdminService, validatorTransport(url, session, 2 ** 20));
+  const { finalizedHeight } = await admin.getStatus({}).finally(session.end);
+  return { blocks: Number(finalizedHeight), cpu: times.reduce((sum, time) => sum + time) / times.length };
+}
+
+function blockRows([from, to]: readonly Usage[]): Measurement[] {
+  if (!from || !to) return [];
+  const value = (1000 * (to.cpu - from.cpu)) / (to.blocks - from.blocks);
+  const name = `CPU of a block and validator, ${lightRate} messages/s`;
+  return [{ name, value, unit: "ms", goal: { bound: "at-most", value: 12 } }];
+}
 
 function rows(what: string, { settlement, total }: LoadResult, goal?: number): Measurement[] {
   const bound = goal === undefined ? {} : { goal: { bound: "at-most", value: goal } as const };

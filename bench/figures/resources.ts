@@ -13,8 +13,6 @@ import { sound, withoutSamples } from "./saturation.ts";
 
 const sampleMs = 5_000;
 const megabyte = 1_000_000;
-/** More messages than that are made while it measures: their objects would fill the load generator's memory. */
-const mostPrepared = 1_000_000;
 
 interface Sample {
   readonly atMs: number;
@@ -52,7 +50,7 @@ async function measureResources(context: RunContext, perMessage: number): Promis
   const chain = (await context.system.start(context)) as BenchFleet;
   return underLoad(chain, { signal: context.signal }, async (fleet, load) => {
     const messages = Math.ceil(((times.warmupMs + times.measureMs) / 1000) * rate) + 1;
-    await load.prepare(Math.min(messages, mostPrepared), perMessage);
+    await load.prepare(messages, perMessage);
     const samples: Sample[] = [];
     const over = new AbortController();
     let before: Promise<readonly Usage[]> | undefined;

@@ -58,11 +58,12 @@ export const saturation: Figure = {
   async run(context) {
     const sizes = [fullMessage, 1];
     for (const payments of sizes) await context.saturation(payments);
-    return onFreshChain(context, {}, async (_chain, load) => {
+    return onFreshChain(context, {}, async (chain, load) => {
       const results: { readonly payments: number; readonly window: number; readonly result: LoadResult }[] = [];
       for (const payments of sizes) {
         const screened = await context.saturation(payments);
         const result = await saturate(load, context, payments, screened);
+        for (const row of result.rows ?? []) await chain.verifyRow?.(row);
         context.saturated(payments, { ...screened, paymentsPerSecond: result.paymentsPerSecond });
         results.push({ payments, window: screened.window, result });
       }
@@ -109,7 +110,7 @@ export function sound(result: LoadResult): void {
   if (result.rejectedPayments > 0) throw new Error(`${result.rejectedPayments} payments were rejected`);
 }
 
-/** Removes the single messages' times, which only the benchmark itself needs. */
-export function withoutSamples({ samples: _, ...rest }: LoadResult): Omit<LoadResult, "samples"> {
+/** Removes single messages and their times, which only the benchmark itself needs. */
+export function withoutSamples({ samples: _, rows: __, ...rest }: LoadResult): Omit<LoadResult, "samples" | "rows"> {
   return rest;
 }

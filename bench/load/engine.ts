@@ -8,8 +8,8 @@ import { startWatch } from "./watch.ts";
 
 /** A message that was sent, with times in ms of `performance.now()`; -1 for events that have not happened yet. */
 export interface Flight {
-  /** Key of its message (`PreparedMessage`). The body is not kept, because a long run has many. */
-  readonly key: string;
+  /** Number of its message (`PreparedMessage`). The body is not kept, because a long run has many. */
+  readonly number: number;
   readonly payments: number;
   readonly intended: number;
   accepted: number;
@@ -40,13 +40,22 @@ export interface EngineOptions {
 }
 
 /** Creates the record of a message that is sent now. */
-export function takeOff({ key, payments }: PreparedMessage, intended: number): Flight {
-  return { key, payments, intended, accepted: -1, final: -1, settled: -1, height: 0 };
+export function takeOff({ number, payments }: PreparedMessage, intended: number): Flight {
+  return { number, payments, intended, accepted: -1, final: -1, settled: -1, height: 0 };
 }
+
+interface Underway {
+  readonly flight: Flight;
+  readonly done: ((flight: Flight) => void) | undefined;
+  /** Validators that have reported it, one bit each: a stream that starts again may report it twice. */
+  reports: number;
+}
+
+const bitsOf = (set: number): number => (set === 0 ? 0 : (set & 1) + bitsOf(set >>> 1));
 
 export function createEngine({ target, watch, finality, refused }: EngineOptions): Engine {
   const submitters = target.urls.map(createSubmitter);
-  const flights = new Map<string, { readonly flight: Flight; readonly done: ((flight: Flight) => void) | undefined }>();
+  const flights = new Map<number, Underway>();
   const finalTimes = new Map<number, number>();
   let finalHeight = 0;
   let turn = 0;
@@ -54,10 +63,12 @@ export function createEngine({ target, watch, finality, refused }: EngineOptions
   let rejected = 0;
 
   const watcher = startWatch(target.urls.slice(0, watch), target.settledBy, finality, {
-    settled(key, height, refusedPayments) {
-      const entry = flights.get(key);
+    reported(who, number, height, refusedPayments) {
+      const entry = flights.get(number);
       if (entry === undefined) return;
-      flights.delete(key);
+      entry.reports |= 1 << who;
+      if (bitsOf(entry.reports) < target.settledBy) return;
+      flights.delete(number);
       const { flight, done } = entry;
       flight.settled = performance.now();
       flight.height = height;
@@ -99,7 +110,7 @@ export function createEngine({ target, watch, finality, refused }: EngineOptions
   return {
     send(message, intended, done) {
       const flight = takeOff(message, intended);
-      flights.set(message.key, { flight, done });
+      flights.set(message.number, { flight, done, reports: 0 });
       const accepted = () => {
         flight.accepted = performance.now();
       };

@@ -1,6 +1,5 @@
 /** The three ways to generate load. Each resolves when its last message was sent and its measured interval is over. */
 import { setTimeout as delay, setImmediate as turn } from "node:timers/promises";
-import type { Engine, Flight } from "./engine.ts";
 import type { PreparedMessage } from "./messages.ts";
 
 /** Records the beginning and end of the measured interval, by `performance.now()`. */
@@ -9,21 +8,23 @@ export interface Interval {
   readonly end: () => void;
 }
 
+/** Submits a message that was due at `intended`, and calls `done` when it has settled. */
+export type Send = (message: PreparedMessage, intended: number, done?: () => void) => void;
+
 /** Returns the next message to send. */
 export type Supply = () => PreparedMessage;
 
 /** Keeps `window` messages under way: when one settles, the next is sent at once. */
 export async function closedLoop(
-  engine: Engine,
+  send: Send,
   supply: Supply,
   window: number,
   times: { readonly warmupMs: number; readonly measureMs: number },
   interval: Interval,
-): Promise<readonly Flight[]> {
-  const flights: Flight[] = [];
+): Promise<void> {
   let stopped = false;
   const next = (): void => {
-    if (!stopped) flights.push(engine.send(supply(), performance.now(), next));
+    if (!stopped) send(supply(), performance.now(), next);
   };
   for (let at = 0; at < window; at++) next();
   await delay(times.warmupMs);
@@ -31,7 +32,6 @@ export async function closedLoop(
   await delay(times.measureMs);
   interval.end();
   stopped = true;
-  return flights;
 }
 
 /** Longest time for which late messages are sent without a turn of the event loop, ms. */
@@ -46,13 +46,12 @@ export function dueAt(index: number, perSecond: number): number {
  * Sends messages at fixed times. After a late timer it sends all due messages at once; each counts from its due time.
  */
 export async function openLoop(
-  engine: Engine,
+  send: Send,
   supply: Supply,
   perSecond: number,
   times: { readonly warmupMs: number; readonly measureMs: number },
   interval: Interval,
-): Promise<readonly Flight[]> {
-  const flights: Flight[] = [];
+): Promise<void> {
   const begin = performance.now();
   const until = times.warmupMs + times.measureMs;
   let measuring = false;
@@ -71,11 +70,10 @@ export async function openLoop(
       await turn();
       left = performance.now();
     }
-    flights.push(engine.send(supply(), begin + due));
+    send(supply(), begin + due);
   }
   await reach(begin + until);
   interval.end();
-  return flights;
 }
 
 async function reach(time: number): Promise<void> {
@@ -88,20 +86,18 @@ async function reach(time: number): Promise<void> {
  * synchronize with timers.
  */
 export async function alone(
-  engine: Engine,
+  send: Send,
   supply: Supply,
   times: { readonly warmup: number; readonly count: number },
   interval: Interval,
-): Promise<readonly Flight[]> {
-  const flights: Flight[] = [];
+): Promise<void> {
   for (let at = 0; at < times.warmup + times.count; at++) {
     if (at === times.warmup) interval.start();
     const message = supply();
     const settled = Promise.withResolvers<void>();
-    flights.push(engine.send(message, performance.now(), () => settled.resolve()));
+    send(message, performance.now(), () => settled.resolve());
     await settled.promise;
     await delay(40 + ((at * 7) % 31));
   }
   interval.end();
-  return flights;
 }

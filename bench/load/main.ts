@@ -3,9 +3,10 @@ import { setTimeout as delay, setImmediate as turn } from "node:timers/promises"
 import { createCometEngine, createCometMessageMaker } from "../peers/cometbft/load.ts";
 import { percentiles } from "../statistics.ts";
 import { createEngine, type Engine, type Flight } from "./engine.ts";
-import { alone, closedLoop, type Interval, openLoop, type Supply } from "./loops.ts";
+import { alone, closedLoop, type Interval, openLoop, type Send, type Supply } from "./loops.ts";
 import { createMessageMaker, type PreparedMessage } from "./messages.ts";
 import type { LoadCommand, LoadEvent, LoadResult } from "./protocol.ts";
+import { createSample } from "./sample.ts";
 
 /** Time for messages to settle after the last one was sent, ms: an overloaded swarm has clients wait for up to 30 s. */
 const drainMs = 90_000;
@@ -21,8 +22,9 @@ let make: ((payments: number) => PreparedMessage) | undefined;
 /** Limit of prepared bytes; further messages are made when they are due. */
 const mostPrepared = 2 ** 31;
 const prepared: PreparedMessage[] = [];
-/** Number of messages whose single times are passed on: more would not fit into an answer. */
-const mostSamples = 2 ** 20;
+/** Most messages whose times are kept. Collecting the garbage of millions would take the validators' cores. */
+const mostSamples = 2 ** 19;
+const mostRows = 12;
 let payments = 0;
 const supply: Supply = () => prepared.pop() ?? connected(make)(payments);
 
@@ -35,14 +37,11 @@ async function perform(command: LoadCommand): Promise<void> {
       await prepare(command);
       return tell({ kind: "ready" });
     case "closed":
-      return measure((running, interval) => closedLoop(running, supply, command.window, command, interval), "settled");
+      return measure((send, interval) => closedLoop(send, supply, command.window, command, interval), "settled");
     case "open":
-      return measure(
-        (running, interval) => openLoop(running, supply, command.perSecond, command, interval),
-        "intended",
-      );
+      return measure((send, interval) => openLoop(send, supply, command.perSecond, command, interval), "intended");
     case "alone":
-      return measure((running, interval) => alone(running, supply, command, interval), "intended");
+      return measure((send, interval) => alone(send, supply, command, interval), "intended");
   }
 }
 
@@ -52,6 +51,8 @@ async function prepare(command: Extract<LoadCommand, { kind: "prepare" }>): Prom
   payments = command.payments;
   for (let bytes = 0; prepared.length < command.messages && bytes < mostPrepared; ) {
     const message = connected(make)(payments);
+    // A row is made when it is due, which costs less than keeping it.
+    if (message.inSheet) return;
     bytes += message.body.length;
     prepared.push(message);
     // Lets the event loop answer pings, which keep the connections open.
@@ -72,7 +73,7 @@ async function connect({ target, watch, finality }: Extract<LoadCommand, { kind:
 
 /** `counts` selects the messages: those that settled in the interval (closed loop), or those that were due in it. */
 async function measure(
-  offer: (running: Engine, interval: Interval) => Promise<readonly Flight[]>,
+  offer: (send: Send, interval: Interval) => Promise<void>,
   counts: "settled" | "intended",
 ): Promise<void> {
   const running = connected(engine);
@@ -92,7 +93,14 @@ async function measure(
       tell({ kind: "measured" });
     },
   };
-  const flights = await offer(running, interval);
+  const sample = createSample<Flight>(mostSamples);
+  const rows = createSample<Uint8Array>(mostRows);
+  const send: Send = (message, intended, done) => {
+    sample.add(running.send(message, intended, done));
+    if (message.inSheet) rows.add(message.body);
+  };
+  await offer(send, interval);
+  const { items: flights, weight } = sample;
   const until = performance.now() + drainMs;
   while (running.underway() > 0 && performance.now() < until) await delay(10);
   await running.resolve(flights);
@@ -104,9 +112,9 @@ async function measure(
   const relative = (time: number): number => (time < 0 ? -1 : time - begin);
   const result: LoadResult = {
     elapsedMs: end - start,
-    messages: counted.length,
-    payments: done.reduce((sum, { payments }) => sum + payments, 0),
-    paymentsPerSecond: (throughput * 1000) / (end - start),
+    messages: weight * counted.length,
+    payments: weight * done.reduce((sum, { payments }) => sum + payments, 0),
+    paymentsPerSecond: (weight * throughput * 1000) / (end - start),
     accepted: percentiles(done.map(({ accepted, intended }) => accepted - intended)),
     // The settlement may be reported before the answer to the submission; then the time is 0.
     settlement: percentiles(done.map(({ settled, accepted }) => Math.max(0, settled - accepted))),
@@ -115,14 +123,15 @@ async function measure(
     ),
     total: percentiles(done.map(({ settled, intended }) => settled - intended)),
     commit: percentiles(done.filter(({ final }) => final >= 0).map(({ final, intended }) => final - intended)),
-    samples: (flights.length > mostSamples ? [] : flights).map(({ intended, accepted, final, settled }) => ({
+    samples: (weight > 1 ? [] : flights).map(({ intended, accepted, final, settled }) => ({
       intended: relative(intended),
       accepted: relative(accepted),
       final: relative(final),
       settled: relative(settled),
     })),
+    rows: rows.items,
     retries: running.retries() - before.retries,
-    unsettled: flights.filter(({ settled }) => settled < 0).length,
+    unsettled: Math.max(running.underway(), flights.filter(({ settled }) => settled < 0).length),
     rejectedPayments: running.rejected() - before.rejected,
     generatorCpu: (cpu.user + cpu.system) / 1000 / (end - start),
   };

@@ -1,24 +1,24 @@
-/** Makes signed messages, and encodes them as request bodies before the measurement. */
-import { randomFillSync } from "node:crypto";
+/** Makes signed messages as request bodies, and the rows of sheets. */
+import { randomFillSync, randomInt } from "node:crypto";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { SubmitRequestSchema } from "../../proto/validator/v1/validator_pb.js";
+import { viewOf, writeU64 } from "../../validator/codec/bytes.ts";
 import {
   buildMessage,
   creditTransfer,
-  messageKey,
-  readRecord,
   recordLength,
   recordOffset,
+  rowLength,
 } from "../../validator/codec/payment-message.ts";
-import { buildSheet, writeRow } from "../../validator/codec/sheet.ts";
+import { buildSheet, rowOffset } from "../../validator/codec/sheet.ts";
 import { digest } from "../../validator/consensus/types.ts";
 import { ed25519Signer } from "../../validator/crypto/ed25519.ts";
 import type { SwarmTarget } from "./protocol.ts";
 
 /** A message that is ready to be sent to any validator, also repeatedly. */
 export interface PreparedMessage {
-  /** The message key, hexadecimal, by which settlement streams identify it. */
-  readonly key: string;
+  /** Counts this process's messages. The message contains it, so that its settlement is recognized. */
+  readonly number: number;
   readonly payments: number;
   /**
    * The encoded request: a `SubmitRequest` for validators, a JSON-RPC call for CometBFT, or the row of a payment in a
@@ -28,6 +28,18 @@ export interface PreparedMessage {
   /** Whether it is sent in a sheet, as by a gateway. */
   readonly inSheet?: boolean;
 }
+
+/** Follows the number in each message key of this process. The rest of a key is random. */
+const mark = randomInt(1, 2 ** 32);
+
+function writeNumber(view: DataView, at: number, number: number): void {
+  view.setUint32(at, number);
+  view.setUint32(at + 4, mark);
+}
+
+/** Returns the number of the message whose key begins here; −1 if another process made it. */
+export const readNumber = (view: DataView, at: number): number =>
+  view.getUint32(at + 4) === mark ? view.getUint32(at) : -1;
 
 /**
  * Returns a function that makes messages, by each sender in turn; every record is a different payment between random
@@ -45,56 +57,64 @@ export function createMessageMaker(target: SwarmTarget): (payments: number) => P
       })),
     };
   });
+  type Sender = (typeof senders)[number];
+  const { expiry } = target;
   const chainId = digest(target.chainId);
-  const run = Buffer.from(randomFillSync(new Uint8Array(8))).toString("hex");
   const draw = generator(0x9e3779b9);
+  const random = createRandomBytes();
   let made = 0;
 
+  /** Turns random bytes into a record. Those of the UETR stay. */
+  function writePayment(view: DataView, start: number, { debtors }: Sender): void {
+    const debtor = debtors[draw() % debtors.length];
+    const creditor = debtor?.creditors[draw() % debtor.creditors.length];
+    if (debtor === undefined || creditor === undefined) throw new Error("a sender without accounts");
+    view.setUint32(start + recordOffset.debtor, debtor.index, true);
+    view.setUint32(start + recordOffset.creditor, creditor.index, true);
+    writeU64(view, start + recordOffset.amount, 1);
+    view.setUint16(start + recordOffset.currency, debtor.code, true);
+    view.setUint16(start + recordOffset.purpose, 0, true);
+    view.setUint32(start + recordOffset.valueDate, 20_260_101, true);
+    for (let at = recordOffset.commitment; at < recordLength; at += 4) view.setUint32(start + at, 0);
+  }
+
+  function rowBy(sender: Sender, number: number): PreparedMessage {
+    const body = random(rowLength).fill(0, rowOffset.institution);
+    const view = viewOf(body);
+    writePayment(view, 0, sender);
+    view.setUint32(rowOffset.institution, sender.index, true);
+    writeU64(view, rowOffset.expiry, expiry);
+    writeNumber(view, rowOffset.messageKey, number);
+    return { number, payments: 1, body, inSheet: true };
+  }
+
+  function messageBy(sender: Sender, number: number, payments: number): PreparedMessage {
+    const records = random(payments * recordLength);
+    const view = viewOf(records);
+    for (let at = 0; at < records.length; at += recordLength) writePayment(view, at, sender);
+    const messageKey = random(32);
+    writeNumber(viewOf(messageKey), 0, number);
+    const fields = { kind: creditTransfer, zone: 0, atomic: false, chainId, expiry, privateRoot: new Uint8Array(32) };
+    const message = buildMessage({ ...fields, institution: sender.index, messageKey }, records, sender.signer.sign);
+    const body = toBinary(SubmitRequestSchema, create(SubmitRequestSchema, { message }));
+    return { number, payments, body };
+  }
+
   return (payments) => {
-    const sender = senders[made % senders.length];
+    const sender = senders[made++ % senders.length];
     if (sender === undefined) throw new Error("the chain has no institution");
-    const records = new Uint8Array(payments * recordLength);
-    // Fills the records with random UETRs, and then overwrites the fields that execution reads.
-    randomFillSync(records);
-    const view = new DataView(records.buffer);
-    for (let at = 0; at < payments; at++) {
-      const debtor = sender.debtors[draw() % sender.debtors.length];
-      const creditor = debtor?.creditors[draw() % debtor.creditors.length];
-      if (debtor === undefined || creditor === undefined) throw new Error("a sender without accounts");
-      const start = at * recordLength;
-      view.setUint32(start + recordOffset.debtor, debtor.index, true);
-      view.setUint32(start + recordOffset.creditor, creditor.index, true);
-      view.setBigUint64(start + recordOffset.amount, 1n, true);
-      view.setUint16(start + recordOffset.currency, debtor.code, true);
-      view.setUint16(start + recordOffset.purpose, 0, true);
-      view.setUint32(start + recordOffset.valueDate, 20_260_101, true);
-      records.fill(0, start + recordOffset.commitment, start + recordLength);
-    }
-    const key = messageKey(`bench-${run}-${made++}`);
-    const name = Buffer.from(key).toString("hex");
-    if (payments === 1 && target.delegate !== undefined) {
-      const row = { record: readRecord(records, 0), messageKey: key, institution: sender.index, expiry: target.expiry };
-      return { key: name, payments, body: writeRow(row), inSheet: true };
-    }
-    const message = buildMessage(
-      {
-        kind: creditTransfer,
-        institution: sender.index,
-        zone: 0,
-        atomic: false,
-        messageKey: key,
-        chainId,
-        expiry: target.expiry,
-        privateRoot: new Uint8Array(32),
-      },
-      records,
-      sender.signer.sign,
-    );
-    return {
-      key: name,
-      payments,
-      body: toBinary(SubmitRequestSchema, create(SubmitRequestSchema, { message })),
-    };
+    return payments === 1 && target.delegate !== undefined ? rowBy(sender, made) : messageBy(sender, made, payments);
+  };
+}
+
+/** Returns a source of random bytes that draws many at once: a call to the system's costs more than a row. */
+function createRandomBytes(): (length: number) => Uint8Array {
+  let pool = new Uint8Array(0);
+  let used = 0;
+  return (length) => {
+    if (used + length > pool.length) [pool, used] = [randomFillSync(new Uint8Array(Math.max(length, 65_536))), 0];
+    used += length;
+    return pool.subarray(used - length, used);
   };
 }
 

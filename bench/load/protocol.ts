@@ -68,9 +68,11 @@ export interface LoadResult {
   readonly commit: Percentiles;
   /**
    * The times of each message in order of its intended time, ms since the command's first; -1 for events that never
-   * happened. Empty after more than a million messages.
+   * happened. Empty after more than half a million messages.
    */
   readonly samples: readonly Sample[];
+  /** A few of the rows that were sent in sheets, spread over the whole load. Absent in earlier builds. */
+  readonly rows?: readonly Uint8Array[];
   /** Number of submissions that were repeated after "later" or a lost answer. */
   readonly retries: number;
   /** Number of messages that had not settled when the time limit was over. */

@@ -1,15 +1,23 @@
-/**
- * Follows the validators' reports on settlement and finality; an event counts once enough validators have reported it.
- */
+/** Follows the validators' reports on settlement and finality. */
 import { setTimeout as delay } from "node:timers/promises";
+import { create, toBinary } from "@bufbuild/protobuf";
+import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { createClient } from "@connectrpc/connect";
+import { encodeEnvelope, transformSplitEnvelope } from "@connectrpc/connect/protocol";
 import { createSession } from "../../proto/session.ts";
-import { AdminService, SettlementService } from "../../proto/validator/v1/validator_pb.js";
+import {
+  AdminService,
+  MessageOutcomeSchema,
+  SettledBlockSchema,
+  SettlementService,
+} from "../../proto/validator/v1/validator_pb.js";
 import { validatorTransport } from "../../proto/validator-transport.ts";
+import { viewOf } from "../../validator/codec/bytes.ts";
+import { readNumber } from "./messages.ts";
 
 export interface WatchHandlers {
-  /** Called when the `settledBy`-th validator reports the message. `rejected` of its payments did not settle. */
-  readonly settled: (key: string, height: number, rejected: number) => void;
+  /** Called when validator `who` reports the message with this number. `rejected` of its payments did not settle. */
+  readonly reported: (who: number, number: number, height: number, rejected: number) => void;
   /** Called when every height up to this one is final at `settledBy` validators. */
   readonly final: (height: number) => void;
 }
@@ -19,18 +27,12 @@ export interface Watch {
 }
 
 const allInstitutions = 0xffff_ffff;
+const largest = 2 ** 32 - 1;
 /** Least interval of WatchStatus, ms, and so the resolution of commit latencies. */
 export const statusEveryMs = 20;
 
 /** A gateway's connection. The windows of Connect's own are so small that reports of a busy swarm come seconds late. */
-const transportTo = (url: string) =>
-  validatorTransport(
-    url,
-    createSession(url, () => ({})),
-    2 ** 32 - 1,
-  );
-
-const bitsOf = (set: number): number => (set === 0 ? 0 : (set & 1) + bitsOf(set >>> 1));
+const sessionWith = (url: string) => createSession(url, () => ({}));
 
 /** The streams start at the chain's first block, so nothing is missed, however late they open. */
 export function startWatch(
@@ -41,41 +43,31 @@ export function startWatch(
 ): Watch {
   const closing = new AbortController();
   const { signal } = closing;
-  /** Validators that reported each message, one bit each: sets would cost the cores that the validators need. */
-  const reports = new Map<string, number>();
-  const everyone = (1 << urls.length) - 1;
   const heights = urls.map(() => 0);
   let finalHeight = 0;
 
-  /** Counts a message once per validator, because streams start again after an error. */
-  const report = (who: number, key: string, height: number, rejected: number): void => {
-    const before = reports.get(key) ?? 0;
-    const said = before | (1 << who);
-    if (said === everyone) reports.delete(key);
-    else reports.set(key, said);
-    if (said !== before && bitsOf(said) === settledBy) handlers.settled(key, height, rejected);
-  };
-
   const followSettlements = async (url: string, who: number): Promise<void> => {
-    const client = createClient(SettlementService, transportTo(url));
+    const { parent, name, input } = SettlementService.method.watchSettlements;
+    const headers = { "content-type": "application/connect+proto" };
+    const session = sessionWith(url);
     let from = 1;
     while (!signal.aborted) {
       try {
-        const request = { fromHeight: BigInt(from), institution: allInstitutions };
-        for await (const block of client.watchSettlements(request, { signal })) {
-          const height = Number(block.height);
-          from = height + 1;
-          for (const { messageKey, rejected } of block.messages)
-            report(who, Buffer.from(messageKey).toString("hex"), height, rejected);
-        }
+        const stream = await session.request("POST", `/${parent.typeName}/${name}`, headers, { signal });
+        const request = create(input, { fromHeight: BigInt(from), institution: allInstitutions });
+        stream.end(encodeEnvelope(0, toBinary(input, request)));
+        // Only the envelope that ends the stream has flags.
+        for await (const { flags, data } of transformSplitEnvelope(largest)(stream))
+          if (flags === 0) from = readBlock(data, who, handlers) + 1;
       } catch {
-        await delay(50);
+        // The validator is gone for now.
       }
+      await delay(50);
     }
   };
 
   const followFinality = async (url: string, who: number): Promise<void> => {
-    const client = createClient(AdminService, transportTo(url));
+    const client = createClient(AdminService, validatorTransport(url, sessionWith(url), largest));
     while (!signal.aborted) {
       try {
         for await (const status of client.watchStatus({ intervalMs: statusEveryMs }, { signal })) {
@@ -96,4 +88,38 @@ export function startWatch(
     if (finality) void followFinality(url, who);
   });
   return { close: () => closing.abort() };
+}
+
+const blockField = SettledBlockSchema.field;
+const outcomeField = MessageOutcomeSchema.field;
+
+/**
+ * Reports the messages of an encoded `SettledBlock`, and returns its height. As objects of the protobuf library, the
+ * rows of a busy swarm would take a tenth of the cores that the validators need.
+ */
+export function readBlock(bytes: Uint8Array, who: number, { reported }: Pick<WatchHandlers, "reported">): number {
+  const reader = new BinaryReader(bytes);
+  const view = viewOf(bytes);
+  let height = 0;
+  while (reader.pos < reader.len) {
+    const [field, type] = reader.tag();
+    if (field === blockField.height.number) height = Number(reader.uint64());
+    else if (field === blockField.messages.number) readOutcome(reader.uint32());
+    else reader.skip(type);
+  }
+  return height;
+
+  function readOutcome(length: number): void {
+    let number = -1;
+    let rejected = 0;
+    for (const end = reader.pos + length; reader.pos < end; ) {
+      const tag = reader.uint32();
+      // Each field is a number, or bytes after their length.
+      const value = reader.uint32();
+      if (tag >>> 3 === outcomeField.rejected.number) rejected = value;
+      if (tag >>> 3 === outcomeField.messageKey.number) number = readNumber(view, reader.pos);
+      if ((tag & 7) === WireType.LengthDelimited) reader.pos += value;
+    }
+    reported(who, number, height, rejected);
+  }
 }

@@ -9,17 +9,20 @@ import type { CometTarget } from "../../load/protocol.ts";
 
 /** Number of hexadecimal characters at a transaction's beginning that identify it. */
 const keyLength = 24;
+const numberLength = 12;
+const numberOf = (key: string): number => Number.parseInt(key.slice(-numberLength), 16);
 
 /** Makes transactions as long as our messages with the same number of payments: a key, "=", random printable bytes. */
 export function createCometMessageMaker(): (payments: number) => PreparedMessage {
   const run = Buffer.from(randomFillSync(new Uint8Array(6))).toString("hex");
   let made = 0;
   return (payments) => {
-    const key = `${run}${(made++).toString(16).padStart(keyLength - run.length, "0")}`;
+    const number = made++;
+    const key = `${run}${number.toString(16).padStart(numberLength, "0")}`;
     const random = Buffer.from(randomFillSync(new Uint8Array(messageLength(payments)))).toString("base64url");
     const tx = Buffer.from(`${key}=${random}`.slice(0, messageLength(payments))).toString("base64");
     const call = { jsonrpc: "2.0", id: key, method: "broadcast_tx_async", params: { tx } };
-    return { key, payments, body: Buffer.from(JSON.stringify(call)) };
+    return { number, payments, body: Buffer.from(JSON.stringify(call)) };
   };
 }
 
@@ -66,9 +69,9 @@ interface Entry {
  * sent to.
  */
 export async function createCometEngine(target: CometTarget, refused: (reason: string) => void): Promise<Engine> {
-  const underway = new Map<string, Entry>();
-  /** The node that each transaction was last sent to, by key. */
-  const takenBy = new Map<string, Node>();
+  const underway = new Map<number, Entry>();
+  /** The node that each transaction was last sent to, by number. */
+  const takenBy = new Map<number, Node>();
   let turn = 0;
   let retries = 0;
   let readTo = 0;
@@ -99,7 +102,7 @@ export async function createCometEngine(target: CometTarget, refused: (reason: s
     const { id, error } = answerSchema.parse(value);
     // The node already has a transaction that is sent again after another node died, if it was gossiped before.
     if (error && error.data !== "tx already exists in cache") return refused(error.data ?? "a call failed");
-    const flight = underway.get(id)?.flight;
+    const flight = underway.get(numberOf(id))?.flight;
     if (flight && flight.accepted < 0) flight.accepted = performance.now();
   }
 
@@ -107,8 +110,8 @@ export async function createCometEngine(target: CometTarget, refused: (reason: s
     const now = performance.now();
     node.announced.set(Number(height), now);
     if (node !== alive()[0]) return;
-    for (const [key, { flight, done }] of [...underway.entries().take(Number(transactions))]) {
-      underway.delete(key);
+    for (const [number, { flight, done }] of [...underway.entries().take(Number(transactions))]) {
+      underway.delete(number);
       flight.settled = now;
       if (flight.accepted < 0) flight.accepted = now;
       done?.(flight);
@@ -118,8 +121,8 @@ export async function createCometEngine(target: CometTarget, refused: (reason: s
   /** Sends the node's uncommitted transactions to others. */
   function lose(node: Node): void {
     node.alive = false;
-    for (const [key, { message }] of underway) {
-      if (takenBy.get(key) !== node) continue;
+    for (const [number, { message }] of underway) {
+      if (takenBy.get(number) !== node) continue;
       retries += 1;
       give(message);
     }
@@ -129,20 +132,20 @@ export async function createCometEngine(target: CometTarget, refused: (reason: s
     const running = alive();
     const node = running[turn++ % running.length];
     if (!node) return refused("every node is gone");
-    takenBy.set(message.key, node);
+    takenBy.set(message.number, node);
     node.socket.send(new Uint8Array(message.body));
   }
 
-  /** Reads new blocks and returns the heights of their transactions, by key. */
-  async function ordered(): Promise<ReadonlyMap<string, number>> {
+  /** Reads new blocks and returns the heights of their transactions, by number. */
+  async function ordered(): Promise<ReadonlyMap<number, number>> {
     const [node] = alive();
-    const heights = new Map<string, number>();
+    const heights = new Map<number, number>();
     for (const height of node?.announced.keys() ?? []) {
       if (height <= readTo) continue;
       readTo = height;
       const response = await fetch(`${node?.http}/block?height=${height}`);
       for (const tx of blockSchema.parse(await response.json()).result.block.data.txs)
-        heights.set(Buffer.from(tx, "base64").toString("latin1", 0, keyLength), height);
+        heights.set(numberOf(Buffer.from(tx, "base64").toString("latin1", 0, keyLength)), height);
     }
     return heights;
   }
@@ -150,7 +153,7 @@ export async function createCometEngine(target: CometTarget, refused: (reason: s
   return {
     send(message, intended, done) {
       const flight = takeOff(message, intended);
-      underway.set(message.key, { flight, message, done });
+      underway.set(message.number, { flight, message, done });
       give(message);
       return flight;
     },
@@ -160,8 +163,8 @@ export async function createCometEngine(target: CometTarget, refused: (reason: s
     async resolve(flights) {
       const heights = await ordered();
       for (const flight of flights) {
-        flight.height = heights.get(flight.key) ?? 0;
-        const at = takenBy.get(flight.key)?.announced.get(flight.height);
+        flight.height = heights.get(flight.number) ?? 0;
+        const at = takenBy.get(flight.number)?.announced.get(flight.height);
         flight.settled = at ?? alive()[0]?.announced.get(flight.height) ?? -1;
         flight.final = flight.settled;
         if (flight.accepted > flight.settled) flight.accepted = flight.settled;

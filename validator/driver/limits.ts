@@ -27,8 +27,9 @@ export interface Limits {
   readonly batchPrivateBytes: number;
   /** Bytes of one member's batches, with private payloads, that are in no final block yet. Others are refused. */
   readonly pendingBytesPerPeer: number;
-  /** Recent batches kept in memory for execution. */
-  readonly batchCacheBytes: number;
+  /** Batches kept in memory until their execution, and after it. */
+  readonly waitingBatchBytes: number;
+  readonly executedBatchBytes: number;
   /** Gossip messages of one peer that wait to be processed. */
   readonly inboundMessagesPerPeer: number;
   readonly inboundBytesPerPeer: number;
@@ -43,8 +44,9 @@ export interface Limits {
   readonly executionBacklog: number;
   /** Messages whose outcomes are kept in memory, for status queries and repeated submissions. */
   readonly rememberedMessages: number;
-  /** Settled blocks kept in memory for the streams. */
+  /** Settled blocks kept in memory for the streams, and the payments of all of them. */
   readonly rememberedBlocks: number;
+  readonly rememberedPayments: number;
   /** Blocks in a fork that tries the next rules, equal on every process. The fork keeps their payments in memory. */
   readonly rehearsedBlocks: number;
 }
@@ -59,7 +61,8 @@ export const defaultLimits: Limits = {
   batchPayments: 8_000,
   batchPrivateBytes: maxBatchPrivateBytes,
   pendingBytesPerPeer: 128 * 1024 * 1024,
-  batchCacheBytes: 48 * 1024 * 1024,
+  waitingBatchBytes: 40 * 1024 * 1024,
+  executedBatchBytes: 8 * 1024 * 1024,
   inboundMessagesPerPeer: 2_048,
   inboundBytesPerPeer: 8 * 1024 * 1024,
   replyBytes: 4 * 1024 * 1024,
@@ -70,5 +73,6 @@ export const defaultLimits: Limits = {
   executionBacklog: 128,
   rememberedMessages: 100_000,
   rememberedBlocks: 64,
+  rememberedPayments: 100_000,
   rehearsedBlocks: 256,
 };

@@ -5,7 +5,7 @@ import { decodePrivatePayload, type PrivateItem } from "../../codec/private-payl
 import type { Height } from "../../consensus/types.ts";
 import type { Store } from "../../storage/types.ts";
 import type { Batches } from "../intake/batches.ts";
-import { QueueMap } from "../intake/queue-map.ts";
+import { BoundedMap } from "../intake/bounded-map.ts";
 
 interface OpenedMessage {
   readonly signed: PaymentMessage;
@@ -26,7 +26,7 @@ export interface Opened {
 const sheetsOpen = 8;
 
 export function createOpened(store: Store, batches: Batches): Opened {
-  const sheets = new QueueMap<string, OpenedMessage>();
+  const sheets = new BoundedMap<string, OpenedMessage>(sheetsOpen);
 
   async function signed(height: Height, hash: Uint8Array): Promise<PaymentMessage | undefined> {
     const final = await store.finalBlock(height);
@@ -50,8 +50,7 @@ export function createOpened(store: Store, batches: Batches): Opened {
       if (message.header.kind !== creditSheet || !content) return { signed: message, content, items: [] };
       const decoded = decodePrivatePayload(content);
       const opened = { signed: message, content, items: decoded.kind === "ok" ? decoded.value : [] };
-      if (!sheets.has(name)) sheets.set(name, opened);
-      if (sheets.size > sheetsOpen) sheets.shift();
+      sheets.set(name, opened);
       return opened;
     },
   };

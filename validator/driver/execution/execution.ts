@@ -39,7 +39,10 @@ export async function createExecution(options: ExecutionOptions) {
     ledger: () => rehearsal.beside(ledger()),
     chain: () => view,
     applied(stored, { messages }) {
-      for (const { batch } of stored) index.remove(batch);
+      for (const { batch } of stored) {
+        index.remove(batch);
+        options.batches.executed(batch.digest);
+      }
       options.paidFor(stored, messages);
     },
     ended: [governed.executed, shadow.executed],

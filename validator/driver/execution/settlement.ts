@@ -10,7 +10,7 @@ import { type BlockOutcome, decodeOutcome, encodeOutcome } from "../../ledger/ou
 import { isOpen, outcomesOf } from "../../ledger/rows.ts";
 import type { ExecutedBlock, MessageOutcome } from "../../ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
-import { QueueMap } from "../intake/queue-map.ts";
+import { BoundedMap } from "../intake/bounded-map.ts";
 import { type Pending, pendingKey, type Submissions } from "../intake/submissions.ts";
 import { shareDecided } from "../intake/worth.ts";
 import type { Limits } from "../limits.ts";
@@ -50,16 +50,19 @@ export interface SettlementOptions extends Pick<Common, "clock" | "store" | "obs
   readonly submissions: Submissions;
   readonly guard: Pick<DiskGuard, "persist">;
   readonly ledger: () => Pick<SettlementLedger, "executed" | "state">;
-  readonly limits: Pick<Limits, "rememberedBlocks" | "rememberedMessages">;
+  readonly limits: Pick<Limits, "rememberedBlocks" | "rememberedPayments" | "rememberedMessages">;
 }
 
 export function createSettlement(options: SettlementOptions): Settlement {
   const { clock, store, observe, submissions, ledger, limits } = options;
   const { settled } = store.recovered;
-  const outcomes = new QueueMap<Height, BlockOutcome>();
-  const headers = new QueueMap<Height, Pick<Block, "hash" | "header">>();
-  const byKey = new QueueMap<string, Height>();
-  const byHash = new QueueMap<string, Height>();
+  // A small block counts like an average one, which bounds their number too.
+  const outcomes = new BoundedMap<Height, BlockOutcome>(limits.rememberedPayments, (outcome) =>
+    Math.max(paymentsOf(outcome), Math.ceil(limits.rememberedPayments / limits.rememberedBlocks)),
+  );
+  const headers = new BoundedMap<Height, Pick<Block, "hash" | "header">>(limits.rememberedBlocks);
+  const byKey = new BoundedMap<string, Height>(limits.rememberedMessages);
+  const byHash = new BoundedMap<string, Height>(limits.rememberedMessages);
   const acceptedIn = new Map<Height, Pending[]>();
   /** Payments settled since genesis up to each executed block that is not settled yet. */
   const settledBy = new Map<Height, number>();
@@ -80,14 +83,11 @@ export function createSettlement(options: SettlementOptions): Settlement {
       if (message.rows && message.settled < message.payments)
         for (const row of outcomesOf(message)) if (row.settled === 0) recall(outcome.height, row);
     }
-    trim(outcomes, limits.rememberedBlocks);
   }
 
   function recall(height: Height, { institution, messageKey, messageHash }: MessageOutcome): void {
     byKey.set(pendingKey(institution, messageKey), height);
     byHash.set(toHex(messageHash), height);
-    trim(byKey, limits.rememberedMessages);
-    trim(byHash, limits.rememberedMessages);
   }
 
   /** `wasted`: the part of the message that was of no use, 0 to 1. */
@@ -107,7 +107,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
       done.push(pending);
     }
     if (done.length > 0) acceptedIn.set(outcome.height, done);
-    if (outcome.messages.reduce((sum, message) => sum + message.payments, 0) === payments) return;
+    if (paymentsOf(outcome) === payments) return;
     // A message whose id was used up before has no outcome in this block, and its submission must not wait for one.
     const ordered = new Set(body.batches.map(({ digest }) => digest));
     for (const pending of submissions.all()) {
@@ -209,7 +209,6 @@ export function createSettlement(options: SettlementOptions): Settlement {
       const result = keepOutcome(store, executedBlock);
       const { height, messages } = result;
       headers.set(height, { hash: block.hash, header: block.header });
-      trim(headers, limits.rememberedBlocks);
       remember(result);
       const settled = messages.reduce((sum, message) => sum + message.settled, 0);
       const all = block.body.batches.reduce((sum, batch) => sum + batch.payments, 0);
@@ -253,7 +252,4 @@ export function keepOutcome(store: Pick<Store, "keep">, executed: ExecutedBlock)
   return outcome;
 }
 
-/** Drops the oldest entries beyond the bound. */
-function trim(map: QueueMap<unknown, unknown>, bound: number): void {
-  while (map.size > bound) map.shift();
-}
+const paymentsOf = ({ messages }: BlockOutcome): number => messages.reduce((sum, { payments }) => sum + payments, 0);

@@ -35,7 +35,7 @@ function createMember(isInside = () => true) {
         }
       },
     },
-    limits: { batchCacheBytes: 1 },
+    limits: { waitingBatchBytes: 1, executedBatchBytes: 1 },
     state: () => ({ finalBatches: new Map() }),
     view: { zoneName: () => "" },
     membership: () => ({ keeps: isInside }),

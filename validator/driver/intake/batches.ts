@@ -6,8 +6,10 @@ import { orderedBy } from "../../consensus/chain.ts";
 import { maxPayload, newestExecuted, type State } from "../../consensus/state.ts";
 import type { BatchReference, Block, Digest, Height } from "../../consensus/types.ts";
 import type { Entry, Store } from "../../storage/types.ts";
+import type { Limits } from "../limits.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";
-import { QueueMap } from "./queue-map.ts";
+import { createBatchCache } from "./batch-cache.ts";
+import { BoundedMap } from "./bounded-map.ts";
 
 /** A message's private payload, already checked against its commitment in the message. */
 export interface PrivatePart {
@@ -34,6 +36,8 @@ export interface Batches {
   store(stored: StoredBatch, privates: readonly PrivatePart[]): Promise<void>;
   /** Reads a batch from memory or disk; undefined if it is not held. `of`: height of a final block with it. */
   load(digest: Digest, of?: Height): Promise<StoredBatch | undefined>;
+  /** Notes that the batch was executed, so that it leaves memory sooner. */
+  executed(digest: Digest): void;
   /** Returns the batch if it is still in memory. */
   recent(digest: Digest): StoredBatch | undefined;
   /** Newest last. */
@@ -45,7 +49,7 @@ export interface Batches {
 export interface BatchesOptions {
   readonly store: Store;
   readonly guard: DiskGuard;
-  readonly cacheBytes: number;
+  readonly limits: Pick<Limits, "waitingBatchBytes" | "executedBatchBytes">;
   /** Returns the name of a zone that this process now keeps private data of, by its index in messages. */
   readonly ownZone: (zone: number) => string | undefined;
   /** Called when this member holds a batch that was stored. `wasHere`: only private payloads were missing before. */
@@ -55,13 +59,12 @@ export interface BatchesOptions {
 /** Most batches without their private parts that are remembered: more than wait for a block or became final lately. */
 const mostBare = 2 * maxPayload;
 
-export function createBatches({ store, guard, cacheBytes, ownZone, held }: BatchesOptions): Batches {
-  const cache = new QueueMap<Digest, StoredBatch>();
+export function createBatches({ store, guard, limits, ownZone, held }: BatchesOptions): Batches {
+  const cache = createBatchCache(limits);
   const storing = new Map<Digest, Promise<void>>();
   const waiting = new Map<Digest, (() => void)[]>();
   /** Zones of batches that are here without all of their private parts. Another epoch may ask this member for them. */
-  const bare = new QueueMap<Digest, number>();
-  let cached = 0;
+  const bare = new BoundedMap<Digest, number>(mostBare);
 
   const isHere = (digest: Digest) => store.hasBatch(digest) && !storing.has(digest);
 
@@ -74,16 +77,6 @@ export function createBatches({ store, guard, cacheBytes, ownZone, held }: Batch
     const isWhole = messages.every((message, i) => !hasPrivatePayload(message) || store.hasPrivate(toHex(hashes[i]!)));
     if (isWhole) bare.delete(digest);
     else bare.set(digest, zone);
-    if (bare.size > mostBare) bare.shift();
-  }
-
-  function remember(stored: StoredBatch): void {
-    const { digest, bytes } = stored.batch;
-    if (cache.has(digest)) return;
-    cache.set(digest, stored);
-    cached += bytes.length;
-    // The newest batch stays in memory, however large it is.
-    while (cached > cacheBytes && cache.size > 1) cached -= cache.shift()!.batch.bytes.length;
   }
 
   async function persist(stored: StoredBatch, privates: readonly PrivatePart[]): Promise<void> {
@@ -91,7 +84,7 @@ export function createBatches({ store, guard, cacheBytes, ownZone, held }: Batch
     const wasHere = store.hasBatch(digest);
     const entries: Entry[] = privates.map(({ message, content }) => ({ kind: "private", message, content }));
     await guard.persist([...entries, { kind: "batch", digest, bytes }]);
-    remember(stored);
+    cache.add(stored);
     lookForPrivates(stored.batch);
     if (lacks(digest) === undefined) held(stored.batch, wasHere);
     for (const resume of waiting.get(digest) ?? []) resume();
@@ -120,8 +113,9 @@ export function createBatches({ store, guard, cacheBytes, ownZone, held }: Batch
       if (of === undefined) lookForPrivates(parsed.value);
       return { batch: parsed.value, authenticUnder: parsed.value.messages.map(() => undefined) };
     },
-    recent: (digest) => cache.get(digest),
-    recentDigests: () => cache.keys(),
+    executed: cache.executed,
+    recent: cache.get,
+    recentDigests: cache.digests,
     whenHere(digest) {
       if (isHere(digest)) return Promise.resolve();
       return new Promise((resolve) => {

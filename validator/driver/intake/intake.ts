@@ -43,7 +43,7 @@ export function createIntake(options: IntakeOptions) {
   const batches = createBatches({
     store,
     guard,
-    cacheBytes: limits.batchCacheBytes,
+    limits,
     ownZone(zone) {
       const name = view.zoneName(zone);
       return name !== undefined && membership().keeps(name) ? name : undefined;

@@ -4,7 +4,7 @@ import type { Digest } from "../../consensus/types.ts";
 import { batchesOfOneMember, type Limits } from "../limits.ts";
 import type { Membership } from "../membership.ts";
 import type { Clock, PeerName } from "../ports.ts";
-import { QueueMap } from "./queue-map.ts";
+import { BoundedMap } from "./bounded-map.ts";
 
 export interface Quotas {
   /** Returns whether a batch with this many bytes, private payloads included, would be taken now. */
@@ -95,7 +95,7 @@ function createAllowances(most: number, clock: Pick<Clock, "now">) {
 
 export function createQuotas({ clock, membership, limits }: QuotasOptions): Quotas {
   const charged = new Map<Digest, Charge>();
-  const payers = new QueueMap<Digest, Charge>();
+  const payers = new BoundedMap<Digest, Charge>(mostPayers);
   const used = new Map<string, { readonly count: number; readonly bytes: number }>();
   const usedBy = (account: string) => used.get(account) ?? { count: 0, bytes: 0 };
   const accountOf = (member: PeerName): string =>
@@ -111,7 +111,6 @@ export function createQuotas({ clock, membership, limits }: QuotasOptions): Quot
     const { count, bytes } = usedBy(charge.account);
     charged.set(digest, charge);
     payers.set(digest, charge);
-    if (payers.size > mostPayers) payers.shift();
     used.set(charge.account, { count: count + 1, bytes: bytes + charge.bytes });
   }
 

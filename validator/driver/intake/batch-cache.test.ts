@@ -1,0 +1,17 @@
+import { expect, test } from "vitest";
+import { createBatchCache } from "./batch-cache.ts";
+import type { StoredBatch } from "./batches.ts";
+
+const stored = (digest: string) => ({ batch: { digest, bytes: new Uint8Array(10) } }) as StoredBatch;
+
+test("executed batches leave memory early, and take no room from those that still wait", () => {
+  const cache = createBatchCache({ waitingBatchBytes: 30, executedBatchBytes: 20 });
+  cache.add(stored("waits"));
+  for (const each of ["a", "b", "c", "d"].map(stored)) {
+    cache.add(each);
+    cache.executed(each.batch.digest);
+  }
+  expect([...cache.digests()]).toEqual(["c", "d", "waits"]);
+  for (const each of ["d", "e", "f", "g"].map(stored)) cache.add(each);
+  expect([...cache.digests()]).toEqual(["c", "d", "e", "f", "g"]);
+});

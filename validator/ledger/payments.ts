@@ -92,14 +92,20 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
     return isExpired ? receiptCode("expired") : undefined;
   }
 
-  function executeSheet(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean): void {
+  function* executeSheet(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean) {
     const codes = new Uint8Array(message.header.count);
     const credited = new Uint8Array(institutions.length);
     const names = namesOf(message);
     if (!rules.transferRows || message.header.zone > zones.length) codes.fill(receiptCode("unknown-institution"));
     else if (!authentic() || !bytesEqual(message.header.chainId, chainId)) codes.fill(receiptCode("bad-signature"));
     else
-      rules.transferRows({ ...common, credited, expiryFirst: rules.expiryFirst }, message, names, nextPosition, codes);
+      yield* rules.transferRows(
+        { ...common, credited, expiryFirst: rules.expiryFirst },
+        message,
+        names,
+        nextPosition,
+        codes,
+      );
     // A sheet of repeated rows alone gets no second receipts, like any message that was executed before.
     if (codes.every((code) => code === receiptCode("repeated-message"))) return;
     const institutionOf = (account: number) => accounts.institution[account] as number;
@@ -137,8 +143,9 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
     outcomes,
     *apply({ messages, hashes }, authentic) {
       for (const [i, message] of messages.entries()) {
-        const execute = message.header.kind === creditSheet ? executeSheet : executeMessage;
-        execute(message, hashes[i] as Uint8Array, () => authentic(i));
+        const given = [message, hashes[i] as Uint8Array, () => authentic(i)] as const;
+        if (message.header.kind === creditSheet) yield* executeSheet(...given);
+        else executeMessage(...given);
         yield;
       }
     },

@@ -52,6 +52,22 @@ test("payments of many institutions settle under one signature, and are told wit
   expect(decodeOutcome(encodeOutcome(kept))).toEqual({ kind: "ok", value: kept });
 });
 
+test("a large sheet is executed in steps of 256 rows, between which votes get their turn", () => {
+  const [chain, other] = [testChain(delegating()), testChain(delegating())];
+  const rows = Array.from({ length: 600 }, (_, id) => ({ message: `m${id}`, id, amount: 1 }));
+  const batch = batchOf(sheet(chain, rows));
+  other.execute([batch]);
+  const { ledger } = chain;
+  const paid = () => 100_000_000 - ledger.accounts.balance[0]!;
+  ledger.begin(other.blocks[0]!);
+  expect(
+    Array.from(
+      ledger.apply(batch, () => true),
+      paid,
+    ),
+  ).toEqual([256, 512, 600]);
+});
+
 describe("one bad row refuses itself alone", () => {
   const bad: readonly [ReceiptName, Partial<RowFields>][] = [
     ["unknown-institution", { institution: 40 }],

@@ -68,24 +68,26 @@ export interface RowsContext extends TransferContext {
 const words = rowLength / 4;
 const institutionWord = rowOffset.institution / 4;
 const expiryWord = rowOffset.expiry / 4;
+/** Rows in one step, about a millisecond. */
+const rowsAtOnce = 256;
 
 /**
  * Executes the rows of a sheet whose signature is valid, and writes a code for each. `names`: 32 bytes for each row.
- * `position`: position of the first row in its block.
+ * `position`: position of the first row in its block. Yields between steps, so that votes do not wait for a whole sheet.
  */
-export function transferRows(
+export function* transferRows(
   context: RowsContext,
   message: PaymentMessage,
   names: Uint8Array,
   position: number,
   codes: Uint8Array,
-): void {
+): Generator<void, void> {
   const { keys, height } = context;
   const row = recordWords(message);
   const rules = judged(context);
   const signed = { by: toHex(message.header.messageKey), at: message.header.expiry };
   const known = keysOf(keys, message.records, row, names);
-  for (let i = 0; i < codes.length; i++) {
+  const transferRow = (i: number) => {
     const at = i * words;
     const isKnown = (row[at + institutionWord] as number) < context.delegations.length;
     let code = isKnown && wasRowExecuted(known, i) ? repeatedMessage : judgeRow(context, rules, signed, row, at);
@@ -98,6 +100,10 @@ export function transferRows(
       known.ids.add(i, height, position + i);
     } else if (!leavesNothing(code)) known.rejections.add(i, height, position + i);
     codes[i] = code;
+  };
+  for (let i = 0; i < codes.length; i++) {
+    if (i > 0 && i % rowsAtOnce === 0) yield;
+    transferRow(i);
   }
 }
 

@@ -175,6 +175,26 @@ test("a file holds a table's keys in hash order, also those that found the table
   expect(wrapped).toBeGreaterThan(0);
 });
 
+test("keys that come while the table is written are kept, however many they are", async () => {
+  for (const during of [1, 40, 300]) {
+    const disk = createSimDisk(seeded(during));
+    let meanwhile = () => {};
+    const open: Disk["open"] = (...given) => {
+      meanwhile();
+      return disk.open(...given);
+    };
+    const keys = await openExecutedKeys({ ...disk, open }, "/k", options);
+    const all = Array.from({ length: 50 + during }, (_, n) => n);
+    for (const n of all.slice(0, 50)) add(keys, n, 1);
+    meanwhile = () => {
+      for (const n of all.slice(50)) add(keys, n, 2);
+    };
+    await keys.checkpoint(1);
+    expect(all.map((n) => find(keys, n)?.height)).toEqual(all.map((n) => (n < 50 ? 1 : 2)));
+    expect(keys.size).toBe(all.length);
+  }
+});
+
 test("the keys of a column are added and found like single ones, wherever they are and in any order", async () => {
   const draw = seeded(2);
   const disk = createSimDisk(draw);

@@ -23,6 +23,7 @@ import {
   hashSeed,
   type KeyTable,
   mayContain,
+  moveTable,
   seedWords,
   slotWords,
 } from "./key-table.ts";
@@ -73,6 +74,8 @@ export interface ExecutedKeysOptions {
 
 /** Number of entries merged for each entry flushed, so that a run is merged well before the next is full. */
 const mergeShare = 1.5;
+/** Slots with which the table for keys that come during a write begins. */
+const fewSlots = 16;
 
 /** Opens an empty store. Call `restore` to load a checkpoint's keys, then `sweep`. */
 export async function openExecutedKeys(
@@ -93,7 +96,6 @@ export async function openExecutedKeys(
   const one = new Uint32Array(soughtWords);
   /** The table that is being written to a file. */
   let frozen: KeyTable | undefined;
-  let spare: KeyTable | undefined;
   /** Height up to which keys are deleted after the next checkpoint. */
   let forgettable = 0;
   /** Height up to which keys count as absent, whether they are deleted or not. */
@@ -148,18 +150,15 @@ export async function openExecutedKeys(
     if (frozen === undefined) {
       if (table.count === 0) return;
       frozen = table;
-      table = spare ?? newTable();
-      spare = undefined;
+      // Few keys come during the write, and a second table of full size would take 16 MiB for good.
+      table = createTable(fewSlots);
     }
     const number = files.next();
     const segment = await writeSegment(disk, files.path(number), number, frozen);
     const open = all.at(-1)!;
     addToRun(open, segment);
-    if (frozen.words.length === newTableWords) {
-      frozen.words.fill(0);
-      frozen.count = 0;
-      spare = frozen;
-    }
+    if (table.words.length < newTableWords)
+      moveTable(table, frozen.words.length === newTableWords ? { ...frozen, words: frozen.words.fill(0) } : newTable());
     frozen = undefined;
     // Keys that arrived meanwhile are in this run's filter, so the next run begins only with an empty table.
     if (open.filtered >= runKeys - limit && table.count === 0) runs.begin();

@@ -35,10 +35,10 @@ export async function startMerge(
     number,
     step: async (entries) => {
       const last = Math.min(ranges, range + Math.max(1, Math.ceil(entries / rangeEntries)));
+      let words = new Uint32Array(2 * rangeEntries * slotWords);
       for (; range < last; range++) {
         const low = range * span;
         const high = Math.min(2 ** 32, low + span);
-        let words = new Uint32Array(2 * rangeEntries * slotWords);
         let count = 0;
         for (const input of inputs) {
           const from = lowerPage(input.fences, low);

@@ -12,8 +12,8 @@ import { StorageFaultError } from "./types.ts";
 export const pageBytes = 4096;
 export const pageEntries = 146;
 const pageWords = pageBytes / 4;
-/** Pages read or written together. */
-const writePages = 256;
+/** Pages read or written together. Votes wait while so many are filled, a few milliseconds. */
+const writePages = 128;
 
 export interface KeySegment {
   readonly number: number;
@@ -129,7 +129,7 @@ function copyEntries(
 export async function writeSegment(disk: Disk, path: string, number: number, table: KeyTable): Promise<KeySegment> {
   const writer = await createSegmentWriter(disk, path, number, table.count, true);
   try {
-    await writer.add(table.words, slotsInOrder(table));
+    for (const slots of slotsInOrder(table)) await writer.add(table.words, slots);
     return await writer.finish();
   } catch (error) {
     await writer.abandon().catch(() => {});

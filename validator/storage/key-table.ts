@@ -83,17 +83,21 @@ export const isSameKey = (a: Uint32Array, i: number, b: Uint32Array, j: number):
 
 /** Doubles the slots once five of eight are taken. Within a block the table must take every key. */
 export function growTable(table: KeyTable): void {
+  moveTable(table, createTable((table.words.length / slotWords) * 2));
+}
+
+/** Moves a table's entries into the slots of an empty one, which has room for them. These are its slots from now on. */
+export function moveTable(table: KeyTable, { words, shift }: KeyTable): void {
   const old = table.words;
-  const bigger = createTable((old.length / slotWords) * 2);
-  const mask = bigger.words.length - 1;
+  const mask = words.length - 1;
   for (let from = 0; from < old.length; from += slotWords) {
     if (old[from + 6] === 0) continue;
-    let at = (old[from]! >>> bigger.shift) * slotWords;
-    while (bigger.words[at + 6] !== 0) at = (at + slotWords) & mask;
-    for (let i = 0; i < slotWords; i++) bigger.words[at + i] = old[from + i]!;
+    let at = (old[from]! >>> shift) * slotWords;
+    while (words[at + 6] !== 0) at = (at + slotWords) & mask;
+    for (let i = 0; i < slotWords; i++) words[at + i] = old[from + i]!;
   }
-  table.words = bigger.words;
-  table.shift = bigger.shift;
+  table.words = words;
+  table.shift = shift;
 }
 
 /**
@@ -177,20 +181,26 @@ export function readSlots({ words, shift }: KeyTable, keys: Uint32Array): number
   return read;
 }
 
-/** Returns the slots of a table's entries in hash order. */
-export function slotsInOrder({ words, shift, count }: KeyTable): Uint32Array {
-  const order = new Uint32Array(count);
-  /** Entries that found the last slots taken and went on at the first ones. */
-  const wrapped: number[] = [];
-  let n = 0;
-  for (let slot = 0; slot < words.length; slot += slotWords) {
-    if (words[slot + 6] === 0) continue;
-    if ((words[slot]! >>> shift) * slotWords > slot) wrapped.push(slot);
-    else order[n++] = slot;
+/** Slots whose entries are sorted at a time: 256 KiB, which stay in a core's cache until they are copied. */
+const sortedAtOnce = 8_192;
+
+/** Yields the slots of a table's entries in hash order, a few thousand at a time. */
+export function* slotsInOrder({ words, shift }: KeyTable): Generator<Uint32Array> {
+  const slots = words.length / slotWords;
+  for (let from = 0; from < slots; from += sortedAtOnce) {
+    const to = Math.min(from + sortedAtOnce, slots);
+    const found: number[] = [];
+    // An entry whose own slot was taken is before the next free one, which may be after the table's end and beginning.
+    for (let at = from, isTaken = true; at < to || isTaken; at++) {
+      const slot = (at & (slots - 1)) * slotWords;
+      isTaken = words[slot + 6] !== 0;
+      const own = words[slot]! >>> shift;
+      if (isTaken && own >= from && own < to && own <= at && at - own < slots) found.push(slot);
+    }
+    const order = new Uint32Array(found);
+    sortNearby(words, order);
+    yield order;
   }
-  order.set(wrapped, n);
-  sortNearby(words, order);
-  return order;
 }
 
 /**

@@ -37,8 +37,8 @@ export interface ExecutorOptions extends Pick<Common, "clock" | "observe" | "onF
   readonly executed: (block: Block, result: ExecutedBlock) => Promise<void>;
 }
 
-/** Time for payments before others' votes and messages get their turn, ms. A message that has begun is finished. */
-const atOnceMs = 4;
+/** Time for payments before others' votes and messages get their turn, ms. A step that has begun is finished. */
+const atOnceMs = 2;
 
 const given = Symbol("abandoned");
 

@@ -24,7 +24,7 @@ export function quantile(sorted: readonly number[], q: number): number {
   return sorted[rank - 1] ?? Number.NaN;
 }
 
-/** Exact percentiles: all samples are kept and sorted, so the tail has no bucket error. */
+/** Exact percentiles: the samples are sorted, so the tail has no bucket error. */
 export function percentiles(samples: readonly number[]): Percentiles {
   const sorted = [...samples].sort((a, b) => a - b);
   return {

@@ -142,3 +142,30 @@ test("blocks of views that are over take no leader back, whoever repeats them af
   for (const at of old) one.feed(propose(block(at, { time: wall })));
   expect(ownTime(one)).toBe(wall + 60_000);
 });
+
+/** Feeds so many blocks with this time of each other member, and only then the certificates that end their views. */
+function toldByAll(one: ReturnType<typeof started>, time: number, times: number): void {
+  const told = new Map(others.map((seat) => [seat, 0]));
+  let last = 0;
+  while (Math.min(...told.values()) < times || leader(config, view(last + 1)) !== self || (last + 1) % 16 === 0) {
+    const seat = leader(config, view(++last));
+    if ((told.get(seat) ?? times) >= times) continue;
+    told.set(seat, told.get(seat)! + 1);
+    one.feed(propose(block(last, { time })));
+  }
+  for (let at = 1; at <= last; at++) nullify(one, at);
+}
+
+test("a member that was away before an outage is not taken back by the last block of each of the others", () => {
+  const one = started();
+  one.wait(60_000);
+  toldByAll(one, wall, 1);
+  expect(ownTime(one)).toBe(wall + 60_000);
+});
+
+test("a leader whose clock is fast goes by the others' once each has told its time twice", () => {
+  const one = started();
+  one.wait(60_000);
+  toldByAll(one, wall, 2);
+  expect(ownTime(one)).toBe(wall);
+});

@@ -10,7 +10,8 @@ import type { Header, SeatIndex, Time } from "./types.ts";
 /**
  * Records the clock of a block's leader. A block whose time is the least allowed above its parent's only shows that the
  * leader's clock is not ahead of that time. One of a view that is over may be from before an outage, as members repeat
- * theirs after a restart: it puts no clock behind.
+ * theirs after a restart: it puts no clock behind. A member that was away does not know which views are over, so a clock
+ * is only as far behind as two blocks in a row tell.
  */
 export function hearClock(
   { state, time }: Draft,
@@ -18,23 +19,28 @@ export function hearClock(
   parentTime: number | undefined,
 ): void {
   if (proposer === state.self || (view < state.view && told < time.wall)) return;
-  const now: Reading = { ahead: told - time.wall, offset: time.wall - time.monotonic, at: time.monotonic };
   const known = state.clocks.get(proposer);
+  const last = told - time.wall;
+  const offset = time.wall - time.monotonic;
   const isReading = parentTime !== undefined && told > parentTime + 1;
   // Where all clocks were set back, each member takes the others for further ahead, but only until their next blocks:
   // otherwise one liar could keep the chain's time ahead for ever. After a pause such a block has an old time, and its
   // leader's clock is not behind.
-  const most = Math.max(now.ahead, 0);
-  const reading = isReading ? now : known && { ...now, ahead: Math.min(most, known.ahead), at: known.at };
+  const most = Math.max(last, 0);
+  const reading: Reading | undefined = isReading
+    ? { ahead: Math.max(last, Math.min(known?.last ?? 0, 0)), last, offset, at: time.monotonic }
+    : known && { ...known, ahead: Math.min(most, known.ahead), offset };
   if (reading) state.clocks = new Map(state.clocks).set(proposer, reading);
 }
 
 /**
- * What a leader's block told of its clock: by how many ms it was ahead of this member's, whose wall clock was then
+ * What a leader's blocks told of its clock: by how many ms it was ahead of this member's, whose wall clock was then
  * ahead of the monotonic one by `offset`.
  */
 export interface Reading {
   readonly ahead: number;
+  /** What the last block alone told, ms ahead. */
+  readonly last: number;
   readonly offset: number;
   /** Monotonic time when it was told, ms. */
   readonly at: number;

@@ -118,7 +118,7 @@ test.each([
   ["takes payments", 1_000, 0, 1],
   ["leaves those that may have expired to the next one after a long pause", 3_000, 0, 0],
   ["does so again if that one is refused, too", 3_000, 1, 0],
-  ["takes them once all blocks with the right time were refused for a while", 3_000, 3, 1],
+  ["does so however often a faulty leader's blocks are refused in between", 3_000, 3, 0],
 ])("a block that follows a refused one adds the least to the chain's time, and %s", (_, pause, empty, payments) => {
   const one = started();
   let last = block(1, { time: 100_000 });

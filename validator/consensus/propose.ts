@@ -1,6 +1,6 @@
 /** The leader's turn (rule 0): what to propose on which parent, and how long to wait for something to propose. */
 import { fetchBlock, fetchViews } from "./certificates.ts";
-import { ancestry, justifiedParent, type Parent, parentByHash } from "./chain.ts";
+import { ancestry, justifiedParent, type Parent } from "./chain.ts";
 import { proposedTime } from "./clocks.ts";
 import { isPresent, requiredRegion } from "./coverage.ts";
 import { dueGovernance } from "./governance.ts";
@@ -80,24 +80,14 @@ function wasRefused(state: State): boolean {
 
 /** Most by which a block that follows a refused one is behind the clocks if it takes payments, ms. */
 const usualPause = 2_000;
-/** Number of blocks in a row that added the least to the chain's time, after which payments wait for no other time. */
-const mostSteps = 3;
 
 /**
  * Returns whether payments may have expired that have not by the time of this parent, so that they would settle after
- * their deadlines. They wait for a block with the right time, unless each of those is refused, because a quorum needs a
- * member whose clock is far behind.
+ * their deadlines. They wait for a block with its leader's time, however many are refused: a faulty leader can have its
+ * own refused as often as it leads. If a quorum needs a member whose clock is far behind, that member orders them.
  */
-function isOld(state: State, parent: Parent, time: Time): boolean {
-  if (proposedTime(state, time) - parent.time <= usualPause) return false;
-  let block = state.blocks.get(parent.hash);
-  for (let i = 0; i < mostSteps; i++) {
-    const before = block && parentByHash(state, block.header.parent);
-    if (!block || !before || block.header.time > before.time + 1) return true;
-    block = state.blocks.get(before.hash);
-  }
-  return false;
-}
+const isOld = (state: State, parent: Parent, time: Time): boolean =>
+  proposedTime(state, time) - parent.time > usualPause;
 
 const emptyBody: Body = { batches: [], governance: [], coverage: [] };
 

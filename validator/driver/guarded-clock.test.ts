@@ -70,6 +70,20 @@ describe("a swarm", () => {
     },
   );
 
+  test("payments settle while a quorum needs a member that refuses every block with the right time", async () => {
+    const swarm = createSwarm({ seed: 1 });
+    await swarm.startAll();
+    swarm.crash(3);
+    // Settlement stops waiting for the lost member's region meanwhile.
+    await swarm.world.runFor(20_000);
+    swarm.nodes[2]!.clock.stepWall(-67_000);
+    for (let sent = 1; sent <= 10; sent++) {
+      await swarm.world.runFor(2_500);
+      await settle(swarm, 0, `payment ${sent}`, 1);
+      await swarm.until(allSettled(swarm, sent, [0, 1, 2]), 10_000);
+    }
+  });
+
   test("clocks that all stand a day ahead for half a minute keep no payment from settling", async () => {
     const swarm = createSwarm({ seed: 13 });
     await swarm.startAll();

@@ -45,7 +45,10 @@ export type Fact = { readonly at: number } & (
   | { readonly kind: "not-durable"; readonly node: number; readonly statement: string }
   /** The world has healed, and the member lacks the private payload of a new message of its zone. */
   | { readonly kind: "private-missing"; readonly node: number; readonly message: string }
-  /** The member accused another: of a bad signature, a provable contradiction, or bytes that no honest peer sends. */
+  /**
+   * The member accused another: of a bad signature, a provable contradiction, or bytes that no honest peer sends.
+   * `why` is "evidence" when it passed on or committed a proof, whoever found it.
+   */
   | { readonly kind: "accused"; readonly node: number; readonly of: number; readonly why: string }
   /** The member began an epoch with this set: power by seat. */
   | { readonly kind: "epoch"; readonly node: number; readonly epoch: number; readonly powers: readonly number[] }

@@ -12,5 +12,5 @@ test("evidence that an owner hands in convicts the faulty member, as evidence th
   const accusations = () => world.recorder.facts.filter(({ kind }) => kind === "accused");
   for (let i = 0; i < 100 && accusations().length === 0; i++) await work();
   const [faulty] = drawn.faulty.keys();
-  expect(accusations()).toMatchObject([{ of: faulty, why: "conflicting-votes" }]);
+  expect(accusations()).toMatchObject([{ of: faulty, why: "evidence" }]);
 });

@@ -17,7 +17,7 @@ export const ownerKey = bytesToHex(owner.publicKey);
 
 /** Returns a function that submits one owner's transaction at a running member. */
 export function createOwnersWork(world: HostileWorld): () => Promise<void> {
-  const { swarm, scenario, correct, recorder, isUp, tell } = world;
+  const { swarm, scenario, correct, isUp, tell } = world;
   const { random } = swarm.world;
   const { chainId, members } = swarm.genesisConfig;
   const signed: Uint8Array[] = [];
@@ -31,7 +31,7 @@ export function createOwnersWork(world: HostileWorld): () => Promise<void> {
     return bytes;
   };
 
-  async function rotate(node: number, services: ValidatorServices, seat: number): Promise<void> {
+  async function rotate(services: ValidatorServices, seat: number): Promise<void> {
     rotated = true;
     const at = services.status().epoch;
     tell(`the owner of ${seat} gives it new keys`);
@@ -46,9 +46,7 @@ export function createOwnersWork(world: HostileWorld): () => Promise<void> {
       proofOfPossession: bytesToHex(bls.provePossession(peer.publicKey)),
     });
     await services.submitGovernance(rotation);
-    const { kind } = await services.submitGovernance(evidenceAgainst(swarm, seat, at).bytes);
-    // From now on members need no other proof against the seat, and look for none.
-    if (kind === "accepted") recorder.note({ kind: "accused", node, of: seat, why: "conflicting-votes" });
+    await services.submitGovernance(evidenceAgainst(swarm, seat, at).bytes);
   }
 
   return async () => {
@@ -64,7 +62,7 @@ export function createOwnersWork(world: HostileWorld): () => Promise<void> {
     const delegate = Math.floor(1e9 * random())
       .toString(16)
       .padStart(64, "0");
-    if (draw < 0.2 && !rotated) return rotate(node, services, faulty ?? 0);
+    if (draw < 0.2 && !rotated) return rotate(services, faulty ?? 0);
     const naming = { kind: "delegate-seat", epoch: epoch + (draw < 0.7 ? 1 : 0), seat, delegate } as const;
     await services.submitGovernance(draw < 0.5 && old ? old : sign(naming));
   };

@@ -6,6 +6,7 @@ import type { Ballot, Block, Certificate, Digest, SeatIndex, Vote } from "../con
 import type { Signers } from "../crypto/certificates.ts";
 import type { Network, PeerName } from "../driver/ports.ts";
 import type { DriverEvent } from "../driver/services.ts";
+import { offenderOf } from "../ledger/standing.ts";
 import { type Electorate, electorateOf, hasQuorum } from "./electorate.ts";
 import type { Fact } from "./history.ts";
 import type { SimNetworkPort } from "./ports/sim-network.ts";
@@ -42,6 +43,8 @@ export function createRecorder(
   const readBlocks = remembering(decodeBlocks);
   /** Signatures by ballot and seat. BLS signatures are unique, so any other bytes are forged. */
   const genuine = new Map<string, Map<SeatIndex, string>>();
+  /** Seats by their BLS keys, hexadecimal. */
+  const holders = new Map<string, SeatIndex>();
 
   function note(fact: Happening): void {
     const whole: Fact = { at: now(), ...fact };
@@ -100,7 +103,18 @@ export function createRecorder(
     } else if (message.kind === "proposal") {
       blocks.set(message.proposal.block.hash, message.proposal.block);
       note({ kind: "said-proposal", node, block: message.proposal.block.hash });
-    }
+    } else if (message.kind === "governance") endorsed(node, message.transaction);
+  }
+
+  /** A member that passes on or commits evidence has proof, even if a faulty member found it. */
+  function endorsed(node: number, transaction: Uint8Array): void {
+    const of = holders.get(offenderOf(transaction));
+    if (of !== undefined) note({ kind: "accused", node, of, why: "evidence" });
+  }
+
+  function committed(node: number, height: number, block: Digest): void {
+    note({ kind: "final", node, height, block });
+    for (const { bytes } of blocks.get(block)?.body.governance ?? []) endorsed(node, bytes);
   }
 
   /** Most blocks in memory so far, by node. */
@@ -117,16 +131,19 @@ export function createRecorder(
     blocks,
     electorates,
     note,
-    signers: (seat, signers) => ({
-      ...signers,
-      signBallot(config, ballot) {
-        const signature = signers.signBallot(config, ballot);
-        if ("region" in ballot) return signature;
-        const bySeat = genuine.get(ballotKey(ballot)) ?? new Map<SeatIndex, string>();
-        genuine.set(ballotKey(ballot), bySeat.set(seat, toHex(signature)));
-        return signature;
-      },
-    }),
+    signers(seat, signers) {
+      holders.set(toHex(signers.bls.publicKey), seat);
+      return {
+        ...signers,
+        signBallot(config, ballot) {
+          const signature = signers.signBallot(config, ballot);
+          if ("region" in ballot) return signature;
+          const bySeat = genuine.get(ballotKey(ballot)) ?? new Map<SeatIndex, string>();
+          genuine.set(ballotKey(ballot), bySeat.set(seat, toHex(signature)));
+          return signature;
+        },
+      };
+    },
     port: (node, port, alive) => ({
       ...port,
       broadcast(bytes) {
@@ -146,7 +163,7 @@ export function createRecorder(
       },
     }),
     observe(node, event) {
-      if (event.kind === "block-final") note({ kind: "final", node, height: event.height, block: event.block });
+      if (event.kind === "block-final") committed(node, event.height, event.block);
       else if (event.kind === "consensus" && event.event.kind === "entered-view") holds(node, event.event.blocks);
       else if (event.kind === "consensus" && event.event.kind === "bad-vote")
         note({ kind: "accused", node, of: event.event.signer, why: `its ${event.event.voteKind} has a bad signature` });

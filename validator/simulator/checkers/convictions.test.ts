@@ -20,6 +20,7 @@ test("who told two correct members what the rules never allow together is refuse
     expect(unnoticed(healed, final, ...lie)).toBe(1);
     expect(unnoticed(healed, final, ...lie, proof)).toBe(0);
   }
+  expect(unnoticed(healed, final, ...notarize, { ...proof, why: "evidence" } as Event)).toBe(0);
   expect(unnoticed(healed, final, ...notarize, { ...proof, why: "a bad signature" } as Event)).toBe(1);
 });
 

@@ -5,7 +5,7 @@ import type { Fact, History, Violation } from "../history.ts";
 /** Virtual time in which members of a healed world compare what they received, ms. */
 export const comparedWithin = 500;
 
-const proofs: readonly string[] = ["conflicting-votes", "conflicting-proposals"];
+const proofs: readonly string[] = ["conflicting-votes", "conflicting-proposals", "evidence"];
 const isBeside = (one: Ballot, other: Ballot) =>
   one.kind === other.kind
     ? one.kind !== "nullify" && one.block !== other.block

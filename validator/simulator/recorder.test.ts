@@ -1,0 +1,23 @@
+import { expect, test } from "vitest";
+import { evidenceAgainst } from "../driver/testing/requests.ts";
+import { drawScenario } from "./scenario.ts";
+import { createTrace } from "./trace.ts";
+import { createWorld } from "./world.ts";
+
+test("members that pass on or commit evidence have proof, also when a faulty member found it", async () => {
+  const scenario = drawScenario(7, { strategies: ["old-copy"], members: 4 });
+  const world = createWorld(scenario, createTrace(), () => {});
+  const { swarm, recorder } = world;
+  for (const node of swarm.nodes.keys()) await world.start(node);
+  const [faulty = -1] = scenario.faulty.keys();
+  const [witness] = world.correct;
+  const story = () =>
+    recorder.facts.flatMap((fact) => {
+      if (fact.kind === "accused" && fact.node === witness) return [`${fact.why} against ${fact.of}`];
+      return fact.kind === "final" && fact.node === witness ? ["commits"] : [];
+    });
+
+  await swarm.driver(faulty).services.submitGovernance(evidenceAgainst(swarm, faulty, 0).bytes);
+  await world.until(() => story().includes("commits"), 5_000);
+  expect(story()).toEqual([`evidence against ${faulty}`, "commits", `evidence against ${faulty}`]);
+});

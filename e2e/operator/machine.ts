@@ -212,6 +212,7 @@ export interface SwarmView {
   readonly replicas: number;
   readonly status: {
     readonly observedGeneration: number;
+    readonly chainId: string;
     readonly epoch: number;
     readonly conditions: readonly {
       readonly type: string;
@@ -240,7 +241,7 @@ export function readSwarm(object: StoredObject | undefined): SwarmView {
   return {
     generation: metadata?.generation ?? 0,
     replicas: spec?.replicas ?? 0,
-    status: { ...{ observedGeneration: 0, epoch: 0, conditions: [], seats: [] }, ...status },
+    status: { ...{ observedGeneration: 0, chainId: "", epoch: 0, conditions: [], seats: [] }, ...status },
   };
 }
 

@@ -9,9 +9,10 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs, promisify } from "node:util";
 import { random as randomFrom } from "../../operator/plan/exploration/walks.ts";
-import { elapse, machineTime, patient } from "../machine-speed.ts";
+import { elapse, machineTime, patient, within } from "../machine-speed.ts";
 import { createScenarios } from "../scenarios.ts";
 import { createMachine, isSettled, type Running, readSwarm, type Seen, swarm } from "./machine.ts";
+import { convict, equivocate } from "./thief.ts";
 import { lastVotes, votesAfter } from "./votes.ts";
 
 const portBase = 23_000;
@@ -146,6 +147,33 @@ await scenario("a person has an identity that votes replaced", async () => {
   lost.set(identity, { peerKey, since: Date.now() });
   must(readSwarm(running!.now().swarm).status.epoch > epoch, "the seat did not change hands on chain");
   return `a new identity voted after ${ms} ms`;
+});
+
+await scenario("a seat whose key equivocated has no power until a person has it replaced", async () => {
+  must(running !== undefined, "nothing runs");
+  const before = identities(running!.now());
+  const identity = before[2] ?? "";
+  const seat = identity.replace(/-g\d+$/, "");
+  const seatNow = ({ swarm }: Seen) => readSwarm(swarm).status.seats.find(({ name }) => name === seat);
+  const power = seatNow(running!.now())?.power;
+  const peerKey = peerKeyOf(running!, identity);
+  const evidence = await equivocate(machine.volumeOf(identity), readSwarm(running!.now().swarm).status.chainId);
+  const witness = running!.now().pods.find(({ metadata }) => metadata.name === before[0]);
+  await within(settleBound, () => "the evidence is executed", convict(witness!, evidence));
+  // An offender loses its power with the epoch, which a new parameter ends.
+  await running!.change({ consensus: { checkpointInterval: 201 } });
+  const said = await running!.until("the status asks for a person", settleBound, (seen) =>
+    ["Ready", "Degraded", "Progressing"].every((type) => condition(seen, type)?.reason === "SeatConvicted"),
+  );
+  must(seatNow(running!.now())?.power === 0, "the key has power");
+  await swarmCommand("replace", seat);
+  const ms = await running!.until(
+    "another identity holds the seat, with its power",
+    settleBound,
+    (seen) => isSettled(seen) && seatNow(seen)?.identity !== identity && seatNow(seen)?.power === power,
+  );
+  lost.set(identity, { peerKey, since: Date.now() });
+  return `said after ${said} ms; a new identity voted ${ms} ms after the order`;
 });
 
 await scenario("a swarm sleeps, and wakes on its volumes", async () => {

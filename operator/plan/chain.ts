@@ -115,6 +115,10 @@ function withManagers({ members, ...set }: ValidatorSet, desired: Desired, { vol
   return { ...set, members: members.map((member) => ({ ...member, managed: isHere(member) })) };
 }
 
+/** The members whose power the chain has taken for equivocation. No other member is without power. */
+export const convictedIn = ({ current }: Chain): readonly SetMember[] =>
+  current.members.filter((member) => member.power === 0);
+
 const sum = (members: readonly { readonly power: number }[]) =>
   members.reduce((total, member) => total + member.power, 0);
 

@@ -277,12 +277,14 @@ function describeSeat(
 /**
  * Replaces lost identities one at a time: first the one that has a successor already, else the first by name.
  * Identities that still vote and are marked for replacement come last, because their power may not be affordable before
- * the others are back.
+ * the others are back. Convicted seats have no power to lose, and change hands together.
  */
 function onePerTime(seats: readonly Seat[]): readonly Seat[] {
-  const orphans = seats.filter(({ orphaned }) => orphaned);
+  const orphans = seats.filter(({ orphaned, member }) => orphaned && member?.power !== 0);
   const lost = orphans.filter(({ holder }) => holder?.loss?.why !== "replaced");
   const open = lost.length > 0 ? lost : orphans;
   const first = open.find(({ candidate }) => candidate) ?? open[0];
-  return seats.map((seat) => (seat.orphaned && seat !== first && !seat.candidate ? { ...seat, wanting: false } : seat));
+  return seats.map((seat) =>
+    orphans.includes(seat) && seat !== first && !seat.candidate ? { ...seat, wanting: false } : seat,
+  );
 }

@@ -6,7 +6,7 @@
 import { coversResidency } from "../../validator/consensus/power.ts";
 import type { Action } from "./actions.ts";
 import { goesBack } from "./blue-green/memory.ts";
-import { type Chain, freshReports, reportFreshness } from "./chain.ts";
+import { type Chain, convictedIn, freshReports, reportFreshness } from "./chain.ts";
 import type { Decision } from "./decisions.ts";
 import type { Facts } from "./facts.ts";
 import { heightOf } from "./membership.ts";
@@ -218,7 +218,10 @@ const rules: readonly Rule[] = [
     const next = nextMembers(chain, claim);
     const fault = Math.min(chain.fault, faultPower(next, desired.faultModel));
     const moved = movedPower(chain.current.members, next);
-    if (moved > fault) return { reason: "MovesTooMuch", message: `It moves ${moved} power, above F = ${fault}.` };
+    // Power that a convicted seat gets back is taken from nobody, and the chain does not count it as moved.
+    const restored = powerOf(next.filter(({ id }) => convictedIn(chain).some((member) => member.id === id)));
+    if (moved - restored > fault)
+      return { reason: "MovesTooMuch", message: `It moves ${moved} power, above F = ${fault}.` };
     if (moved === 0) return undefined;
     // A newcomer counts as not voting until it is seen to vote.
     const stays = next.map((member) => ({ ...member, power: Math.min(member.power, before(chain, member)) }));

@@ -7,6 +7,7 @@ import { type GatewayRevisions, gatewayRevisions } from "./blue-green/gateways.t
 import { planBlueGreen } from "./blue-green/plan.ts";
 import { planGenesis, planIdentities, planKeys, planServices } from "./bootstrap.ts";
 import { planCanary, type Watch, watchOf } from "./canary.ts";
+import { planConvictions } from "./convictions.ts";
 import { type Decision, wait } from "./decisions.ts";
 import type { Desired } from "./desired.ts";
 import { planBudgets } from "./evictions.ts";
@@ -49,6 +50,7 @@ const running: readonly Concern[] = [
   planPods,
   planGenesis,
   planReplacements,
+  planConvictions,
   planBlueGreen,
   planScale,
   planDismissals,

@@ -108,6 +108,8 @@ export function planReplacements(facts: Facts): readonly Decision[] {
   return [
     ...waiting,
     ...orphans.flatMap((seat): readonly Decision[] => {
+      // A convicted seat gets its keys together with its power (`convictions.ts`).
+      if (seat.member?.power === 0) return [];
       if (!seat.wanting)
         return [wait("Repair", "OneAtATime", `${lossSentence(seat)} Another seat is being replaced first.`)];
       return seat.candidate ? replace(facts, chain, seat, seat.candidate) : [];

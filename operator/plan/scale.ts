@@ -2,20 +2,21 @@
  * Plans scale, weights, residency zones and required regions: the next set on the way to the layout, in steps of at
  * most F power.
  */
-import type { Chain } from "./chain.ts";
+import { type Chain, convictedIn } from "./chain.ts";
 import { type Decision, wait } from "./decisions.ts";
-import { splitPower } from "./desired.ts";
+import { type Desired, splitPower } from "./desired.ts";
 import { wayAround } from "./detour.ts";
 import { type Facts, type Identity, type Seat, unknownZones } from "./facts.ts";
 import { admit, caughtUp, chainBusy, membershipClaim } from "./membership.ts";
 import type { SetMember } from "./snapshot.ts";
 import { type Change, differing, movedPower, stepTowards } from "./steps.ts";
-import type { MemberChange } from "./transactions.ts";
+import type { MemberChange, TransactionBody } from "./transactions.ts";
 
 /** The next set on the way to the layout, or the reason why it waits. */
 export function planScale(facts: Facts): readonly Decision[] {
   const { chain, desired, seats, layout } = facts;
-  if (!chain || layout.kind === "refused") return [];
+  // A step would give a convicted key its power back: `convictions.ts` plans the next set then.
+  if (!chain || layout.kind === "refused" || convictedIn(chain).length > 0) return [];
   const joining = seats.flatMap((seat) =>
     seat.candidate && !seat.orphaned ? [{ seat, identity: seat.candidate }] : [],
   );
@@ -126,26 +127,36 @@ function setMembers(
     seats: moved.map(({ id }) => id),
     identities,
     power: movedPower(members, next),
-    body: {
-      kind: "set-members",
-      members: next.map(
-        (member): MemberChange => ({
-          id: member.id,
-          power: member.power,
-          region: member.region,
-          zones: member.zones,
-          keys: { blsKey: member.blsKey, peerKey: member.peerKey },
-          proofOfPossession: members.some(({ blsKey }) => blsKey === member.blsKey)
-            ? undefined
-            : ready.get(member.id)?.keys?.proofOfPossession,
-        }),
-      ),
-      requiredRegions: requiredNow(desired.requiredRegions, next),
-    },
+    body: setMembersBody(desired, chain, next, ready),
     reason: changes.length === 0 ? "CoverageChanged" : "SeatsChanged",
     message:
       text === "" ? "Settlement is to wait for other regions or residency zones." : `Power in the next set: ${text}.`,
   });
+}
+
+/** The transaction that asks for the set. `ready`: the identities that bring new keys, by seat. */
+export function setMembersBody(
+  desired: Desired,
+  { current }: Chain,
+  next: readonly SetMember[],
+  ready: ReadonlyMap<string, Identity>,
+): TransactionBody {
+  return {
+    kind: "set-members",
+    members: next.map(
+      (member): MemberChange => ({
+        id: member.id,
+        power: member.power,
+        region: member.region,
+        zones: member.zones,
+        keys: { blsKey: member.blsKey, peerKey: member.peerKey },
+        proofOfPossession: current.members.some(({ blsKey }) => blsKey === member.blsKey)
+          ? undefined
+          : ready.get(member.id)?.keys?.proofOfPossession,
+      }),
+    ),
+    requiredRegions: requiredNow(desired.requiredRegions, next),
+  };
 }
 
 /** Required regions that the members can serve; the others become required once their seats are there. */

@@ -6,6 +6,7 @@ import { greenGenerations, nextRollout, type RolloutMemory } from "./blue-green/
 import { describeRollout, type RolloutStatus } from "./blue-green/status.ts";
 import { type CanaryStatus, describeCanary, nextTrial, outcomeReason, trialOf } from "./canary.ts";
 import type { Chain } from "./chain.ts";
+import { convictionSentence, seatConvicted } from "./convictions.ts";
 import type { Decision, Topic } from "./decisions.ts";
 import { evictionsOf } from "./evictions.ts";
 import { type Facts, type Seat, unknownZones } from "./facts.ts";
@@ -197,6 +198,8 @@ function ready(facts: Facts, decisions: readonly Decision[]): Finding {
     return no("Starting", firstWait(decisions, "Bootstrap")?.message ?? "Volumes and pods are being created.");
   const stopped = quorum(facts, decisions);
   if (stopped.status !== "True") return { ...stopped, status: "False" };
+  const convicted = conviction(facts);
+  if (convicted) return { ...convicted, status: "False" };
   const open = seats.filter(({ id, plan, member }) => plan && (!member || chain.voting.get(id) !== "yes"));
   if (open.length > 0) return no("SeatsMissing", `Not voting yet: ${open.map(({ id }) => id).join(", ")}.`);
   const served = gateways(facts);
@@ -238,13 +241,23 @@ function genesis({ snapshot, desired }: Facts): Finding {
   );
 }
 
-function degraded({ chain, seats, desired }: Facts): Finding {
+/** Says that a seat here has lost its power; undefined when none has. */
+function conviction({ seats }: Facts): Finding | undefined {
+  const convicted = seats.filter(({ member }) => member?.power === 0);
+  const [seat] = [...convicted.filter(({ orphaned }) => !orphaned), ...convicted];
+  if (!seat) return undefined;
+  const replaced = `The chain took the power of ${seat.id} for equivocation. It comes back with the seat's new identity.`;
+  return yes(seatConvicted, seat.orphaned ? replaced : convictionSentence(seat));
+}
+
+function degraded(facts: Facts): Finding {
+  const { chain, seats, desired } = facts;
   if (!chain || desired.hibernate) return no("NotRunning", "No seat is expected to vote.");
   const down = seats.filter(
     ({ member, holder }) =>
       member && (chain.voting.get(member.id) === "no" || (holder?.loss && holder.loss.why !== "replaced")),
   );
-  if (down.length === 0) return no("AllSeatsHeard", "Every seat votes, or is about to.");
+  if (down.length === 0) return conviction(facts) ?? no("AllSeatsHeard", "Every seat votes, or is about to.");
   const power = down.reduce((sum, { member }) => sum + (member?.power ?? 0), 0);
   return yes(
     "SeatsDown",

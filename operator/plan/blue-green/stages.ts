@@ -133,7 +133,7 @@ export function whyNotYet({ snapshot, seats, layout }: Facts, chain: Chain): str
   if (snapshot.permit || chain.pending) return "The rollout begins when the current disruption has ended.";
   if (layout.kind === "refused") return layout.message;
   const open = seats.filter(({ plan, member, holder, wanting }) =>
-    plan ? !member || !holder || wanting : member !== undefined,
+    plan ? !member?.power || !holder || wanting : member !== undefined,
   );
   return open.length === 0
     ? undefined

@@ -1,0 +1,46 @@
+/** Plays somebody who has read a validator's volume, and signs with its key. */
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { createClient } from "@connectrpc/connect";
+import { arrayAt, numberAt, type StoredObject, textAt } from "../../operator/kube/objects.ts";
+import { createSession } from "../../proto/session.ts";
+import { AdminService } from "../../proto/validator/v1/validator_pb.js";
+import { validatorTransport } from "../../proto/validator-transport.ts";
+import { toHex } from "../../validator/codec/bytes.ts";
+import { digest, epoch, seatIndex, view } from "../../validator/consensus/types.ts";
+import { blsSigner } from "../../validator/crypto/bls.ts";
+import { evidenceOf } from "../../validator/ledger/evidence.ts";
+import { createNodeDisk } from "../../validator/storage/node-disk.ts";
+import { loadSecret } from "../../validator/storage/vault.ts";
+
+/** Signs votes for two blocks in one view with the volume's key, and returns the evidence of it. */
+export async function equivocate(volume: string, chain: string): Promise<Uint8Array> {
+  const path = join(volume, "identity/bls.key");
+  const key = await loadSecret(createNodeDisk(volume), path, false, () => new Uint8Array());
+  if (key.kind === "fault") throw new Error(`${path}: ${key.fault.message}`);
+  const [bls, chainId] = [blsSigner(key.secret), digest(chain)];
+  const vote = (byte: string) => {
+    const ballot = { kind: "notarize", epoch: epoch(0), view: view(1), block: digest(byte.repeat(32)) } as const;
+    return { ...ballot, signer: seatIndex(0), signature: bls.signBallot({ chainId }, ballot) };
+  };
+  const evidence = evidenceOf(chainId, { blsKey: toHex(bls.publicKey) }, vote("aa"), vote("bb"));
+  if (!evidence) throw new Error("the votes do not contradict each other");
+  return evidence.bytes;
+}
+
+/** Submits evidence to a validator's pod on this machine, and resolves when that validator has executed it. */
+export async function convict({ spec }: StoredObject, transaction: Uint8Array): Promise<void> {
+  const [container] = arrayAt(spec, "containers");
+  const rpc = arrayAt(container, "ports").find((port) => textAt(port, "name") === "rpc");
+  const url = `http://127.0.0.1:${numberAt(rpc, "containerPort")}`;
+  const session = createSession(url, () => ({}));
+  const admin = createClient(AdminService, validatorTransport(url, session, 2 ** 20));
+  try {
+    // No call reports the outcome of evidence, but it is accepted only until it has been executed.
+    for (;;) await admin.submitGovernance({ transaction }).then(() => delay(50));
+  } catch (error) {
+    if (!String(error).includes("its turn has passed")) throw error;
+  } finally {
+    session.end();
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * Plans for members whose power the chain has taken because they equivocated. Their keys may be stolen, so power comes
+ * back only together with new ones, in one transaction: a member without power always counts as convicted.
+ */
+import { type Chain, convictedIn } from "./chain.ts";
+import { type Decision, wait } from "./decisions.ts";
+import type { Facts, Identity, Seat } from "./facts.ts";
+import { admit, caughtUp, chainBusy, membershipClaim } from "./membership.ts";
+import { faultPower, lapse, powerOf } from "./placement.ts";
+import { setMembersBody } from "./scale.ts";
+import type { SetMember } from "./snapshot.ts";
+import { movedPower } from "./steps.ts";
+
+export const seatConvicted = "SeatConvicted";
+
+/**
+ * Gives the convicted seats to their successors, and removes those that the spec no longer asks for. All of them
+ * change at once, because the chain accepts no set that names a member without power.
+ */
+export function planConvictions(facts: Facts): readonly Decision[] {
+  const { chain, layout, seats } = facts;
+  if (!chain || layout.kind === "refused") return [];
+  const convicted = convictedIn(chain);
+  if (convicted.length === 0) return [];
+  const elsewhere = convicted.find(({ managed }) => !managed);
+  if (elsewhere)
+    return [
+      wait(
+        "Membership",
+        "GovernanceNeeded",
+        `The chain took the power of ${elsewhere.id} for equivocation. No other power changes hands until the governance keys have given that seat new keys or removed it.`,
+      ),
+    ];
+  const wanted = seats.filter(({ plan, member }) => plan && member?.power === 0);
+  const blocked = wanted.flatMap((seat) => hurdle(facts, chain, seat) ?? []);
+  return blocked.length > 0 ? blocked : [chainBusy(facts, chain, true) ?? restore(facts, chain, wanted)];
+}
+
+/** Says what a person has to do about a convicted seat that is not being replaced yet. */
+export const convictionSentence = ({ id }: Pick<Seat, "id">): string =>
+  `The chain took the power of ${id} for equivocation: its keys may be stolen. Keep its volume as evidence, then \`kubectl swarm replace ${id}\` gives it new keys and its power.`;
+
+/** The claim or wait that comes before a successor can take the seat; undefined when it can. */
+function hurdle(facts: Facts, chain: Chain, seat: Seat): Decision | undefined {
+  const { id, orphaned, candidate } = seat;
+  if (!orphaned) return wait("Membership", seatConvicted, convictionSentence(seat));
+  if (!candidate) return wait("Membership", "KeysMissing", `${id} has no new identity yet.`);
+  return chainBusy(facts, chain, true) ?? admit(facts, chain, candidate) ?? caughtUp(chain, candidate);
+}
+
+function restore(facts: Facts, chain: Chain, seats: readonly Seat[]): Decision {
+  const convicted = convictedIn(chain).map(({ id }) => id);
+  const what = convicted.join(", ");
+  const next = largestNextSet(facts, chain, seats);
+  if (!next)
+    return wait(
+      "Membership",
+      "GuaranteeWouldLapse",
+      `The other seats hold too little power to give any back to ${what}. The governance keys have to sign the next set.`,
+    );
+  const successors = new Map<string, Identity>(
+    seats.flatMap(({ id, candidate }) => (candidate ? [[id, candidate]] : [])),
+  );
+  const fates = convicted.map((id) => {
+    const successor = successors.get(id);
+    return successor ? `${id} goes to ${successor.name} and gets power back` : `${id} leaves the set`;
+  });
+  return membershipClaim({
+    topic: "Repair",
+    epoch: chain.epoch,
+    what: `convicted ${what}`,
+    seats: convicted,
+    identities: seats.flatMap(({ candidate, holder }) => [candidate?.name ?? [], holder?.name ?? []].flat()),
+    power: movedPower(chain.current.members, next),
+    body: setMembersBody(facts.desired, chain, next, successors),
+    reason: "ConvictedSeatsChanged",
+    message: `After the conviction ${fates.join("; ")}.`,
+  });
+}
+
+/**
+ * The set in which successors have their seats' whole power, or half of it, a quarter and so on: the most that leaves
+ * the others a quorum, and that the chain grants at once. Scaling adds the rest.
+ */
+function largestNextSet({ desired }: Facts, chain: Chain, seats: readonly Seat[]): readonly SetMember[] | undefined {
+  const { members } = chain.current;
+  const most = Math.max(1, ...seats.map(({ plan }) => plan?.power ?? 0));
+  for (let limit = most; limit >= 1; limit = Math.floor(limit / 2)) {
+    const next = members.flatMap((member) => {
+      if (member.power > 0) return [member];
+      const { plan, candidate } = seats.find(({ id }) => id === member.id) ?? {};
+      if (!plan || !candidate?.keys) return [];
+      const { blsKey, peerKey } = candidate.keys;
+      return [{ ...member, blsKey, peerKey, power: Math.min(plan.power, limit) }];
+    });
+    const quorum = powerOf(next) - faultPower(next, desired.faultModel);
+    const restored = powerOf(next) - chain.total;
+    if (chain.total >= quorum && restored < quorum - chain.fault && !lapse(members, next, desired)) return next;
+  }
+  return undefined;
+}

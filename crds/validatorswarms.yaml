@@ -3357,6 +3357,9 @@ spec:
                                 format: int64
                                 minimum: 0
                                 maximum: 9007199254740991
+                              blueBarred:
+                                description: Whether the seat cannot return to its blue identity, because its green was replaced since.
+                                type: boolean
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - seat

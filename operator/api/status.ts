@@ -217,6 +217,9 @@ const greenRollout = z.strictObject({
       seat: name().meta({ description: "Seat." }),
       blue: count().meta({ description: "Generation of the blue identity, to which the seat can return." }),
       green: count().meta({ description: "Generation of the green identity." }),
+      blueBarred: z.boolean().optional().meta({
+        description: "Whether the seat cannot return to its blue identity, because its green was replaced since.",
+      }),
     }),
     ["seat"],
     200,

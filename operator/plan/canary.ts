@@ -174,7 +174,8 @@ function unreadyFor({ seats, desired, snapshot, memory, now }: Facts, chain: Cha
   const window = windowWait(desired, now);
   if (window !== undefined) return window;
   const open = seats.filter(
-    ({ id, plan, holder }) => plan && (holder?.pod?.revision !== desired.podRevision || chain.voting.get(id) !== "yes"),
+    ({ id, plan, holder, member }) =>
+      plan && (holder?.pod?.revision !== desired.podRevision || !member?.power || chain.voting.get(id) !== "yes"),
   );
   return open.length === 0
     ? undefined

@@ -1,11 +1,12 @@
 /** What the operator does about members whose power the chain took for equivocation. */
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import type { Desired } from "./desired.ts";
 import { converge } from "./exploration/converge.ts";
-import { planFor } from "./exploration/operator.ts";
+import { progress, time } from "./exploration/events.ts";
+import { perFirst, planFor } from "./exploration/operator.ts";
 import { running, specOf } from "./exploration/scenes.ts";
 import { viewOf } from "./exploration/view.ts";
-import { copy, keysFor, type Scene, type World } from "./exploration/world.ts";
+import { copy, edit, keysFor, type Scene, type World } from "./exploration/world.ts";
 
 const sceneOf = (...specs: readonly Desired[]): Scene => ({
   name: "conviction",
@@ -16,13 +17,18 @@ const sceneOf = (...specs: readonly Desired[]): Scene => ({
 });
 
 /** A swarm that ran by the scene's first spec, whose seats were then convicted. The last spec is in force. */
-function convicted(scene: Scene, ...seats: readonly string[]): World {
-  const world = copy(running(scene));
+const convicted = (scene: Scene, ...seats: readonly string[]): World => ({
+  ...convict(running(scene), ...seats),
+  spec: scene.specs.length - 1,
+});
+
+function convict(before: World, ...seats: readonly string[]): World {
+  const world = copy(before);
   if (!world.chain) throw new Error("the swarm runs");
   const { current } = world.chain;
   const members = current.members.map((member) => (seats.includes(member.id) ? { ...member, power: 0 } : member));
   world.chain.current = { ...current, epoch: current.epoch + 1, members };
-  return { ...world, spec: scene.specs.length - 1 };
+  return world;
 }
 
 /** The sets through which the swarm goes until it matches its spec: power by key. */
@@ -33,6 +39,26 @@ function setsFrom(world: World, scene: Scene): readonly Record<string, number>[]
   return outcome.worlds.map(({ chain }) =>
     Object.fromEntries(chain?.current.members.map(({ blsKey, power }) => [blsKey, power]) ?? []),
   );
+}
+
+/** Lets the operator work by the spec until the condition holds, or nothing changes. The chain must refuse nothing. */
+function goOn(from: World, spec: number, scene: Scene, until: (world: World) => boolean = () => false): World {
+  let world = { ...from, spec };
+  for (let round = 0; round < 400 && !until(world); round += 1) {
+    const planned = planFor(world, scene);
+    const act = perFirst(world, planned, planned.actions.length, scene, false);
+    const next = act.changed ? act.next : (progress(world, scene)[0] ?? time(world)[0])?.next;
+    if (!next) break;
+    expect([act.breach, next.chain?.refused]).toEqual([undefined, []]);
+    world = next;
+  }
+  return world;
+}
+
+/** The seat's identity and power. */
+function holder({ chain }: World, seat: string): string {
+  const member = chain?.current.members.find(({ id }) => id === seat);
+  return `${member?.blsKey.slice(-2)} ${member?.power}`;
 }
 
 function said(world: World, scene: Scene) {
@@ -97,4 +123,93 @@ test("another institution's convicted member is not dropped by a step of scaling
   const { claims, waits } = said(convicted(scene, "b"), scene);
   expect(claims).toEqual([]);
   expect(waits).toContain("GovernanceNeeded: The chain took the power of b");
+});
+
+test("a lost seat's successor waits while the chain would refuse it, and holds up no convicted seat", () => {
+  const spec = specOf([12, 12, 12, 12, 12, 12, 12], 7, { requiredRegions: { r1: 1 } });
+  const scene = sceneOf(spec, { ...spec, replaced: ["s-r1-0-g1"] });
+  const world = convicted(scene, "s-r1-0");
+  for (const volume of edit(world, 3).volumes) volume.verdict = "retired";
+  const waiting = goOn(world, 0, scene);
+  expect(said(waiting, scene).waits).toContain("RegionWithoutPower");
+  const mended = goOn(waiting, 1, scene);
+  expect([holder(mended, "s-r1-0"), holder(mended, "s-r3-0")]).toEqual(["g2 12", "g2 12"]);
+});
+
+test("a convicted seat gets a little power first, when the members that vote would be no quorum with more", () => {
+  const spec = specOf([12, 12, 12, 12, 12], 5, { requiredRegions: { r1: 1 } });
+  const scene = sceneOf(spec, { ...spec, replaced: ["s-r1-0-g1"] });
+  const world = convicted(scene, "s-r1-0");
+  for (const volume of edit(world, 3).volumes) volume.verdict = "retired";
+  const mended = goOn(world, 1, scene);
+  expect([holder(mended, "s-r1-0"), holder(mended, "s-r3-0")]).toEqual(["g2 12", "g2 12"]);
+});
+
+test("an operator that may not give power back still replaces lost seats at once", () => {
+  const spec = specOf([12, 12, 12, 12], 8);
+  const scene = sceneOf(spec, { ...spec, replaced: ["s-r1-0-g1"] });
+  const asked = goOn(
+    convicted(scene, "s-r1-0"),
+    1,
+    scene,
+    ({ chain }) => chain?.mempool[0]?.body.kind === "set-members",
+  );
+  const refused = copy(asked);
+  refused.chain?.refused.push(refused.chain.mempool.pop()?.id ?? "");
+  const world = perFirst(refused, planFor(refused, scene), 9, scene, false).next;
+  Object.assign(edit(world, 3).volumes[0] ?? {}, { verdict: "retired" });
+  let next = world;
+  // No time passes here, so the pause after the refusal lasts.
+  for (let round = 0; round < 40; round += 1) {
+    const act = perFirst(next, planFor(next, scene), 9, scene, false);
+    next = act.changed ? act.next : (progress(next, scene)[0]?.next ?? next);
+  }
+  expect([holder(next, "s-r1-0"), holder(next, "s-r3-0")]).toEqual(["g1 0", "g2 6"]);
+});
+
+test("no canary begins beside a convicted seat", () => {
+  const canary = { trial: "t", terms: "", seats: 1, revision: "a w", promotedRevision: "b", duration: 1, analysis: [] };
+  const spec = specOf([12, 12, 12, 12], 8);
+  const scene = sceneOf(spec, { ...spec, canary });
+  expect(planFor(convicted(scene), scene).status.memory.canary).toBeDefined();
+  expect(planFor(convicted(scene, "s-r2-1"), scene).status.memory.canary).toBeUndefined();
+});
+
+describe.each([
+  ["its region has another seat", specOf([12, 12, 12, 12], 8), 6],
+  ["settlement waits for it alone", specOf([12, 12, 12, 12, 12], 5, { requiredRegions: { r1: 1 } }), 12],
+])("a seat is convicted during a blue-green rollout, and %s", (_, spec, power) => {
+  const seat = "s-r1-0";
+  const blue: Desired = { ...spec, rollout: { ...spec.rollout, strategy: "BlueGreen" } };
+  const green = { ...blue, podRevision: "b" };
+  const sceneWith = (replaced: string) =>
+    sceneOf(blue, green, { ...green, replaced: [replaced] }, { ...blue, replaced: [replaced] });
+  const isAt = (stage: string) => (world: World) => world.memory?.rollout?.stage === stage && !world.permit;
+  const volumes = ({ regions }: World) => regions.flatMap((region) => region.volumes.map(({ name }) => name));
+
+  test("no seat moves before it is replaced, and the rollback does not return to the convicted key", () => {
+    const scene = sceneWith(`${seat}-g1`);
+    const waiting = goOn(convict(goOn(running(scene), 1, scene, isAt("Shadowing")), seat), 1, scene);
+    expect(waiting.chain?.formerKeys).toEqual([]);
+    const promoted = goOn(waiting, 2, scene, isAt("Promoted"));
+    expect(holder(promoted, seat)).toBe(`g2 ${power}`);
+    expect(holder(goOn(promoted, 3, scene), seat)).toBe(`g3 ${power}`);
+  });
+
+  test("a rollback keeps the convicted green and its volume until a person has it replaced", () => {
+    const scene = sceneWith(`${seat}-g2`);
+    const waiting = goOn(convict(goOn(running(scene), 1, scene, isAt("Promoted")), seat), 0, scene);
+    expect(holder(waiting, seat)).toBe("g2 0");
+    expect(volumes(waiting)).toContain(`${seat}-g2`);
+    const back = goOn(waiting, 3, scene);
+    expect([holder(back, seat), back.memory?.rollout]).toEqual([`g3 ${power}`, undefined]);
+  });
+
+  test("after the promotion, a rollback returns to no key from before the conviction", () => {
+    const scene = sceneWith(`${seat}-g2`);
+    const promoted = goOn(running(scene), 1, scene, isAt("Promoted"));
+    const replaced = goOn(convict(promoted, seat), 2, scene, (world) => holder(world, seat) === `g3 ${power}`);
+    const back = goOn(goOn(replaced, 2, scene, isAt("Promoted")), 3, scene);
+    expect([holder(back, seat), back.memory?.rollout]).toEqual([`g4 ${power}`, undefined]);
+  });
 });

@@ -33,7 +33,7 @@ export function planConvictions(facts: Facts): readonly Decision[] {
     ];
   const wanted = seats.filter(({ plan, member }) => plan && member?.power === 0);
   const blocked = wanted.flatMap((seat) => hurdle(facts, chain, seat) ?? []);
-  return blocked.length > 0 ? blocked : [chainBusy(facts, chain, true) ?? restore(facts, chain, wanted)];
+  return blocked.length > 0 ? blocked : [chainBusy(facts, chain) ?? restore(facts, chain, wanted)];
 }
 
 /** Says what a person has to do about a convicted seat that is not being replaced yet. */
@@ -45,13 +45,14 @@ function hurdle(facts: Facts, chain: Chain, seat: Seat): Decision | undefined {
   const { id, orphaned, candidate } = seat;
   if (!orphaned) return wait("Membership", seatConvicted, convictionSentence(seat));
   if (!candidate) return wait("Membership", "KeysMissing", `${id} has no new identity yet.`);
-  return chainBusy(facts, chain, true) ?? admit(facts, chain, candidate) ?? caughtUp(chain, candidate);
+  return chainBusy(facts, chain) ?? admit(facts, chain, candidate) ?? caughtUp(chain, candidate);
 }
 
 function restore(facts: Facts, chain: Chain, seats: readonly Seat[]): Decision {
   const convicted = convictedIn(chain).map(({ id }) => id);
   const what = convicted.join(", ");
-  const next = largestNextSet(facts, chain, seats);
+  // When too few vote for any next set, the permit says so.
+  const next = largestNextSet(facts, chain, seats, chain.available) ?? largestNextSet(facts, chain, seats, chain.total);
   if (!next)
     return wait(
       "Membership",
@@ -68,7 +69,7 @@ function restore(facts: Facts, chain: Chain, seats: readonly Seat[]): Decision {
   return membershipClaim({
     topic: "Repair",
     epoch: chain.epoch,
-    what: `convicted ${what}`,
+    what: `${what} to ${powerOf(next) - chain.total}`,
     seats: convicted,
     identities: seats.flatMap(({ candidate, holder }) => [candidate?.name ?? [], holder?.name ?? []].flat()),
     power: movedPower(chain.current.members, next),
@@ -80,9 +81,14 @@ function restore(facts: Facts, chain: Chain, seats: readonly Seat[]): Decision {
 
 /**
  * The set in which successors have their seats' whole power, or half of it, a quarter and so on: the most that leaves
- * the others a quorum, and that the chain grants at once. Scaling adds the rest.
+ * the others' `voting` power a quorum, and that the chain grants at once. Scaling adds the rest.
  */
-function largestNextSet({ desired }: Facts, chain: Chain, seats: readonly Seat[]): readonly SetMember[] | undefined {
+function largestNextSet(
+  { desired }: Facts,
+  chain: Chain,
+  seats: readonly Seat[],
+  voting: number,
+): readonly SetMember[] | undefined {
   const { members } = chain.current;
   const most = Math.max(1, ...seats.map(({ plan }) => plan?.power ?? 0));
   for (let limit = most; limit >= 1; limit = Math.floor(limit / 2)) {
@@ -95,7 +101,7 @@ function largestNextSet({ desired }: Facts, chain: Chain, seats: readonly Seat[]
     });
     const quorum = powerOf(next) - faultPower(next, desired.faultModel);
     const restored = powerOf(next) - chain.total;
-    if (chain.total >= quorum && restored < quorum - chain.fault && !lapse(members, next, desired)) return next;
+    if (voting >= quorum && restored < quorum - chain.fault && !lapse(members, next, desired)) return next;
   }
   return undefined;
 }

@@ -1,6 +1,6 @@
 /** Sorts the snapshot: identities with their objects, seats with their holders, and losses with their countdowns. */
 import { blueName, greenName, isBlue, isGreen, isSuccessor } from "./blue-green/memory.ts";
-import { type Chain, freshReports, reachable, readChain } from "./chain.ts";
+import { type Chain, convictedIn, freshReports, reachable, readChain } from "./chain.ts";
 import type { Desired } from "./desired.ts";
 import { type Layout, type SeatPlan, solve } from "./placement.ts";
 import type {
@@ -149,8 +149,8 @@ function collectIdentities(
 export const isGivenUp = ({ loss }: Identity): boolean => loss?.due === true && loss.why !== "replaced";
 
 /**
- * Marks greens of a rollout that goes back as lost: those whose blue is gone, so that a new identity takes the seat,
- * and those without a seat, which never get one.
+ * Marks greens of a rollout that goes back as lost: those whose blue is gone or barred, so that a new identity takes
+ * the seat, and those without a seat, which never get one. A convicted green waits for a person instead.
  */
 function withForsaken(
   identities: readonly Identity[],
@@ -161,7 +161,9 @@ function withForsaken(
   const { rollout, lost } = memory;
   if (rollout?.stage !== "RollingBack") return identities;
   const there = new Set(identities.filter((each) => !isGivenUp(each)).map(({ name }) => name));
-  const forsaken = new Set(rollout.seats.filter((pair) => !there.has(blueName(pair))).map(greenName));
+  const convicted = chain ? convictedIn(chain).map(({ id }) => id) : [];
+  const alone = rollout.seats.filter((pair) => pair.blueBarred || !there.has(blueName(pair)));
+  const forsaken = new Set(alone.filter(({ seat }) => !convicted.includes(seat)).map(greenName));
   return identities.map((each) => {
     const isNew = isGreen(memory, each) || isSuccessor(memory, each);
     if (!isNew || each.loss?.why === "volume-gone") return each;

@@ -75,8 +75,13 @@ export function chainBusy(facts: Facts, chain: Chain, urgent = false): Decision 
       );
 }
 
-/** Whether the chain refused an urgent request. Then all of them wait, or two would be refused in turns for ever. */
+/**
+ * Whether the chain refused an urgent request. Then all of them wait, or two would be refused in turns for ever. Power
+ * for a convicted seat is not urgent: an operator without the authority for it is refused every time.
+ */
 function wasUrgent({ seats, memory: { rollout } }: Facts, { identities }: RefusedTransaction): boolean {
+  if (seats.some(({ member, candidate }) => member?.power === 0 && identities.includes(candidate?.name ?? "")))
+    return false;
   const successors = seats.flatMap(({ orphaned, candidate }) => (orphaned && candidate ? [candidate.name] : []));
   const blues = rollout?.stage === "RollingBack" ? rollout.seats.map(blueName) : [];
   return [...successors, ...blues].some((name) => identities.includes(name));

@@ -204,6 +204,16 @@ const rules: readonly Rule[] = [
       message: `Fresh reports cover ${chain.reporting} of the ${chain.quorum} power that a quorum needs: the operator disturbs no validator until more of them answer.`,
     };
   },
+  function theChainAllowsARotation(_, { current }, { transaction }) {
+    if (transaction?.body.kind !== "rotate-seat") return undefined;
+    const held = (region: string) => powerOf(current.members.filter((member) => member.region === region));
+    const [short] = Object.entries(current.requiredRegions).find(([region, least]) => held(region) < least) ?? [];
+    if (short === undefined) return undefined;
+    return {
+      reason: "RegionWithoutPower",
+      message: `The chain gives no seat new keys until region ${short} has the power back that a conviction took.`,
+    };
+  },
   function theRestIsAQuorum(facts, chain, claim) {
     if (claim.transaction || isDown(facts, chain, claim)) return undefined;
     const left = certain(

@@ -144,14 +144,14 @@ describe("a good release within its rollback window", () => {
     const region = edit(world, 0);
     const pod = region.pods.find((each) => each.name === "s-r0-0-g2");
     for (const node of region.nodes) if (node.name === pod?.node) node.state = state;
-    // The successor runs the same release, and can go back with the others.
+    // The successor runs the same release. The chain does not let its seat return to the blue.
     const replaced = worldsWith(world, wanted);
     expect(stages(replaced)).toEqual(["Promoted", "-"]);
     expect([holders(last(replaced)), revisions(last(replaced))]).toEqual([
       ["g3", "g2", "g2", "g2"],
       ["b", "b", "b", "b"],
     ]);
-    expect(holders(last(worldsWith(at("Promoted", replaced), 0)))).toEqual(["g1", "g1", "g1", "g1"]);
+    expect(holders(last(worldsWith(at("Promoted", replaced), 0)))).toEqual(["g4", "g1", "g1", "g1"]);
   });
 
   test("goes back if a seat stays silent on a good node, and not if it has no node", () => {

@@ -25,6 +25,11 @@ export interface Pair {
   /** Generation of the last holder that was not a green. */
   readonly blue: number;
   readonly green: number;
+  /**
+   * Set once a successor has taken the seat from the green. The chain lets a seat return only to the keys that it had
+   * last, so a rollback needs a new identity.
+   */
+  readonly blueBarred?: boolean | undefined;
 }
 
 export interface Failure {

@@ -3,6 +3,7 @@
  * decides on the stage; every act that takes power or changes the chain is a claim on the one permit.
  */
 import type { Chain } from "../chain.ts";
+import { seatConvicted } from "../convictions.ts";
 import { act, type Decision, wait } from "../decisions.ts";
 import { byName, type Facts, type Identity, isGivenUp } from "../facts.ts";
 import { admission, caughtUp, chainBusy, membershipClaim } from "../membership.ts";
@@ -118,6 +119,8 @@ const ordered = (seats: readonly GreenSeat[]) =>
 /** Rotates one seat after the other, each once all greens in seats vote and the analysis does not object. */
 function promote(facts: Facts, chain: Chain, rollout: GreenRollout): readonly Decision[] {
   const seats = ordered(greenSeats(facts, rollout));
+  const convicted = seats.find(({ power }) => power === 0);
+  if (convicted) return [afterConviction(convicted)];
   const next = seats.find(({ moved }) => !moved);
   const moved = seats.filter((each) => each.moved);
   const silent = moved.filter(({ seat }) => chain.voting.get(seat.id) !== "yes");
@@ -168,11 +171,12 @@ function rollBack(facts: Facts, chain: Chain, rollout: GreenRollout): readonly D
     (a, b) => weight(chain, a) - weight(chain, b),
   );
   const decisions = moved.map((each) => {
-    if (!each.blue || isGivenUp(each.blue))
+    if (each.power === 0) return afterConviction(each);
+    if (!each.blue || isGivenUp(each.blue) || each.pair.blueBarred)
       return wait(
         "BlueGreen",
         "BlueLost",
-        `${why} The former identity of ${each.pair.seat} is lost, and is being replaced.`,
+        `${why} The former identity of ${each.pair.seat} is lost or cannot return, and is being replaced.`,
       );
     const words = `${why} ${each.blue.name} takes ${each.pair.seat} back; ${moved.length} seats are left to go back.`;
     return rotation(facts, chain, each, each.blue, { reason: rollout.failure?.reason ?? "RolledBack", words });
@@ -180,6 +184,11 @@ function rollBack(facts: Facts, chain: Chain, rollout: GreenRollout): readonly D
   const claims = decisions.filter(({ kind }) => kind === "claim");
   return claims.length > 0 ? claims : decisions.slice(0, 1);
 }
+
+/** A rotation would hand on a seat without power, or lead back to the convicted key (`../convictions.ts`). */
+const afterConviction = ({ seat }: GreenSeat): Decision =>
+  wait("BlueGreen", seatConvicted, `The rollout goes on once the convicted identity of ${seat.id} is replaced.`);
+
 const weight = (chain: Chain, { seat }: GreenSeat) =>
   ({ no: 0, unknown: 1, yes: 2 })[chain.voting.get(seat.id) ?? "unknown"];
 

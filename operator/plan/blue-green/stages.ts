@@ -204,7 +204,9 @@ function look(facts: Facts, chain: Chain, rollout: GreenRollout): GreenRollout {
   const pairs = rollout.seats.map((pair): Pair => {
     const holder = facts.seats.find(({ id }) => id === pair.seat)?.holder;
     if (!holder || holder.generation === pair.green) return pair;
-    return { ...pair, [isSuccessor(facts.memory, holder) ? "green" : "blue"]: holder.generation };
+    return isSuccessor(facts.memory, holder)
+      ? { ...pair, green: holder.generation, blueBarred: true }
+      : { seat: pair.seat, blue: holder.generation, green: pair.green };
   });
   const following = seats.flatMap(({ green, seat, moved }) =>
     green && (moved ? chain.voting.get(seat.id) === "yes" : caughtUp(chain, green) === undefined) ? [green.name] : [],

@@ -2,7 +2,7 @@
 import type { GreenRollout } from "../blue-green/memory.ts";
 import type { CanaryTrial } from "../snapshot.ts";
 import { mayEvict } from "./budgets.ts";
-import { execute } from "./perform.ts";
+import { execute, isForbidden, keysAfter } from "./perform.ts";
 import { elsewhere, votingPower } from "./voting.ts";
 import {
   copy,
@@ -207,8 +207,10 @@ function chainProgress(world: World, scene: Scene): readonly Event[] {
   if (chain.mempool.length === 0) return epochEnds(world);
   return [
     event(world, "progress", `the chain takes up ${chain.mempool[0]?.id}`, ({ chain: next }) => {
-      next?.mempool.shift();
-      if (next && set) next.pending = set;
+      const transaction = next?.mempool.shift();
+      if (!next || !transaction || !set) return undefined;
+      if (isForbidden(chain, set)) next.refused.push(transaction.id);
+      else Object.assign(next, keysAfter(chain, set), { pending: set });
       return undefined;
     }),
   ];

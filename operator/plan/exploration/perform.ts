@@ -35,7 +35,15 @@ export function perform(world: World, action: Action): Performed {
       return did;
     case "write-genesis":
       if (world.chain) return refused;
-      world.chain = { genesis: action.set, current: action.set, pending: undefined, mempool: [], refused: [] };
+      world.chain = {
+        genesis: action.set,
+        current: action.set,
+        pending: undefined,
+        mempool: [],
+        refused: [],
+        formerKeys: [],
+        predecessors: [],
+      };
       return did;
     case "take-permit":
       if (world.permit || versionOf(world.permit) !== action.version) return refused;
@@ -167,6 +175,30 @@ function mayVote({ chain, deleting }: World, key: string): boolean {
     sets.some(({ blsKey }) => blsKey === key) ||
     live.some((transaction) => JSON.stringify(transaction).includes(`"${key}"`))
   );
+}
+
+/** Whether the ledger refuses the set: it brings back a key that may not return, or a required region lacks power. */
+export function isForbidden({ mempool, formerKeys, predecessors }: ModelChain, next: ValidatorSet): boolean {
+  const kind = mempool[0]?.body.kind;
+  if (kind !== "rotate-seat" && kind !== "set-members") return false;
+  const barred = formerKeys.filter((key) => kind === "set-members" || !predecessors.includes(key));
+  const held = (region: string) =>
+    next.members.reduce((sum, each) => sum + (each.region === region ? each.power : 0), 0);
+  return (
+    next.members.some(({ blsKey }) => barred.includes(blsKey)) ||
+    Object.entries(next.requiredRegions).some(([region, least]) => held(region) < least)
+  );
+}
+
+/** The keys that the chain remembers once the oldest transaction has made the set. */
+export function keysAfter(chain: ModelChain, next: ValidatorSet): Pick<ModelChain, "formerKeys" | "predecessors"> {
+  const body = chain.mempool[0]?.body;
+  const keys = [...chain.formerKeys, ...chain.current.members.map(({ blsKey }) => blsKey)];
+  const predecessors =
+    body?.kind === "rotate-seat"
+      ? [...chain.predecessors.filter((key) => !key.includes(`${body.seat}-g`)), body.currentKey].sort()
+      : chain.predecessors;
+  return { formerKeys: keys.filter((key) => next.members.every(({ blsKey }) => blsKey !== key)).sort(), predecessors };
 }
 
 /** The set that the oldest transaction makes; undefined when the transaction is not of this epoch. */

@@ -127,6 +127,10 @@ export interface ModelChain {
   mempool: Transaction[];
   /** Ids of transactions refused in this epoch. */
   refused: string[];
+  /** Keys that have left the set, sorted. */
+  formerKeys: readonly string[];
+  /** The former keys to which their seats may return, sorted: the one that each seat's last rotation replaced. */
+  predecessors: readonly string[];
 }
 
 /**
@@ -281,6 +285,7 @@ export function canonical(world: World, roles: ReadonlyMap<string, string>): str
       followed.filter((identity) => identity.includes(mark)),
       unwell.filter(({ identity }) => identity.includes(mark)),
       chain && [chain.genesis, chain.current, chain.pending].map((set) => set && shareOf(set, region.name)),
+      chain && [chain.formerKeys, chain.predecessors].map((keys) => keys.filter((key) => key.includes(mark))),
     ]).replaceAll(region.name, "*");
     const seen = mentioned.map((name) => (name === region.name ? "*" : "r")).join("");
     return { name: region.name, text: `${roles.get(region.name)} ${textOf(region)} ${its} ${seen}` };

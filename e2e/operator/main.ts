@@ -12,7 +12,7 @@ import { random as randomFrom } from "../../operator/plan/exploration/walks.ts";
 import { elapse, machineTime, patient, within } from "../machine-speed.ts";
 import { createScenarios } from "../scenarios.ts";
 import { createMachine, isSettled, type Running, readSwarm, type Seen, swarm } from "./machine.ts";
-import { convict, equivocate } from "./thief.ts";
+import { convict, equivocate } from "./testing/thief.ts";
 import { lastVotes, votesAfter } from "./votes.ts";
 
 const portBase = 23_000;

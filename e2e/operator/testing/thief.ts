@@ -2,16 +2,16 @@
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { createClient } from "@connectrpc/connect";
-import { arrayAt, numberAt, type StoredObject, textAt } from "../../operator/kube/objects.ts";
-import { createSession } from "../../proto/session.ts";
-import { AdminService } from "../../proto/validator/v1/validator_pb.js";
-import { validatorTransport } from "../../proto/validator-transport.ts";
-import { toHex } from "../../validator/codec/bytes.ts";
-import { digest, epoch, seatIndex, view } from "../../validator/consensus/types.ts";
-import { blsSigner } from "../../validator/crypto/bls.ts";
-import { evidenceOf } from "../../validator/ledger/evidence.ts";
-import { createNodeDisk } from "../../validator/storage/node-disk.ts";
-import { loadSecret } from "../../validator/storage/vault.ts";
+import { arrayAt, numberAt, type StoredObject, textAt } from "../../../operator/kube/objects.ts";
+import { createSession } from "../../../proto/session.ts";
+import { AdminService } from "../../../proto/validator/v1/validator_pb.js";
+import { validatorTransport } from "../../../proto/validator-transport.ts";
+import { toHex } from "../../../validator/codec/bytes.ts";
+import { digest, epoch, seatIndex, view } from "../../../validator/consensus/types.ts";
+import { blsSigner } from "../../../validator/crypto/bls.ts";
+import { evidenceOf } from "../../../validator/ledger/evidence.ts";
+import { createNodeDisk } from "../../../validator/storage/node-disk.ts";
+import { loadSecret } from "../../../validator/storage/vault.ts";
 
 /** Signs votes for two blocks in one view with the volume's key, and returns the evidence of it. */
 export async function equivocate(volume: string, chain: string): Promise<Uint8Array> {

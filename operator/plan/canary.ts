@@ -3,11 +3,13 @@
  * seats are written before a pod is restarted, and measurements are kept there too, so that the trial survives a
  * restart of the operator. Only evidence promotes the overrides; any other end sends the seats back to the spec.
  */
+
 import { judge, type Tally, type Verdict, withWindow } from "../analysis/judge.ts";
 import { type Chain, reachable } from "./chain.ts";
 import { type Decision, wait } from "./decisions.ts";
 import type { DesiredCanary } from "./desired.ts";
 import type { Facts, Identity, Seat } from "./facts.ts";
+import { regionPower } from "./placement.ts";
 import type { CanaryOutcome, CanaryTrial } from "./snapshot.ts";
 import { timeText } from "./time.ts";
 import { windowWait } from "./windows.ts";
@@ -193,7 +195,7 @@ function choose({ seats, desired }: Facts, chain: Chain, canary: DesiredCanary):
   const covered = (seat: Seat) => {
     const region = seat.plan?.region ?? "";
     const least = chain.current.requiredRegions[region] ?? 0;
-    const held = chain.current.members.reduce((sum, each) => (each.region === region ? sum + each.power : sum), 0);
+    const held = regionPower(chain.current.members, region);
     return desired.allowSettlementPause || held - power([...inRegion(region), seat]) >= least;
   };
   const fits = (seat: Seat) =>

@@ -4,7 +4,7 @@
  */
 import { type Chain, convictedIn } from "./chain.ts";
 import { type Decision, wait } from "./decisions.ts";
-import type { Facts, Identity, Seat } from "./facts.ts";
+import { type Facts, type Identity, isConvicted, type Seat } from "./facts.ts";
 import { admit, caughtUp, chainBusy, membershipClaim } from "./membership.ts";
 import { faultPower, lapse, powerOf } from "./placement.ts";
 import { setMembersBody } from "./scale.ts";
@@ -31,7 +31,7 @@ export function planConvictions(facts: Facts): readonly Decision[] {
         `The chain took the power of ${elsewhere.id} for equivocation. No other power changes hands until the governance keys have given that seat new keys or removed it.`,
       ),
     ];
-  const wanted = seats.filter(({ plan, member }) => plan && member?.power === 0);
+  const wanted = seats.filter((seat) => seat.plan && isConvicted(seat));
   const blocked = wanted.flatMap((seat) => hurdle(facts, chain, seat) ?? []);
   return blocked.length > 0 ? blocked : [chainBusy(facts, chain) ?? restore(facts, chain, wanted)];
 }

@@ -6,7 +6,7 @@
 import type { Chain } from "./chain.ts";
 import { act, type Decision } from "./decisions.ts";
 import type { Facts } from "./facts.ts";
-import { byZone, powerOf } from "./placement.ts";
+import { byZone, powerOf, regionPower } from "./placement.ts";
 import type { Budget, SetMember } from "./snapshot.ts";
 
 /**
@@ -72,7 +72,7 @@ function mostWithin(members: readonly SetMember[], power: number): number {
 function spareOf({ desired }: Facts, { current }: Chain, region: string): number | undefined {
   const least = current.requiredRegions[region];
   if (desired.allowSettlementPause || least === undefined || current.degradedRegions.includes(region)) return undefined;
-  return powerOf(current.members.filter((member) => member.region === region)) - least;
+  return regionPower(current.members, region) - least;
 }
 
 function mostByCoverage(facts: Facts, chain: Chain, free: readonly SetMember[]): number {

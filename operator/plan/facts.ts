@@ -145,6 +145,9 @@ function collectIdentities(
     .toSorted((a, b) => byName(a.seat, b.seat) || a.generation - b.generation);
 }
 
+/** Whether the chain has taken the seat's power for equivocation. */
+export const isConvicted = ({ member }: Seat): boolean => member?.power === 0;
+
 /** Whether the identity is not waited for any more. One that is merely to be replaced serves until then. */
 export const isGivenUp = ({ loss }: Identity): boolean => loss?.due === true && loss.why !== "replaced";
 
@@ -282,7 +285,7 @@ function describeSeat(
  * the others are back. Convicted seats have no power to lose, and change hands together.
  */
 function onePerTime(seats: readonly Seat[]): readonly Seat[] {
-  const orphans = seats.filter(({ orphaned, member }) => orphaned && member?.power !== 0);
+  const orphans = seats.filter((seat) => seat.orphaned && !isConvicted(seat));
   const lost = orphans.filter(({ holder }) => holder?.loss?.why !== "replaced");
   const open = lost.length > 0 ? lost : orphans;
   const first = open.find(({ candidate }) => candidate) ?? open[0];

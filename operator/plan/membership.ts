@@ -5,7 +5,7 @@
 import { blueName } from "./blue-green/memory.ts";
 import type { Chain } from "./chain.ts";
 import { type Decision, type Topic, wait } from "./decisions.ts";
-import { type Facts, type Identity, isKept } from "./facts.ts";
+import { type Facts, type Identity, isConvicted, isKept } from "./facts.ts";
 import type { RefusedTransaction, SetLearner, SetMember } from "./snapshot.ts";
 import { timeText } from "./time.ts";
 import type { TransactionBody } from "./transactions.ts";
@@ -80,8 +80,7 @@ export function chainBusy(facts: Facts, chain: Chain, urgent = false): Decision 
  * for a convicted seat is not urgent: an operator without the authority for it is refused every time.
  */
 function wasUrgent({ seats, memory: { rollout } }: Facts, { identities }: RefusedTransaction): boolean {
-  if (seats.some(({ member, candidate }) => member?.power === 0 && identities.includes(candidate?.name ?? "")))
-    return false;
+  if (seats.filter(isConvicted).some(({ candidate }) => identities.includes(candidate?.name ?? ""))) return false;
   const successors = seats.flatMap(({ orphaned, candidate }) => (orphaned && candidate ? [candidate.name] : []));
   const blues = rollout?.stage === "RollingBack" ? rollout.seats.map(blueName) : [];
   return [...successors, ...blues].some((name) => identities.includes(name));

@@ -10,7 +10,7 @@ import { type Chain, convictedIn, freshReports, reportFreshness } from "./chain.
 import type { Decision } from "./decisions.ts";
 import type { Facts } from "./facts.ts";
 import { heightOf } from "./membership.ts";
-import { byZone, faultPower, powerOf } from "./placement.ts";
+import { byZone, faultPower, powerOf, regionPower } from "./placement.ts";
 import { isBroken, isOutdated } from "./rollout.ts";
 import type { Claimed, Permit, RefusedTransaction, SetMember } from "./snapshot.ts";
 import { movedPower } from "./steps.ts";
@@ -206,8 +206,8 @@ const rules: readonly Rule[] = [
   },
   function theChainAllowsARotation(_, { current }, { transaction }) {
     if (transaction?.body.kind !== "rotate-seat") return undefined;
-    const held = (region: string) => powerOf(current.members.filter((member) => member.region === region));
-    const [short] = Object.entries(current.requiredRegions).find(([region, least]) => held(region) < least) ?? [];
+    const required = Object.entries(current.requiredRegions);
+    const [short] = required.find(([region, least]) => regionPower(current.members, region) < least) ?? [];
     if (short === undefined) return undefined;
     return {
       reason: "RegionWithoutPower",

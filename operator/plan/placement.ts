@@ -36,6 +36,10 @@ interface Zoned {
 export const powerOf = (members: readonly { readonly power: number }[]): number =>
   members.reduce((sum, { power }) => sum + power, 0);
 
+/** Power that the members hold in the region. */
+export const regionPower = (members: readonly Weighed[], region: string): number =>
+  powerOf(members.filter((member) => member.region === region));
+
 /** F of these powers, in whole units. */
 export function faultPower(members: readonly { readonly power: number }[], faultModel: FaultModel): number {
   return totals(

@@ -6,7 +6,7 @@ import { lossSentence } from "./bootstrap.ts";
 import type { Chain } from "./chain.ts";
 import { reachable } from "./chain.ts";
 import { act, type Decision, wait } from "./decisions.ts";
-import { type Facts, type Identity, isGivenUp, isKept, type Seat } from "./facts.ts";
+import { type Facts, type Identity, isConvicted, isGivenUp, isKept, type Seat } from "./facts.ts";
 import { admit, caughtUp, chainBusy, membershipClaim } from "./membership.ts";
 import { powerOf } from "./placement.ts";
 import type { Pod, Snapshot } from "./snapshot.ts";
@@ -109,7 +109,7 @@ export function planReplacements(facts: Facts): readonly Decision[] {
     ...waiting,
     ...orphans.flatMap((seat): readonly Decision[] => {
       // A convicted seat gets its keys together with its power (`convictions.ts`).
-      if (seat.member?.power === 0) return [];
+      if (isConvicted(seat)) return [];
       if (!seat.wanting)
         return [wait("Repair", "OneAtATime", `${lossSentence(seat)} Another seat is being replaced first.`)];
       return seat.candidate ? replace(facts, chain, seat, seat.candidate) : [];

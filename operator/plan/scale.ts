@@ -8,6 +8,7 @@ import { type Desired, splitPower } from "./desired.ts";
 import { wayAround } from "./detour.ts";
 import { type Facts, type Identity, type Seat, unknownZones } from "./facts.ts";
 import { admit, caughtUp, chainBusy, membershipClaim } from "./membership.ts";
+import { regionPower } from "./placement.ts";
 import type { SetMember } from "./snapshot.ts";
 import { type Change, differing, movedPower, stepTowards } from "./steps.ts";
 import type { MemberChange, TransactionBody } from "./transactions.ts";
@@ -164,10 +165,9 @@ function requiredNow(
   required: Readonly<Record<string, number>>,
   members: readonly SetMember[],
 ): Record<string, number> {
-  const held = (region: string) => members.reduce((sum, each) => (each.region === region ? sum + each.power : sum), 0);
   return Object.fromEntries(
     Object.entries(required)
-      .filter(([region, least]) => held(region) >= least)
+      .filter(([region, least]) => regionPower(members, region) >= least)
       .toSorted(([a], [b]) => (a < b ? -1 : 1)),
   );
 }

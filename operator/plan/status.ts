@@ -9,7 +9,7 @@ import type { Chain } from "./chain.ts";
 import { convictionSentence, seatConvicted } from "./convictions.ts";
 import type { Decision, Topic } from "./decisions.ts";
 import { evictionsOf } from "./evictions.ts";
-import { type Facts, type Seat, unknownZones } from "./facts.ts";
+import { type Facts, isConvicted, type Seat, unknownZones } from "./facts.ts";
 import { refusalOf } from "./permit.ts";
 import { faultPower, regionPowers } from "./placement.ts";
 import { admissionNeeded } from "./repair.ts";
@@ -243,7 +243,7 @@ function genesis({ snapshot, desired }: Facts): Finding {
 
 /** Says that a seat here has lost its power; undefined when none has. */
 function conviction({ seats }: Facts): Finding | undefined {
-  const convicted = seats.filter(({ member }) => member?.power === 0);
+  const convicted = seats.filter(isConvicted);
   const [seat] = [...convicted.filter(({ orphaned }) => !orphaned), ...convicted];
   if (!seat) return undefined;
   const replaced = `The chain took the power of ${seat.id} for equivocation. It comes back with the seat's new identity.`;

@@ -2,7 +2,8 @@
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { createClient } from "@connectrpc/connect";
-import { arrayAt, numberAt, type StoredObject, textAt } from "../../../operator/kube/objects.ts";
+import type { StoredObject } from "../../../operator/kube/objects.ts";
+import { portAddress } from "../../../operator/objects/pod.ts";
 import { createSession } from "../../../proto/session.ts";
 import { AdminService } from "../../../proto/validator/v1/validator_pb.js";
 import { validatorTransport } from "../../../proto/validator-transport.ts";
@@ -29,10 +30,8 @@ export async function equivocate(volume: string, chain: string): Promise<Uint8Ar
 }
 
 /** Submits evidence to a validator's pod on this machine, and resolves when that validator has executed it. */
-export async function convict({ spec }: StoredObject, transaction: Uint8Array): Promise<void> {
-  const [container] = arrayAt(spec, "containers");
-  const rpc = arrayAt(container, "ports").find((port) => textAt(port, "name") === "rpc");
-  const url = `http://127.0.0.1:${numberAt(rpc, "containerPort")}`;
+export async function convict(pod: StoredObject, transaction: Uint8Array): Promise<void> {
+  const url = `http://${portAddress(pod, "rpc")}`;
   const session = createSession(url, () => ({}));
   const admin = createClient(AdminService, validatorTransport(url, session, 2 ** 20));
   try {

@@ -5,7 +5,7 @@
 import type { Chain } from "../chain.ts";
 import { seatConvicted } from "../convictions.ts";
 import { act, type Decision, wait } from "../decisions.ts";
-import { byName, type Facts, type Identity, isGivenUp } from "../facts.ts";
+import { byName, type Facts, type Identity, isConvicted, isGivenUp } from "../facts.ts";
 import { admission, caughtUp, chainBusy, membershipClaim } from "../membership.ts";
 import { timeText } from "../time.ts";
 import { gatewaysWait } from "./gateways.ts";
@@ -119,7 +119,7 @@ const ordered = (seats: readonly GreenSeat[]) =>
 /** Rotates one seat after the other, each once all greens in seats vote and the analysis does not object. */
 function promote(facts: Facts, chain: Chain, rollout: GreenRollout): readonly Decision[] {
   const seats = ordered(greenSeats(facts, rollout));
-  const convicted = seats.find(({ power }) => power === 0);
+  const convicted = seats.find(({ seat }) => isConvicted(seat));
   if (convicted) return [afterConviction(convicted)];
   const next = seats.find(({ moved }) => !moved);
   const moved = seats.filter((each) => each.moved);
@@ -171,7 +171,7 @@ function rollBack(facts: Facts, chain: Chain, rollout: GreenRollout): readonly D
     (a, b) => weight(chain, a) - weight(chain, b),
   );
   const decisions = moved.map((each) => {
-    if (each.power === 0) return afterConviction(each);
+    if (isConvicted(each.seat)) return afterConviction(each);
     if (!each.blue || isGivenUp(each.blue) || each.pair.blueBarred)
       return wait(
         "BlueGreen",

@@ -27,7 +27,7 @@ export function createProgress(): Progress {
       if (fact.kind === "acknowledged") {
         acknowledged.add(fact.message);
         if (!settled.has(fact.message)) open.add(fact.message);
-      } else if (fact.kind === "settled") {
+      } else if (fact.kind === "settled" && fact.messages.length > 0) {
         newest = Math.max(newest, fact.height);
         for (const { hash } of fact.messages) {
           settled.set(hash, fact.height);

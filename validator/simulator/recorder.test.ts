@@ -21,3 +21,14 @@ test("members that pass on or commit evidence have proof, also when a faulty mem
   await world.until(() => story().includes("commits"), 5_000);
   expect(story()).toEqual([`evidence against ${faulty}`, "commits", `evidence against ${faulty}`]);
 });
+
+test("every settled block is recorded, also one in which no message has an outcome", async () => {
+  const world = createWorld(drawScenario(7, { strategies: ["old-copy"], members: 4 }), createTrace(), () => {});
+  for (const node of world.swarm.nodes.keys()) await world.start(node);
+  const [witness] = world.correct;
+  const heights = () =>
+    world.recorder.facts.flatMap((fact) => (fact.kind === "settled" && fact.node === witness ? [fact.height] : []));
+
+  await world.until(() => heights().length >= 2, 10_000);
+  expect(heights().slice(0, 2)).toEqual([1, 2]);
+});

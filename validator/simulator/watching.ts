@@ -93,7 +93,7 @@ export function createWatching(options: WatchingOptions) {
           if (!alive()) return;
           from = block.height + 1;
           told.set(node, block.height);
-          if (block.messages.length === 0) continue;
+          // A block without messages is recorded too: it may have batches, and then the checker waits for it to settle.
           recorder.note({
             kind: "settled",
             node,

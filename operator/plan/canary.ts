@@ -3,7 +3,6 @@
  * seats are written before a pod is restarted, and measurements are kept there too, so that the trial survives a
  * restart of the operator. Only evidence promotes the overrides; any other end sends the seats back to the spec.
  */
-
 import { judge, type Tally, type Verdict, withWindow } from "../analysis/judge.ts";
 import { type Chain, reachable } from "./chain.ts";
 import { type Decision, wait } from "./decisions.ts";

@@ -4,11 +4,15 @@ import { drawScenario } from "./scenario.ts";
 import { createTrace } from "./trace.ts";
 import { createWorld } from "./world.ts";
 
+async function startedWorld() {
+  const world = createWorld(drawScenario(7, { strategies: ["old-copy"], members: 4 }), createTrace(), () => {});
+  for (const node of world.swarm.nodes.keys()) await world.start(node);
+  return world;
+}
+
 test("members that pass on or commit evidence have proof, also when a faulty member found it", async () => {
-  const scenario = drawScenario(7, { strategies: ["old-copy"], members: 4 });
-  const world = createWorld(scenario, createTrace(), () => {});
-  const { swarm, recorder } = world;
-  for (const node of swarm.nodes.keys()) await world.start(node);
+  const world = await startedWorld();
+  const { scenario, swarm, recorder } = world;
   const [faulty = -1] = scenario.faulty.keys();
   const [witness] = world.correct;
   const story = () =>
@@ -23,8 +27,7 @@ test("members that pass on or commit evidence have proof, also when a faulty mem
 });
 
 test("every settled block is recorded, also one in which no message has an outcome", async () => {
-  const world = createWorld(drawScenario(7, { strategies: ["old-copy"], members: 4 }), createTrace(), () => {});
-  for (const node of world.swarm.nodes.keys()) await world.start(node);
+  const world = await startedWorld();
   const [witness] = world.correct;
   const heights = () =>
     world.recorder.facts.flatMap((fact) => (fact.kind === "settled" && fact.node === witness ? [fact.height] : []));

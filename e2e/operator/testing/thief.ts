@@ -7,10 +7,9 @@ import { portAddress } from "../../../operator/objects/pod.ts";
 import { createSession } from "../../../proto/session.ts";
 import { AdminService } from "../../../proto/validator/v1/validator_pb.js";
 import { validatorTransport } from "../../../proto/validator-transport.ts";
-import { toHex } from "../../../validator/codec/bytes.ts";
-import { digest, epoch, seatIndex, view } from "../../../validator/consensus/types.ts";
+import { digest } from "../../../validator/consensus/types.ts";
 import { blsSigner } from "../../../validator/crypto/bls.ts";
-import { evidenceOf } from "../../../validator/ledger/evidence.ts";
+import { equivocationOf } from "../../../validator/driver/testing/requests.ts";
 import { createNodeDisk } from "../../../validator/storage/node-disk.ts";
 import { loadSecret } from "../../../validator/storage/vault.ts";
 
@@ -19,14 +18,7 @@ export async function equivocate(volume: string, chain: string): Promise<Uint8Ar
   const path = join(volume, "identity/bls.key");
   const key = await loadSecret(createNodeDisk(volume), path, false, () => new Uint8Array());
   if (key.kind === "fault") throw new Error(`${path}: ${key.fault.message}`);
-  const [bls, chainId] = [blsSigner(key.secret), digest(chain)];
-  const vote = (byte: string) => {
-    const ballot = { kind: "notarize", epoch: epoch(0), view: view(1), block: digest(byte.repeat(32)) } as const;
-    return { ...ballot, signer: seatIndex(0), signature: bls.signBallot({ chainId }, ballot) };
-  };
-  const evidence = evidenceOf(chainId, { blsKey: toHex(bls.publicKey) }, vote("aa"), vote("bb"));
-  if (!evidence) throw new Error("the votes do not contradict each other");
-  return evidence.bytes;
+  return equivocationOf(blsSigner(key.secret), digest(chain)).bytes;
 }
 
 /** Submits evidence to a validator's pod on this machine, and resolves when that validator has executed it. */

@@ -1,9 +1,10 @@
 /** Builds governance transactions that anybody entitled can make any number of, and evidence. */
 import { bytesToHex } from "@noble/hashes/utils.js";
-import type { GovernanceTransaction } from "../../consensus/types.ts";
+import type { Digest, GovernanceTransaction } from "../../consensus/types.ts";
 import { digest, epoch, seatIndex, view } from "../../consensus/types.ts";
+import type { BlsSigner } from "../../crypto/bls.ts";
 import { ed25519Signer } from "../../crypto/ed25519.ts";
-import { evidenceTransaction } from "../../ledger/evidence.ts";
+import { evidenceOf } from "../../ledger/evidence.ts";
 import { buildInstitutionTransaction } from "../../ledger/governance.ts";
 import { seeded } from "./messages.ts";
 import type { Swarm } from "./swarm.ts";
@@ -19,15 +20,16 @@ export function rotation(swarm: Swarm, institution: number, number: number): Gov
 
 /** Returns evidence that the member notarized two blocks in the first view of an epoch. */
 export function evidenceAgainst(swarm: Swarm, seat: number, at = 0): GovernanceTransaction {
-  const { chainId, members } = swarm.genesisConfig;
+  return equivocationOf(swarm.signersOf(seat).bls, swarm.genesisConfig.chainId, at);
+}
+
+/** Signs such votes with the key, and returns the evidence. It names the key, so the votes' seat does not matter. */
+export function equivocationOf(bls: BlsSigner, chainId: Digest, at = 0): GovernanceTransaction {
   const vote = (byte: string) => {
     const ballot = { kind: "notarize", epoch: epoch(at), view: view(1), block: digest(byte.repeat(32)) } as const;
-    const signature = swarm.signersOf(seat).bls.signBallot({ chainId }, ballot);
-    return { ...ballot, signer: seatIndex(seat), signature };
+    return { ...ballot, signer: seatIndex(0), signature: bls.signBallot({ chainId }, ballot) };
   };
-  const member = members[seat];
-  const votes = { kind: "conflicting-votes", first: vote("aa"), second: vote("bb") } as const;
-  const evidence = member && evidenceTransaction(chainId, member, votes);
-  if (!evidence) throw new Error(`no member ${seat}`);
+  const evidence = evidenceOf(chainId, { blsKey: bytesToHex(bls.publicKey) }, vote("aa"), vote("bb"));
+  if (!evidence) throw new Error("the votes do not contradict each other");
   return evidence;
 }

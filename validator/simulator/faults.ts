@@ -173,13 +173,33 @@ export function strike(world: HostileWorld): void {
   }
 }
 
-/** Ends all faults that `strike` began, and corrects the clocks. */
+/**
+ * Makes a disk fail for up to 50 ms at one write in twenty. Faults between rounds seldom begin in the middle of work
+ * with several writes, such as taking a checkpoint.
+ */
+export function makeDiskFlaky(world: HostileWorld): void {
+  const { random, schedule } = world.swarm.world;
+  const node = world.newcomer ?? pick(world, nodes(world)) ?? 0;
+  const disk = world.swarm.nodes[node]?.disk;
+  if (!disk) return;
+  disk.beforeWrite = () => {
+    if (disk.failing || random() >= 0.05) return;
+    disk.failing = random() < 0.5 ? "no-space" : "input-output";
+    schedule(50 * random(), () => {
+      disk.failing = undefined;
+    });
+  };
+  world.tell(`disk of ${node} fails now and then`);
+}
+
+/** Ends all faults of this file, and corrects the clocks. */
 export async function healAll(world: HostileWorld): Promise<void> {
   world.swarm.network.heal();
   world.spareAll();
   for (const node of world.swarm.nodes) {
     node.disk.failing = undefined;
     node.disk.failsSync = undefined;
+    node.disk.beforeWrite = undefined;
     node.syncDelay = 0;
     node.clock.setRight();
   }

@@ -5,7 +5,7 @@
  * bound of virtual time.
  */
 import { checkAll, checkSafety } from "./checkers/all.ts";
-import { healAll, strike } from "./faults.ts";
+import { healAll, makeDiskFlaky, strike } from "./faults.ts";
 import type { History, Violation } from "./history.ts";
 import { createOwnersWork } from "./owners.ts";
 import { createProgress, type Progress } from "./progress.ts";
@@ -85,6 +85,7 @@ async function hostile(world: HostileWorld): Promise<void> {
   const { random } = swarm.world;
   for (const node of swarm.nodes.keys()) if (node !== world.newcomer) await world.start(node);
   if (scenario.aged) await age(world);
+  if (scenario.flakyDisk) makeDiskFlaky(world);
   const moveZone = createZoneMoves(world);
   const ownersWork = createOwnersWork(world);
   for (const [index, node] of swarm.nodes.entries()) node.syncDelay = scenario.syncDelays[index] ?? 0;

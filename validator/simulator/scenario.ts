@@ -40,6 +40,8 @@ export interface Scenario {
   readonly owned: boolean;
   /** True if members keep audit trails. */
   readonly trails: boolean;
+  /** True if a disk fails for moments at random writes during the hostile phase: the newcomer's, if there is one. */
+  readonly flakyDisk: boolean;
 }
 
 /** Values fixed by the caller. The rest is drawn. */
@@ -85,6 +87,7 @@ export function drawScenario(seed: number, options: ScenarioOptions = {}): Scena
     rounds,
     owned: generator(seed ^ 0x0e4)() < 0.25,
     trails: generator(seed ^ 0x7a11)() < 0.1,
+    flakyDisk: generator(seed ^ 0xf1a4)() < 0.2,
   };
   // The value may also be after the last round, when everything has healed.
   const newcomer = random() < 0.4 ? Math.floor((rounds + 1) * random()) : undefined;

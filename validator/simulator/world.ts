@@ -1,7 +1,7 @@
 /** Builds the world of a scenario: drivers on simulated ports, shells around the faulty ones, all recorded. */
 import { seatIndex } from "../consensus/types.ts";
 import type { MessageOptions } from "../driver/testing/messages.ts";
-import { createSwarm, type Swarm } from "../driver/testing/swarm.ts";
+import { createSwarm, isDiskFailure, type Swarm } from "../driver/testing/swarm.ts";
 import { describe } from "../signing/record.ts";
 import { createClients } from "./clients.ts";
 import { createDiskFaults } from "./disk-faults.ts";
@@ -202,8 +202,7 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       tell(`${node} cannot start: ${reason}`);
-      if (isCorrect && !/no-space|input-output/.test(reason))
-        breaks("volume", `${node} cannot open its volume: ${reason}`);
+      if (isCorrect && !isDiskFailure(error)) breaks("volume", `${node} cannot open its volume: ${reason}`);
     }
   }
 

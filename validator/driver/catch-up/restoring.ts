@@ -108,7 +108,7 @@ export function createRestoring(options: RestoringOptions): (peer: PeerName, abo
   /** Moves to a checkpoint of a later epoch: writes it to disk, from which the process restarts as after a crash. */
   async function cross(fetched: FetchedCheckpoint): Promise<void> {
     // Stores the handovers too, so that this member can serve them.
-    for (const { epoch, bytes } of fetched.handovers) await store.saveHandover(epoch, bytes);
+    for (const { epoch, bytes } of fetched.handovers) await guard.retry(() => store.saveHandover(epoch, bytes));
     await install(fetched);
   }
 

@@ -148,6 +148,9 @@ const sizesOf = ({ segmentBytes = 1 << 18, batchGrace = 1_024 }: SwarmOptions) =
 /** Returns what clients' clocks tell, whatever validators' do: ms since the Unix epoch. */
 const rightTime = (world: SimWorld) => Math.floor(simEpochMs + world.now());
 
+/** Returns whether a start failed only because the disk cannot be written now. */
+export const isDiskFailure = (error: unknown): boolean => /no-space|input-output/.test(String(error));
+
 export function createSwarm(options: SwarmOptions): Swarm {
   const world = createSimWorld(options.seed);
   const network = createSimNetwork(world);
@@ -271,8 +274,8 @@ export function createSwarm(options: SwarmOptions): Swarm {
         crash(index);
         const starting = startNode(index);
         const next = node.life;
-        // It may be killed while it starts.
-        starting.catch((error: unknown) => node.life === next && node.failures.push(error));
+        // It may be killed while it starts, and stays down if its disk fails then.
+        starting.catch((error: unknown) => node.life === next && !isDiskFailure(error) && node.failures.push(error));
       },
       onRetired: ({ message }) => {
         if (!alive()) return;

@@ -18,6 +18,8 @@ export interface SimDisk extends Disk {
   failing: "no-space" | "input-output" | undefined;
   /** Called before each sync with the file's path until it returns true: that sync fails. Undefined from then on. */
   failsSync: ((path: string) => boolean) | undefined;
+  /** Called with the path before each write or sync. It may set `failing`, so that this one is the first to fail. */
+  beforeWrite: ((path: string) => void) | undefined;
   /** Capacity in bytes. */
   capacity: number;
   readonly used: number;
@@ -60,6 +62,10 @@ function build(
     new DiskError(kind, path, `simulated ${kind}`);
   const used = () => [...names.values()].reduce((sum, node) => sum + node.size, 0);
   const touch = (path: string) => {
+    disk.beforeWrite?.(path);
+    count(path);
+  };
+  const count = (path: string) => {
     if (operations >= disk.stopAt) throw fail("other", path);
     operations++;
     if (disk.failing) throw fail(disk.failing, path);
@@ -77,6 +83,7 @@ function build(
       },
       append: async (chunks) => {
         alive(path, opened);
+        disk.beforeWrite?.(path);
         const bytes = Buffer.concat(chunks);
         const room = disk.capacity === Number.POSITIVE_INFINITY ? disk.capacity : Math.max(0, disk.capacity - used());
         const failing = disk.failing ?? (bytes.length > room ? "no-space" : undefined);
@@ -90,10 +97,11 @@ function build(
       },
       sync: async () => {
         alive(path, opened);
+        disk.beforeWrite?.(path);
         const fails = disk.failsSync?.(path) === true;
         if (fails) disk.failsSync = undefined;
         if (fails || disk.failing) losePages(node);
-        touch(path);
+        count(path);
         if (fails) throw fail("input-output", path);
         makeDurable(node);
         await Promise.resolve();
@@ -123,6 +131,7 @@ function build(
   const disk: SimDisk = {
     failing: undefined,
     failsSync: undefined,
+    beforeWrite: undefined,
     capacity,
     stopAt: Number.POSITIVE_INFINITY,
     get operations() {

@@ -145,6 +145,41 @@ test("a push that is tried again and again carries nothing private to who has le
 const hasPrivate = (swarm: Swarm, index: number, bytes: Uint8Array) =>
   swarm.nodes[index]?.store?.hasPrivate(toHex(messageHash(bytes))) === true;
 
+test("who has not heard yet that it joined a zone does not count as a holder there", async () => {
+  let isBehind = true;
+  const swarm = createSwarm({
+    seed: 46,
+    zones: before,
+    port(index, port) {
+      const isDeaf = () => index === 3 && isBehind;
+      return {
+        ...port,
+        onBroadcast: (handler) => port.onBroadcast((from, bytes) => void (isDeaf() || handler(from, bytes))),
+        request: (peer, ...rest) => port.request(isDeaf() ? "nobody" : peer, ...rest),
+      };
+    },
+  });
+  await swarm.startAll();
+  await moveZone(swarm);
+  await swarm.until(() => [0, 1, 2].every((i) => epochOf(swarm, i) === 1), 20_000);
+  // The maker is a third of the zone, so acceptance depends on the member that is behind.
+  swarm.crash(1);
+  const bytes = swarm.message(message);
+  let whenAccepted: { readonly hasPrivate: boolean } | undefined;
+  void swarm
+    .driver(0)
+    .services.submit(bytes, swarm.privateOf(message), "")
+    .then(({ kind }) => {
+      if (kind === "accepted") whenAccepted = { hasPrivate: hasPrivate(swarm, 3, bytes) };
+    });
+  await swarm.world.runFor(100);
+  expect([epochOf(swarm, 3), whenAccepted]).toEqual([0, undefined]);
+  isBehind = false;
+  await swarm.until(() => whenAccepted !== undefined, 20_000);
+  expect(whenAccepted).toEqual({ hasPrivate: true });
+  expect(swarm.network.penalties).toEqual([]);
+});
+
 test("who joins a zone signs for its payments that are not settled yet only with their private payloads", async () => {
   const swarm = createSwarm({ seed: 44, zones: before });
   await swarm.startAll();

@@ -43,6 +43,8 @@ export type Fact = { readonly at: number } & (
   | { readonly kind: "payload-missing"; readonly node: number; readonly block: Digest; readonly batch: Digest }
   /** The member sent a vote or proposal that a power cut at that moment would have made it forget. */
   | { readonly kind: "not-durable"; readonly node: number; readonly statement: string }
+  /** The member answered a push, which says that it holds all of it, without having this message's private payload. */
+  | { readonly kind: "private-dropped"; readonly node: number; readonly message: string }
   /** The world has healed, and the member lacks the private payload of a new message of its zone. */
   | { readonly kind: "private-missing"; readonly node: number; readonly message: string }
   /**

@@ -70,6 +70,8 @@ function describeFact(fact: Fact): string {
       return `${fact.node} has lost batch ${short(fact.batch)} of block ${short(fact.block)}`;
     case "not-durable":
       return `${fact.node} has sent what its disk lacks, ${fact.statement}`;
+    case "private-dropped":
+      return `${fact.node} answers a push without the private payload of ${short(fact.message)}`;
     case "private-missing":
       return `${fact.node} lacks the private payload of ${short(fact.message)}`;
     case "accused":

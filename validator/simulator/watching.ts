@@ -1,11 +1,12 @@
 /** Records what correct members execute, settle and keep, according to their own services. */
 import { toHex } from "../codec/bytes.ts";
+import { decodeBatchPush } from "../codec/exchange.ts";
 import type { Digest } from "../consensus/types.ts";
 import type { Swarm } from "../driver/testing/swarm.ts";
 import { outcomesOf } from "../ledger/rows.ts";
 import type { Recorder } from "./recorder.ts";
 import { isInZone } from "./residency.ts";
-import type { Written } from "./written.ts";
+import { privatesIn, type Written } from "./written.ts";
 
 /** Shortest time without all payments until votes may lack them, ms: the core's second, less the steps between. */
 const longEnough = 900;
@@ -80,6 +81,16 @@ export function createWatching(options: WatchingOptions) {
       for (const each of missing) recorder.note({ kind: "payload-missing", node, ...each });
   }
 
+  /** Checks, when a member answers a push, that it has those private payloads of the batch that the push brought. */
+  function checkAnswered(node: number, bytes: Uint8Array): void {
+    const push = decodeBatchPush(bytes);
+    const store = swarm.nodes[node]?.store;
+    if (!store || push.kind === "refused") return;
+    const lacking = push.value.privates.map(({ message }) => toHex(message)).filter((name) => !store.hasPrivate(name));
+    for (const message of lacking)
+      if (privatesIn(push.value.batch).includes(message)) recorder.note({ kind: "private-dropped", node, message });
+  }
+
   /** Newest settled height recorded for each member. */
   const told = new Map<number, number>();
   async function follow(node: number): Promise<void> {
@@ -116,5 +127,5 @@ export function createWatching(options: WatchingOptions) {
     }
   }
 
-  return { noteExecuted, checkPayload, checkCovered, follow };
+  return { noteExecuted, checkPayload, checkCovered, checkAnswered, follow };
 }

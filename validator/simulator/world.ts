@@ -121,6 +121,12 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
             recorded.broadcast(bytes);
             if (alive() && doomed.delete(node)) swarm.world.schedule(0, () => crash(node));
           },
+          onRequest: (handler) =>
+            recorded.onRequest(async (from, protocol, bytes) => {
+              const answer = await handler(from, protocol, bytes);
+              if (protocol === "batch" && alive()) watching.checkAnswered(node, bytes);
+              return answer;
+            }),
         };
       }
       const seats = powers.map((_, seat) => seatIndex(seat));

@@ -22,7 +22,7 @@ function statementOf(entry: Entry): Said | undefined {
 }
 
 /** Returns the hashes of those messages of a batch that have private payloads, in hexadecimal. */
-function privatesIn(bytes: Uint8Array): readonly string[] {
+export function privatesIn(bytes: Uint8Array): readonly string[] {
   const batch = parseBatch(bytes);
   if (batch.kind === "refused") return [];
   const { messages, hashes } = batch.value;

@@ -32,6 +32,8 @@ export interface Batches {
   isHeld(digest: Digest): boolean;
   /** Returns the zone whose private parts of this batch are missing here; undefined if the batch or nothing is. */
   lacks(digest: Digest): string | undefined;
+  /** Returns whether the private part of a message is here. `message`: messageHash in hexadecimal. */
+  hasPrivate(message: string): boolean;
   /** Makes the batch and its private parts durable in one commit. A later call adds parts that were missing. */
   store(stored: StoredBatch, privates: readonly PrivatePart[]): Promise<void>;
   /** Reads a batch from memory or disk; undefined if it is not held. `of`: height of a final block with it. */
@@ -94,6 +96,7 @@ export function createBatches({ store, guard, limits, ownZone, held }: BatchesOp
   return {
     isHeld: (digest) => isHere(digest) && lacks(digest) === undefined,
     lacks: (digest) => (isHere(digest) ? lacks(digest) : undefined),
+    hasPrivate: (message) => store.hasPrivate(message),
     async store(stored, privates) {
       const { digest } = stored.batch;
       const pending = storing.get(digest);

@@ -15,6 +15,7 @@ const sealed: Sealed = { batch: buildBatch(samplePayments.header.zone, [samplePa
 interface Others {
   readonly batches: unknown;
   readonly clock?: unknown;
+  readonly membership?: unknown;
 }
 
 /** The first member, with a disk and a network of the test. */
@@ -50,6 +51,37 @@ test("a batch on its way to the disk is not held here, though a new epoch begins
   expect(isAccepted).toBe(false);
   isStored = true;
   disk.resolve();
+  await accepted;
+});
+
+test("the answer to a push without private payloads does not count for who joined the zone meanwhile", async () => {
+  let zone = [own];
+  const membership = () => {
+    const members = config.members.map((member) => ({ ...member, zones: zone.includes(member) ? ["EU"] : [] }));
+    return membershipOf({ ...config, members }, own?.peerKey ?? "", (key) => key);
+  };
+  const pushes: (() => void)[] = [];
+  const dissemination = disseminating({
+    membership,
+    network: {
+      request: async (peer) =>
+        peer === other?.peerKey ? new Promise((resolve) => pushes.push(() => resolve(answer))) : noAnswer,
+      broadcast: () => {},
+    },
+    batches: { isHeld: () => true, store: async () => {} },
+    feed: () => {},
+  });
+  let isAccepted = false;
+  const accepted = dissemination.spread({ ...sealed, zone: "EU" }).then(() => {
+    isAccepted = true;
+  });
+  zone = config.members.slice(0, 3);
+  dissemination.epochChanged();
+  const [answerWithout, answerWith] = pushes;
+  answerWithout?.();
+  await new Promise(setImmediate);
+  expect(isAccepted).toBe(false);
+  answerWith?.();
   await accepted;
 });
 

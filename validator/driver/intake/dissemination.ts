@@ -108,10 +108,12 @@ export function createDissemination(options: DisseminationOptions): Disseminatio
     if (to === undefined || !travelling.has(batch.digest) || entry.holders.has(to)) return;
     if (delay > firstRetryMs && entry.pausing.get(peer) !== bytes) return;
     entry.pausing.delete(peer);
-    const content = bytes(membership().inZone(to, zone));
-    const reply = await network.request(peer, "batch", content, limits.requestTimeoutMs);
+    const wasInside = membership().inZone(to, zone);
+    const reply = await network.request(peer, "batch", bytes(wasInside), limits.requestTimeoutMs);
     const seat = membership().seatOf(peer);
-    if (reply.kind === "ok" && seat !== undefined) return held(entry, seat);
+    // A member that has joined the zone meanwhile got no private payloads with this push.
+    if (reply.kind === "ok" && seat !== undefined && (wasInside || !membership().inZone(seat, zone)))
+      return held(entry, seat);
     entry.pausing.set(peer, bytes);
     clock.after(delay, () => void push(entry, peer, bytes, Math.min(2 * delay, longestRetryMs)));
   }

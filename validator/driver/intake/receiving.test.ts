@@ -29,6 +29,7 @@ function receiving(finalBatches = new Map(), changes: object = {}) {
     batches: {
       isHeld: () => stored > 0,
       lacks: () => undefined,
+      hasPrivate: () => stored > 0,
       async store() {
         stored += 1;
         wasComing = made.isComing(batch.digest);
@@ -126,6 +127,7 @@ test("a leader's account is not charged for a batch that comes after its block i
 const batchesIn = (memory: Map<Digest, StoredBatch>) => ({
   isHeld: (digest: Digest) => memory.has(digest),
   lacks: () => undefined,
+  hasPrivate: () => true,
   store: async (stored: StoredBatch) => void memory.set(stored.batch.digest, stored),
   recent: (digest: Digest) => memory.get(digest),
 });

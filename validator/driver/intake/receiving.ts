@@ -1,6 +1,6 @@
 /**
  * Takes batches from other members: checks them, makes them durable, tells the core. The answer to a push means that
- * the batch is durable here.
+ * the batch is durable here, with every private payload that the push brought.
  */
 
 import type { InTurns } from "../../../proto/turns.ts";
@@ -64,6 +64,7 @@ const dishonest = (reason: string): Received => ({ kind: "refused", reason, dish
 const later = (reason: string): Received => ({ kind: "refused", reason, dishonest: false });
 const tooMany = later("too many batches of this member wait for a block");
 const lacking = later("private payloads are missing");
+const notKept = later("private payloads that this member does not keep in its epoch");
 
 interface Read {
   readonly batch: Batch;
@@ -138,11 +139,14 @@ export function createReceiving(options: ReceivingOptions): Receiving {
       const batch = admitted(await inSteps(from, checkBatchInSteps(push.value.batch, sha256)), () => true, options);
       if ("kind" in batch) return batch;
       const { digest } = batch.batch;
-      if (batches.isHeld(digest)) {
-        feed({ kind: "batch-hinted", digest, holders: [from] });
-        return { kind: "held" };
+      const { privates } = push.value;
+      if (batches.isHeld(digest)) feed({ kind: "batch-hinted", digest, holders: [from] });
+      else {
+        const received = await take({ ...batch, payer }, privates, from);
+        if (received.kind === "refused") return received;
       }
-      return take({ ...batch, payer }, push.value.privates, from);
+      // The maker may be in another epoch, in which it counts this member as a holder in the zone.
+      return privates.every(({ message }) => batches.hasPrivate(toHex(message))) ? { kind: "held" } : notKept;
     },
     async fetched(push, isWanted, { payerOf, leaderOf }) {
       const batch = admitted(await inSteps(undefined, checkBatchInSteps(push.batch, sha256)), isWanted, options);

@@ -119,7 +119,8 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
           ...recorded,
           broadcast(bytes) {
             recorded.broadcast(bytes);
-            if (alive() && doomed.delete(node)) swarm.world.schedule(0, () => crash(node));
+            // The world may heal before this event, and then nobody would start the member again.
+            if (alive() && doomed.has(node)) swarm.world.schedule(0, () => doomed.delete(node) && crash(node));
           },
           onRequest: (handler) =>
             recorded.onRequest(async (from, protocol, bytes) => {

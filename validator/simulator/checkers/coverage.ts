@@ -4,9 +4,10 @@ import { type History, short, type Violation } from "../history.ts";
 /**
  * Most time until a final block has the signatures of its regions, virtual ms, and most final blocks after it meanwhile:
  * a violation exceeds both. A corrected clock takes 10 s. A region that never signs is left out after `suspectBlocks`, up
- * to 8, and these take long if a faulty member leads often.
+ * to 8, and these take long if a faulty member leads often. They also have to last `suspectAfter`, 1,500 ms, so a block
+ * that follows another sooner than `blockMs` counts only in part.
  */
-const mostWait = { ms: 15_000, blocks: 16 };
+const mostWait = { ms: 15_000, blocks: 16, blockMs: 1_500 / 8 };
 
 /** Each correct member of the zone gets the private payloads of a message that came to another one. */
 export function checkPrivates({ facts }: History): readonly Violation[] {
@@ -35,9 +36,14 @@ export function checkCoverage({ facts, blocks }: History, most = mostWait): read
   return [...final].flatMap(([height, { at, hasPayments }]) => {
     const from = Math.max(at, healed);
     const until = settled.get(height) ?? end;
-    const since = times.filter((time) => time > from && time < until).length;
-    if (!hasPayments || until - from <= most.ms || since <= most.blocks) return [];
-    const detail = `block ${height} waited ${(until - from).toFixed(0)} ms and ${since} blocks for the signatures of its regions`;
+    if (!hasPayments || until - from <= most.ms) return [];
+    const since = times.filter((time) => time > from && time < until);
+    const counted = since.reduce(
+      (sum, time, i) => sum + Math.min(1, (time - (since[i - 1] ?? from)) / most.blockMs),
+      0,
+    );
+    if (counted <= most.blocks) return [];
+    const detail = `block ${height} waited ${(until - from).toFixed(0)} ms and ${since.length} blocks for the signatures of its regions`;
     return [{ rule: "coverage", detail, at: from + most.ms }];
   });
 }

@@ -7,6 +7,14 @@ import { quickstart } from "./quickstart.ts";
 import { bodyOf, failureOf, part, type Session, versionOf } from "./server.ts";
 
 export function applying(session: () => Session): void {
+  requests(session);
+  ownership(session);
+  lists(session);
+  conditions(session);
+}
+
+/** When an apply is accepted, and when it writes. */
+function requests(session: () => Session): void {
   test("an apply creates, changes, and changes nothing the second time", async () => {
     const { apply, called } = session();
     const name = called("map");
@@ -19,6 +27,47 @@ export function applying(session: () => Session): void {
     expect(changed["data"]).toEqual({ a: "2" });
   });
 
+  test("preconditions: a version, a uid, and an object that must be there", async () => {
+    const { apply, called } = session();
+    const name = called("map");
+    const first = bodyOf(await apply(configMaps, name, { data: { a: "1" } }));
+    bodyOf(await apply(configMaps, name, { data: { a: "2" } }));
+    const stale = await apply(
+      configMaps,
+      name,
+      { data: { a: "3" } },
+      { metadata: { resourceVersion: versionOf(first) } },
+    );
+    expect(failureOf(stale)).toMatchObject({ status: 409, reason: "Conflict" });
+    const uid = "00000000-0000-4000-8000-000000000000";
+    const foreign = failureOf(await apply(configMaps, name, { data: { a: "3" } }, { metadata: { uid } }));
+    expect(foreign.status).toBe(422);
+    // A server may check twice and report the same cause twice.
+    expect(new Set(foreign.causes.map(({ field }) => field))).toEqual(new Set(["metadata.uid"]));
+    expect(classify(foreign)).toMatchObject({ kind: "conflict", conflict: { kind: "precondition" } });
+    const absent = await apply(configMaps, called("absent"), { data: {} }, { metadata: { uid } });
+    expect(failureOf(absent)).toMatchObject({ status: 409, reason: "Conflict" });
+  });
+
+  test("an apply needs a manager, a type, and entries that are told apart", async () => {
+    const { apply, called, send } = session();
+    const name = called("map");
+    const type = "application/apply-patch+yaml";
+    const body = { apiVersion: "v1", kind: "ConfigMap", metadata: { name } };
+    const nobody = await send("PATCH", configMaps, name, { body, type, query: { fieldManager: undefined } });
+    expect(failureOf(nobody)).toMatchObject({ status: 422 });
+    const untyped = await send("PATCH", configMaps, name, { body: { metadata: { name } }, type });
+    expect(failureOf(untyped).status).toBe(400);
+    const containers = [
+      { name: "one", image: "a" },
+      { name: "one", image: "b" },
+    ];
+    expect((await apply(pods, called("pod"), { spec: { containers } })).kind).toBe("failed");
+  });
+}
+
+/** Who owns a field, and what follows for other managers. */
+function ownership(session: () => Session): void {
   test("a field of somebody else is in the way unless it is taken by force", async () => {
     const { apply, called } = session();
     const name = called("map");
@@ -61,28 +110,6 @@ export function applying(session: () => Session): void {
     expect(left["data"]).toEqual({ a: "2", b: "1" });
   });
 
-  test("preconditions: a version, a uid, and an object that must be there", async () => {
-    const { apply, called } = session();
-    const name = called("map");
-    const first = bodyOf(await apply(configMaps, name, { data: { a: "1" } }));
-    bodyOf(await apply(configMaps, name, { data: { a: "2" } }));
-    const stale = await apply(
-      configMaps,
-      name,
-      { data: { a: "3" } },
-      { metadata: { resourceVersion: versionOf(first) } },
-    );
-    expect(failureOf(stale)).toMatchObject({ status: 409, reason: "Conflict" });
-    const uid = "00000000-0000-4000-8000-000000000000";
-    const foreign = failureOf(await apply(configMaps, name, { data: { a: "3" } }, { metadata: { uid } }));
-    expect(foreign.status).toBe(422);
-    // A server may check twice and report the same cause twice.
-    expect(new Set(foreign.causes.map(({ field }) => field))).toEqual(new Set(["metadata.uid"]));
-    expect(classify(foreign)).toMatchObject({ kind: "conflict", conflict: { kind: "precondition" } });
-    const absent = await apply(configMaps, called("absent"), { data: {} }, { metadata: { uid } });
-    expect(failureOf(absent)).toMatchObject({ status: 409, reason: "Conflict" });
-  });
-
   test("what a creation left alone, applies of the same manager set and take away", async () => {
     const { apply, called, create } = session();
     const name = called("map");
@@ -101,23 +128,10 @@ export function applying(session: () => Session): void {
     const free = await apply(configMaps, name, { data: {} }, { metadata: { resourceVersion: versionOf(taken) } });
     expect(part(bodyOf(free), "data")["permit"]).toBeUndefined();
   });
+}
 
-  test("an apply needs a manager, a type, and entries that are told apart", async () => {
-    const { apply, called, send } = session();
-    const name = called("map");
-    const type = "application/apply-patch+yaml";
-    const body = { apiVersion: "v1", kind: "ConfigMap", metadata: { name } };
-    const nobody = await send("PATCH", configMaps, name, { body, type, query: { fieldManager: undefined } });
-    expect(failureOf(nobody)).toMatchObject({ status: 422 });
-    const untyped = await send("PATCH", configMaps, name, { body: { metadata: { name } }, type });
-    expect(failureOf(untyped).status).toBe(400);
-    const containers = [
-      { name: "one", image: "a" },
-      { name: "one", image: "b" },
-    ];
-    expect((await apply(pods, called("pod"), { spec: { containers } })).kind).toBe("failed");
-  });
-
+/** Lists, whose entries are owned one by one. */
+function lists(session: () => Session): void {
   test("finalizers and owners are shared entry by entry", async () => {
     const { apply, called, merge, remove } = session();
     const name = called("map");
@@ -154,21 +168,42 @@ export function applying(session: () => Session): void {
     bodyOf(await remove(pods, name, { gracePeriodSeconds: 0 }));
   });
 
+  test("a list whose last entry goes is an empty one", async () => {
+    const { apply, called, create, remove } = session();
+    const name = called("vsw");
+    const { metadata: _, ...spec } = quickstart;
+    await create(validatorSwarms, name, spec);
+    const missed = { identity: "quickstart-0-g1", since: "2026-01-01T00:00:00Z", why: "node-unreachable" };
+    const seat = { seat: "quickstart-0", generation: 1, made: true };
+    const lost = async (entries: readonly object[]) => {
+      const status = { memory: { epoch: 0, seats: [seat], lost: entries } };
+      const body = bodyOf(await apply(validatorSwarms, name, { status }, { subresource: "status" }));
+      return part(part(body, "status"), "memory")["lost"];
+    };
+    expect(await lost([missed])).toEqual([missed]);
+    expect(await lost([])).toEqual([]);
+    bodyOf(await remove(validatorSwarms, name));
+  });
+}
+
+const condition = (type: string, status: string) => ({
+  type,
+  status,
+  reason: "Tested",
+  message: "A sentence.",
+  observedGeneration: 1,
+  lastTransitionTime: "2026-01-01T00:00:00Z",
+});
+
+/** The conditions of a status. */
+function conditions(session: () => Session): void {
   test("entries that are told apart come in the order of the latest apply", async () => {
     const { apply, called, create, remove } = session();
     const name = called("vsw");
     const { metadata: _, ...spec } = quickstart;
     await create(validatorSwarms, name, spec);
-    const condition = (type: string) => ({
-      type,
-      status: "True",
-      reason: "Tested",
-      message: "A sentence.",
-      observedGeneration: 1,
-      lastTransitionTime: "2026-01-01T00:00:00Z",
-    });
     const applied = async (types: readonly string[], manager = "first") => {
-      const status = { conditions: types.map(condition) };
+      const status = { conditions: types.map((type) => condition(type, "True")) };
       const body = bodyOf(await apply(validatorSwarms, name, { status }, { manager, subresource: "status" }));
       return arrayAt(part(body, "status"), "conditions").map((each) => textAt(each, "type"));
     };
@@ -194,37 +229,12 @@ export function applying(session: () => Session): void {
     bodyOf(await remove(validatorSwarms, name));
   });
 
-  test("a list whose last entry goes is an empty one", async () => {
-    const { apply, called, create, remove } = session();
-    const name = called("vsw");
-    const { metadata: _, ...spec } = quickstart;
-    await create(validatorSwarms, name, spec);
-    const missed = { identity: "quickstart-0-g1", since: "2026-01-01T00:00:00Z", why: "node-unreachable" };
-    const seat = { seat: "quickstart-0", generation: 1, made: true };
-    const lost = async (entries: readonly object[]) => {
-      const status = { memory: { epoch: 0, seats: [seat], lost: entries } };
-      const body = bodyOf(await apply(validatorSwarms, name, { status }, { subresource: "status" }));
-      return part(part(body, "status"), "memory")["lost"];
-    };
-    expect(await lost([missed])).toEqual([missed]);
-    expect(await lost([])).toEqual([]);
-    bodyOf(await remove(validatorSwarms, name));
-  });
-
   test("a status is applied by itself, its conditions one by one", async () => {
     const { apply, called, create, get, remove } = session();
     const name = called("vsw");
     const { metadata: _, ...spec } = quickstart;
     const made = await create(validatorSwarms, name, { ...spec, status: { replicas: 99 } });
     expect(made["status"]).toBeUndefined();
-    const condition = (type: string, status: string) => ({
-      type,
-      status,
-      reason: "Tested",
-      message: "A sentence.",
-      observedGeneration: 1,
-      lastTransitionTime: "2026-01-01T00:00:00Z",
-    });
     const report = (conditions: readonly object[], manager: string) =>
       apply(validatorSwarms, name, { status: { conditions } }, { manager, subresource: "status" });
     bodyOf(await report([condition("Ready", "False")], "first"));

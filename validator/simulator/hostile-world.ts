@@ -186,8 +186,10 @@ async function healed(world: HostileWorld, progress: Progress): Promise<void> {
   for (const node of members)
     world.recorder.note({ kind: "readiness", node, reason: status(node)?.notReady ?? "it is down" });
   // Balances are those of executed blocks, so they are compared once all of these are settled. A faulty member's payments
-  // may come at any time.
-  await world.until(() => correct.every((node) => status(node)?.executedHeight === height(node)), 10_000);
+  // may come at any time. A stream may wait for the disk, and deliver a block later than the status shows it.
+  const isExplained = (node: number) =>
+    status(node)?.executedHeight === height(node) && height(node) <= progress.streamed();
+  await world.until(() => correct.every(isExplained), 10_000);
   for (const node of correct) {
     const services = swarm.nodes[node]?.driver?.services;
     if (!services) continue;

@@ -8,6 +8,8 @@ export interface Progress {
   everywhere(members: readonly number[], settledHeight: (node: number) => number): boolean;
   /** Returns the height of the newest settled block with payments. */
   height(): number;
+  /** Returns the newest height that any member's settlement stream has delivered. */
+  streamed(): number;
   healedAt(): number;
   /** Returns when all members had caught up. */
   doneAt(): number;
@@ -19,11 +21,13 @@ export function createProgress(): Progress {
   /** Messages acknowledged and not settled yet. */
   const open = new Set<string>();
   let newest = 0;
+  let streamed = 0;
   let healedAt = 0;
   let doneAt = 0;
   let fresh: string | undefined;
   return {
     heard(fact) {
+      if (fact.kind === "settled") streamed = Math.max(streamed, fact.height);
       if (fact.kind === "acknowledged") {
         acknowledged.add(fact.message);
         if (!settled.has(fact.message)) open.add(fact.message);
@@ -45,6 +49,7 @@ export function createProgress(): Progress {
       settled.has(fresh) &&
       members.every((node) => settledHeight(node) >= newest),
     height: () => newest,
+    streamed: () => streamed,
     healedAt: () => healedAt,
     doneAt: () => doneAt,
   };

@@ -35,3 +35,20 @@ test("every settled block is recorded, also one in which no message has an outco
   await world.until(() => heights().length >= 2, 10_000);
   expect(heights().slice(0, 2)).toEqual([1, 2]);
 });
+
+test("a member's settled blocks are still recorded after it restarted itself for a later epoch", async () => {
+  const drawn = drawScenario(7, { strategies: ["old-copy"], members: 4 });
+  const parameters = { epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 };
+  const scenario = { ...drawn, parameters, newcomer: 0, segmentBytes: 1 << 12 };
+  const world = createWorld(scenario, createTrace(), () => {});
+  const { swarm, recorder, newcomer = -1 } = world;
+  for (const node of scenario.powers.keys()) await world.start(node);
+  const isOld = () => swarm.nodes.every(({ store }) => !store || store.lowestHeight > 15);
+  expect(await world.until(isOld, 60_000)).toBe(true);
+
+  await world.start(newcomer);
+  const first = swarm.nodes[newcomer]?.driver;
+  const hasSettled = () => recorder.facts.some((fact) => fact.kind === "settled" && fact.node === newcomer);
+  expect(await world.until(hasSettled, 3_000)).toBe(true);
+  expect(swarm.driver(newcomer) === first).toBe(false);
+}, 20_000);

@@ -15,8 +15,6 @@ export interface WatchingOptions {
   readonly swarm: Swarm;
   readonly recorder: Recorder;
   readonly written: Pick<Written, "privatesOf">;
-  /** Returns a function that tells whether the node's current process is still running. */
-  readonly living: (node: number) => () => boolean;
 }
 
 /**
@@ -39,7 +37,7 @@ function missingUpTo({ swarm, recorder, written }: WatchingOptions, node: number
 }
 
 export function createWatching(options: WatchingOptions) {
-  const { swarm, recorder, living } = options;
+  const { swarm, recorder } = options;
 
   function noteExecuted(node: number): void {
     const { driver } = swarm.nodes[node] ?? {};
@@ -87,16 +85,17 @@ export function createWatching(options: WatchingOptions) {
     const store = swarm.nodes[node]?.store;
     if (!store || push.kind === "refused") return;
     const lacking = push.value.privates.map(({ message }) => toHex(message)).filter((name) => !store.hasPrivate(name));
+    const needed = lacking.length > 0 ? privatesIn(push.value.batch) : [];
     for (const message of lacking)
-      if (privatesIn(push.value.batch).includes(message)) recorder.note({ kind: "private-dropped", node, message });
+      if (needed.includes(message)) recorder.note({ kind: "private-dropped", node, message });
   }
 
   /** Newest settled height recorded for each member. */
   const told = new Map<number, number>();
   async function follow(node: number): Promise<void> {
-    const alive = living(node);
     const { driver, store } = swarm.nodes[node] ?? {};
     if (!driver || !store) return;
+    const alive = () => swarm.nodes[node]?.driver === driver;
     let from = Math.max((told.get(node) ?? 0) + 1, store.lowestHeight, 1);
     while (alive()) {
       try {
@@ -118,8 +117,7 @@ export function createWatching(options: WatchingOptions) {
         }
         return;
       } catch (error) {
-        // A process that restarted by itself left this read behind.
-        if (!alive() || swarm.nodes[node]?.driver !== driver) return;
+        if (!alive()) return;
         if (!(error instanceof RangeError)) throw error;
         // A member that took a checkpoint lacks the blocks below it.
         from = Math.max(from + 1, store.lowestHeight);

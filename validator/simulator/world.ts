@@ -109,6 +109,8 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
       };
     },
     store: (node, store) => written.watch(node, store),
+    onStarted: (node) =>
+      correct.includes(node) && watching.follow(node).catch((error) => breaks("settlement-stream", String(error))),
     port(node, port) {
       const strategy = faulty.get(seatOf(node));
       if (!strategy) {
@@ -174,27 +176,12 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
     },
   );
   const clients = createClients({ swarm, recorder, correct, living });
-  const watching = createWatching({ swarm, recorder, written, living });
+  const watching = createWatching({ swarm, recorder, written });
   const diskFaults = createDiskFaults(swarm, tell);
-  if (scenario.divided) divideTwins();
+  if (scenario.divided) divideTwins(swarm, powers.length, twinned, newcomer);
 
   function tell(line: string): void {
     trace.tell(swarm.world.now(), line);
-  }
-
-  /** Lets each process of a twin reach only its own side. Correct members reach one process of it, and each other. */
-  function divideTwins(): void {
-    const side = (node: number) =>
-      node === newcomer ? undefined : node >= powers.length ? 1 : twinned.includes(node) ? 0 : undefined;
-    const nodeAt = (address: string) => Number(address.replace("node ", ""));
-    swarm.network.divide((a, b) => {
-      const [one, other] = [nodeAt(a), nodeAt(b)];
-      const [sideA, sideB] = [side(one), side(other)];
-      if (sideA === undefined && sideB === undefined) return false;
-      if (sideA !== undefined && sideB !== undefined) return sideA !== sideB;
-      const member = sideA === undefined ? one : other;
-      return (sideA ?? sideB) !== member % 2;
-    });
   }
 
   async function start(node: number): Promise<void> {
@@ -205,7 +192,6 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
     try {
       await swarm.start(node);
       if (faulty.get(seatOf(node))?.restores) diskFaults.copy(node);
-      if (isCorrect) void watching.follow(node).catch((error: unknown) => breaks("settlement-stream", String(error)));
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       tell(`${node} cannot start: ${reason}`);
@@ -283,4 +269,19 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
       facts: recorder.facts,
     }),
   };
+}
+
+/** Lets each process of a twin reach only its own side. Correct members reach one process of it, and each other. */
+function divideTwins(swarm: Swarm, seats: number, twinned: readonly number[], newcomer: number | undefined): void {
+  const side = (node: number) =>
+    node === newcomer ? undefined : node >= seats ? 1 : twinned.includes(node) ? 0 : undefined;
+  const nodeAt = (address: string) => Number(address.replace("node ", ""));
+  swarm.network.divide((a, b) => {
+    const [one, other] = [nodeAt(a), nodeAt(b)];
+    const [sideA, sideB] = [side(one), side(other)];
+    if (sideA === undefined && sideB === undefined) return false;
+    if (sideA !== undefined && sideB !== undefined) return sideA !== sideB;
+    const member = sideA === undefined ? one : other;
+    return (sideA ?? sideB) !== member % 2;
+  });
 }

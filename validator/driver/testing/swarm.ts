@@ -80,6 +80,8 @@ export interface SwarmOptions {
   readonly rehearseProtocol?: number;
   /** Receives each event of `Node.events` as it happens. */
   readonly observe?: (node: number, event: DriverEvent) => void;
+  /** Called whenever a node has a new driver, also after it restarted itself for a later epoch. */
+  readonly onStarted?: (node: number) => void;
   readonly faultModel?: "Byzantine" | "Crash";
   /** Region of each member; absent: one each. */
   readonly regions?: readonly string[];
@@ -248,8 +250,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
     const { clock } = node;
     node.store = opening.store;
     const store = options.store?.(index, opening.store) ?? opening.store;
-    let live: Driver | undefined;
-    await startDriver({
+    const live = await startDriver({
       clock,
       network: options.port?.(index, node.port) ?? node.port,
       store: options.keys ? Object.create(store, { keys: { value: options.keys(index, opening.store.keys) } }) : store,
@@ -282,10 +283,10 @@ export function createSwarm(options: SwarmOptions): Swarm {
         node.retired = message;
         crash(index);
       },
-    }).then((started) => {
-      live = started;
     });
-    if (alive()) node.driver = live;
+    if (!alive()) return;
+    node.driver = live;
+    options.onStarted?.(index);
   }
 
   /** Runs virtual time until the work is done: starting takes time if the disk is slow or execution yields. */

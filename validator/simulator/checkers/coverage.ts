@@ -1,13 +1,14 @@
 /** Checks that regions and residency zones have their payments, and do not keep others waiting for their signatures. */
+import { defaultParameters } from "../../consensus/parameters.ts";
 import { type History, short, type Violation } from "../history.ts";
 
 /**
  * Most time until a final block has the signatures of its regions, virtual ms, and most final blocks after it meanwhile:
  * a violation exceeds both. A corrected clock takes 10 s. A region that never signs is left out after `suspectBlocks`, up
- * to 8, and these take long if a faulty member leads often. They also have to last `suspectAfter`, 1,500 ms, so a block
+ * to 8, and these take long if a faulty member leads often. They also have to last `suspectAfter`, so a block
  * that follows another sooner than `blockMs` counts only in part.
  */
-const mostWait = { ms: 15_000, blocks: 16, blockMs: 1_500 / 8 };
+const mostWait = { ms: 15_000, blocks: 16, blockMs: defaultParameters.suspectAfter / defaultParameters.suspectBlocks };
 
 /** Each correct member of the zone gets the private payloads of a message that came to another one. */
 export function checkPrivates({ facts }: History): readonly Violation[] {

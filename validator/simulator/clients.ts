@@ -3,7 +3,7 @@ import { toHex } from "../codec/bytes.ts";
 import { messageHash, messageHeaderLength, rowLength } from "../codec/payment-message.ts";
 import { rowName } from "../codec/sheet.ts";
 import { type MessageOptions, usualLife } from "../driver/testing/messages.ts";
-import type { Swarm } from "../driver/testing/swarm.ts";
+import { living, type Swarm } from "../driver/testing/swarm.ts";
 import type { SubmittedMessage } from "./history.ts";
 import type { Recorder } from "./recorder.ts";
 
@@ -11,11 +11,9 @@ export interface ClientsOptions {
   readonly swarm: Swarm;
   readonly recorder: Recorder;
   readonly correct: readonly number[];
-  /** Returns a function that tells whether the node's current process is still running. */
-  readonly living: (node: number) => () => boolean;
 }
 
-export function createClients({ swarm, recorder, correct, living }: ClientsOptions) {
+export function createClients({ swarm, recorder, correct }: ClientsOptions) {
   const made = new Map<string, Uint8Array>();
   const submitted = new Map<string, SubmittedMessage>();
 
@@ -29,7 +27,7 @@ export function createClients({ swarm, recorder, correct, living }: ClientsOptio
 
   /** Submits at a running member. If it is accepted, the messages with these names count as acknowledged. */
   function handIn(node: number, message: Uint8Array, content: Uint8Array | undefined, names: readonly string[]): void {
-    const alive = living(node);
+    const alive = living(swarm, node);
     void swarm.nodes[node]?.driver?.services.submit(message, content, "").then((result) => {
       if (!alive() || result.kind !== "accepted" || !correct.includes(node)) return;
       for (const name of names) recorder.note({ kind: "acknowledged", node, message: name });

@@ -2,7 +2,7 @@
 import { toHex } from "../codec/bytes.ts";
 import { decodeBatchPush } from "../codec/exchange.ts";
 import type { Digest } from "../consensus/types.ts";
-import type { Swarm } from "../driver/testing/swarm.ts";
+import { living, type Swarm } from "../driver/testing/swarm.ts";
 import { outcomesOf } from "../ledger/rows.ts";
 import type { Recorder } from "./recorder.ts";
 import { isInZone } from "./residency.ts";
@@ -95,7 +95,7 @@ export function createWatching(options: WatchingOptions) {
   async function follow(node: number): Promise<void> {
     const { driver, store } = swarm.nodes[node] ?? {};
     if (!driver || !store) return;
-    const alive = () => swarm.nodes[node]?.driver === driver;
+    const alive = living(swarm, node);
     let from = Math.max((told.get(node) ?? 0) + 1, store.lowestHeight, 1);
     while (alive()) {
       try {

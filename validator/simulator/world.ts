@@ -1,7 +1,7 @@
 /** Builds the world of a scenario: drivers on simulated ports, shells around the faulty ones, all recorded. */
 import { seatIndex } from "../consensus/types.ts";
 import type { MessageOptions } from "../driver/testing/messages.ts";
-import { createSwarm, isDiskFailure, type Swarm } from "../driver/testing/swarm.ts";
+import { createSwarm, isDiskFailure, living, type Swarm } from "../driver/testing/swarm.ts";
 import { describe } from "../signing/record.ts";
 import { createClients } from "./clients.ts";
 import { createDiskFaults } from "./disk-faults.ts";
@@ -62,16 +62,10 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
   const seatOf = (node: number) => seatIndex(node < powers.length ? node : (twinned[node - powers.length] ?? node));
   const members = powers.map((_, seat) => seat).filter((seat) => !faulty.has(seat));
   const correct = newcomer === undefined ? members : [...members, newcomer];
-  const lives = new Map<number, number>();
   const doomed = new Set<number>();
   const written = createWritten(() => recorder);
   let broken: Violation | undefined;
 
-  const lifeOf = (node: number) => lives.get(node) ?? 0;
-  const living = (node: number) => {
-    const life = lifeOf(node);
-    return () => lifeOf(node) === life;
-  };
   /** Returns the lowest block that the member keeps; infinity if it is down. */
   const lowestOf = (node: number) => swarm.nodes[node]?.store?.lowestHeight ?? Number.POSITIVE_INFINITY;
   const breaks = (rule: string, detail: string) => {
@@ -115,7 +109,7 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
       const strategy = faulty.get(seatOf(node));
       if (!strategy) {
         watching.checkPayload(node);
-        const alive = living(node);
+        const alive = living(swarm, node);
         const recorded = recorder.port(node, port, alive);
         return {
           ...recorded,
@@ -159,7 +153,7 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
       if (event.kind === "region-mode")
         tell(`${node} sees ${event.region} ${event.degraded ? "degraded" : "required"}`);
       if (event.kind === "block-executed") {
-        const alive = living(node);
+        const alive = living(swarm, node);
         swarm.world.schedule(0, () => alive() && watching.noteExecuted(node));
       }
     },
@@ -175,7 +169,7 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
       written.check(fact);
     },
   );
-  const clients = createClients({ swarm, recorder, correct, living });
+  const clients = createClients({ swarm, recorder, correct });
   const watching = createWatching({ swarm, recorder, written });
   const diskFaults = createDiskFaults(swarm, tell);
   if (scenario.divided) divideTwins(swarm, powers.length, twinned, newcomer);
@@ -186,7 +180,6 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
 
   async function start(node: number): Promise<void> {
     if (isUp(node)) return;
-    lives.set(node, lifeOf(node) + 1);
     const isCorrect = !faulty.has(seatOf(node));
     if (isCorrect) recorder.note({ kind: "started", node });
     try {
@@ -205,7 +198,6 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
 
   function kill(node: number): void {
     if (!isUp(node)) return;
-    lives.set(node, lifeOf(node) + 1);
     doomed.delete(node);
     swarm.kill(node);
   }

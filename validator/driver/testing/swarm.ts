@@ -153,6 +153,12 @@ const rightTime = (world: SimWorld) => Math.floor(simEpochMs + world.now());
 /** Returns whether a start failed only because the disk cannot be written now. */
 export const isDiskFailure = (error: unknown): boolean => /no-space|input-output/.test(String(error));
 
+/** Returns a function that tells whether the node's current process still runs. Restarting itself ends it too. */
+export function living({ nodes }: Swarm, index: number): () => boolean {
+  const life = nodes[index]?.life;
+  return () => nodes[index]?.life === life;
+}
+
 export function createSwarm(options: SwarmOptions): Swarm {
   const world = createSimWorld(options.seed);
   const network = createSimNetwork(world);

@@ -1,6 +1,7 @@
 /** A store in a directory, such as a mounted volume. */
-import { type FileHandle, mkdir, open, readdir, rename, rm, stat, utimes } from "node:fs/promises";
+import { type FileHandle, open, readdir, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { makeFolder, syncFolder } from "../proto/durable-files.ts";
 import { sha256Hex } from "./manifest.ts";
 import { StoreError } from "./result.ts";
 import type { ObjectStore, StoredObject } from "./store.ts";
@@ -13,27 +14,16 @@ export function openDirectoryStore(root: string): ObjectStore {
 
   async function write(key: string, bytes: Uint8Array): Promise<void> {
     const path = at(key);
-    await mkdir(dirname(path), { recursive: true, mode: 0o750 });
+    await makeFolder(dirname(path), 0o750);
     try {
-      const file = await open(`${path}${partial}`, "w", 0o640);
-      try {
-        await file.writeFile(bytes);
-        await file.sync();
-      } finally {
-        await file.close();
-      }
+      await writeFile(`${path}${partial}`, bytes, { mode: 0o640, flush: true });
       await rename(`${path}${partial}`, path);
     } catch (error) {
       // Nothing else removes it, and the volume may be full.
       await rm(`${path}${partial}`, { force: true });
       throw error;
     }
-    const folder = await open(dirname(path), "r");
-    try {
-      await folder.sync();
-    } finally {
-      await folder.close();
-    }
+    await syncFolder(dirname(path));
   }
 
   const get = (key: string, most: number): Promise<Uint8Array | undefined> =>

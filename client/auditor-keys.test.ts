@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { complete } from "../e2e/completed.ts";
+import { watchSyncs } from "../proto/testing/syncs.ts";
 import { makeAuditorKeys } from "./auditor-keys.ts";
 
 test("an auditor's keys are made once there is room on a disk that was full", async () => {
@@ -16,4 +17,12 @@ test("an auditor's keys are made once there is room on a disk that was full", as
   await makeAuditorKeys(folder);
   expect(readdirSync(folder)).toContain("auditor.pub");
   rmSync(folder, { recursive: true });
+});
+
+test("an auditor's private keys survive a power cut, because trails sealed to a lost key are lost too", async () => {
+  const root = mkdtempSync(join(tmpdir(), "auditor-"));
+  const unsynced = await watchSyncs(root);
+  await makeAuditorKeys(join(root, "keys"));
+  expect(unsynced().filter((path) => !path.endsWith(".pub"))).toEqual([]);
+  rmSync(root, { recursive: true });
 });

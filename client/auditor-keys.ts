@@ -8,13 +8,12 @@ import {
   sign,
   verify,
 } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type AuditorSigner, auditorText, type VerifyWord } from "../audit/cosign.ts";
 import { createKeyring, type Keyring } from "../keys/keyring.ts";
+import { replaceFile } from "../proto/durable-files.ts";
 import { verifyEd25519 } from "../validator/crypto/ed25519.ts";
-
-const secret = { mode: 0o600 } as const;
 
 /**
  * Makes the missing private keys and writes all public halves again: `ed25519.key` may name a key in a device instead.
@@ -22,18 +21,15 @@ const secret = { mode: 0o600 } as const;
  */
 export async function makeAuditorKeys(folder: string): Promise<void> {
   const at = (name: string) => join(folder, name);
-  const make = (name: string, content: () => string | Buffer) => {
-    if (existsSync(at(name))) return;
-    // What a full disk has cut short must never pass for a key.
-    writeFileSync(at(`${name}.new`), content(), secret);
-    renameSync(at(`${name}.new`), at(name));
+  const make = async (name: string, content: () => string | Buffer) => {
+    // What a full disk has cut short must never pass for a key, and a key must be durable before it is published.
+    if (!existsSync(at(name))) await replaceFile(at(name), content());
   };
   const pem = ({ privateKey }: { readonly privateKey: KeyObject }) =>
     privateKey.export({ type: "pkcs8", format: "pem" });
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  make("ed25519.key", () => `${randomBytes(32).toString("hex")}\n`);
-  make("ml-dsa-44.pem", () => pem(generateKeyPairSync("ml-dsa-44")));
-  make("trail.pem", () => pem(generateKeyPairSync("rsa", { modulusLength: 3_072 })));
+  await make("ed25519.key", () => `${randomBytes(32).toString("hex")}\n`);
+  await make("ml-dsa-44.pem", () => pem(generateKeyPairSync("ml-dsa-44")));
+  await make("trail.pem", () => pem(generateKeyPairSync("rsa", { modulusLength: 3_072 })));
   const trail = createPublicKey(readFileSync(at("trail.pem")));
   writeFileSync(at("trail.pub"), trail.export({ type: "spki", format: "pem" }));
   await withAuditorKeys(folder, async (signers) => writeFileSync(at("auditor.pub"), auditorText(signers)));

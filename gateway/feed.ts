@@ -6,8 +6,8 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
+import { replaceFile } from "../proto/durable-files.ts";
 import { type Journal, linesFrom, openJournal, SEGMENT_BYTES } from "./journal.ts";
-import { replaceFile } from "./replace-file.ts";
 import { encode, inTurns } from "./turns.ts";
 
 const headSchema = z.object({

@@ -3,6 +3,7 @@ import { appendFile, mkdtemp, open, readdir, rm, stat, truncate, utimes } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { watchSyncs } from "../proto/testing/syncs.ts";
 import { type Journal, JournalError, openJournal } from "./journal.ts";
 
 let folder: string;
@@ -129,5 +130,13 @@ test("who waits for more is woken by an append or by its signal", async () => {
   const aborted = journal.grown(journal.end, stop.signal);
   stop.abort();
   await aborted;
+  await journal.close();
+});
+
+test("a new journal's folders and segments keep their names through a power cut", async () => {
+  const unsynced = await watchSyncs(folder);
+  const journal = await openJournal(join(folder, "feeds", "bank"), 10);
+  await journal.append(['"more than a segment"']);
+  expect(unsynced()).toEqual([]);
   await journal.close();
 });

@@ -3,9 +3,10 @@
  * disk; concurrent appends share one sync. A position is a byte offset over all segments, so it survives restarts. A
  * torn last line is cut off at the next start; any other damage prevents the start.
  */
-import { type FileHandle, mkdir, open, readdir, readFile, rm, unlink, writeFile } from "node:fs/promises";
+import { type FileHandle, open, readdir, readFile, rm, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
+import { makeFolder, syncFolder } from "../proto/durable-files.ts";
 import { turnOfOthers } from "./turns.ts";
 
 /** JSON without line breaks: a string, or pieces of UTF-8 when it is long. */
@@ -59,7 +60,7 @@ interface Segment {
 /** Opens the journal in a folder, and creates the folder if needed. */
 export async function openJournal(folder: string, segmentBytes: number = SEGMENT_BYTES): Promise<Journal> {
   // Feeds hold names and account numbers, so only this user may read them.
-  await mkdir(folder, { recursive: true, mode: 0o700 });
+  await makeFolder(folder);
   const names = (await readdir(folder)).filter((name) => /^\d{16}\.journal$/.test(name)).sort();
   const segments: Segment[] = names.map((name) => ({
     start: Number(name.slice(0, 16)),
@@ -95,12 +96,6 @@ async function createSegment(folder: string, start: number): Promise<Segment> {
   await (await open(path, "a")).close();
   await syncFolder(folder);
   return { start, path, size: 0 };
-}
-
-async function syncFolder(folder: string): Promise<void> {
-  const handle = await open(folder, "r");
-  await handle.sync();
-  await handle.close();
 }
 
 /** Finds the end of a segment. The last one is cut before a torn last line, and written again from `synced` on. */

@@ -5,10 +5,10 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
+import { replaceFile } from "../proto/durable-files.ts";
 import { pause } from "../proto/pause.ts";
 import { type FollowOptions, followSettlements } from "./outcomes.ts";
 import { createOwed } from "./owed.ts";
-import { replaceFile } from "./replace-file.ts";
 import { Stopped } from "./searching.ts";
 import { createSettling, type Feeds, type SettlingOptions } from "./settling.ts";
 

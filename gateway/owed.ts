@@ -7,10 +7,10 @@ import { existsSync } from "node:fs";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
+import { replaceFile } from "../proto/durable-files.ts";
 import type { Intake } from "./intake.ts";
 import type { Part } from "./known-files.ts";
 import type { PartState } from "./part-state.ts";
-import { replaceFile } from "./replace-file.ts";
 
 /** A message of this gateway that became final with a block that does not have it. */
 export interface Unsettled {

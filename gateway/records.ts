@@ -7,9 +7,9 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
+import { replaceFile } from "../proto/durable-files.ts";
 import { toHex } from "../validator/codec/bytes.ts";
 import type { Directory } from "./directory.ts";
-import { replaceFile } from "./replace-file.ts";
 
 const chainSchema = z.object({
   /** Hexadecimal; "" for records of releases that did not note it. */

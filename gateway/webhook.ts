@@ -2,9 +2,9 @@
 import { readFile } from "node:fs/promises";
 import { unescape as unescaped } from "node:querystring";
 import { deadline } from "../proto/deadline.ts";
+import { replaceFile } from "../proto/durable-files.ts";
 import { pause } from "../proto/pause.ts";
 import { type Feed, type FeedItem, messageOf } from "./feed.ts";
-import { replaceFile } from "./replace-file.ts";
 import { inTurns } from "./turns.ts";
 
 export interface WebhookOptions {

@@ -2,10 +2,11 @@
  * The store's records on disk: one file of lines with checksums, which grows until it is rewritten. Records appended in
  * one turn of the event loop are synced together. A record is durable when its promise says so.
  */
-import { type FileHandle, mkdir, open, rename, rm } from "node:fs/promises";
+import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
 import { crc32 } from "node:zlib";
+import { makeFolder, syncFolder } from "../../proto/durable-files.ts";
 
 /** `failed`: a write to disk failed. Nothing more is written from then on, and every append fails. */
 export type Durable = { readonly kind: "durable" } | { readonly kind: "failed"; readonly message: string };
@@ -54,7 +55,7 @@ export async function openJournal(options: JournalOptions): Promise<OpenedJourna
   let size: number;
   let tornBytes = 0;
   try {
-    await mkdir(directory, { recursive: true, mode: 0o700 });
+    await makeFolder(directory);
     const read = await readRecords(path, onRecord);
     if (read.kind === "failed") return read;
     tornBytes = read.tornBytes;
@@ -106,12 +107,7 @@ export async function openJournal(options: JournalOptions): Promise<OpenedJourna
   /** Renames the new file to the old one's name, durably. */
   async function replace(): Promise<void> {
     await rename(fresh, path);
-    const folder = await open(directory, "r");
-    try {
-      await folder.sync();
-    } finally {
-      await folder.close();
-    }
+    await syncFolder(directory);
   }
 
   function fail(error: unknown): void {
@@ -163,13 +159,13 @@ export async function openJournal(options: JournalOptions): Promise<OpenedJourna
 
   async function takeRewritten(made: { readonly file: FileHandle; readonly size: number }): Promise<void> {
     const late = Buffer.from((behind ?? []).join(""));
-    rewritten = undefined;
     behind = undefined;
     await made.file.appendFile(late);
     await made.file.datasync();
     await replace();
     await file.close();
     file = made.file;
+    rewritten = undefined;
     size = made.size + late.length;
     kept = size;
     rewriting = undefined;
@@ -193,6 +189,8 @@ export async function openJournal(options: JournalOptions): Promise<OpenedJourna
           await running;
           await rewriting;
         } while (!failure && (running || rewriting));
+        // A failure may leave a new file that never took the old one's place.
+        await rewritten?.file.close();
         await file.close();
       },
     },

@@ -2,8 +2,9 @@
  * Keeps accepted messages whose payments have no outcome yet on disk, so that a restart does not end their follow-up.
  * They hold private payloads: only this user may read them, and each is deleted once nothing is left to do for it.
  */
-import { mkdir, readdir, readFile, unlink, writeFile } from "node:fs/promises";
+import { readdir, readFile, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { makeFolder } from "../proto/durable-files.ts";
 
 /** A signed message and its private payload, as submitted. */
 export interface SentMessage {
@@ -26,7 +27,7 @@ const PREFIX = 4;
 
 export function createOpenMessages(folder: string): OpenMessages {
   const fileOf = (hash: Uint8Array) => join(folder, Buffer.from(hash).toString("hex"));
-  const created = mkdir(folder, { recursive: true, mode: 0o700 });
+  const created = makeFolder(folder);
   created.catch(() => {});
   return {
     async add(hash, { message, privatePayload }) {

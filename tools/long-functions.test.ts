@@ -8,7 +8,7 @@ import { complete } from "../e2e/completed.ts";
 
 const screen = 70;
 /** Number of functions longer than a screen, their total lines, and the lines of the longest. */
-const most = { functions: 122, lines: 13_600, longest: 188 };
+const most = { functions: 122, lines: 13_571, longest: 188 };
 
 test(`functions above ${screen} lines only get fewer and shorter`, async () => {
   const lint = ["lint", "--only=complexity/noExcessiveLinesPerFunction", "--max-diagnostics=none", "--reporter=json"];

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { configMaps, persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
 import type { StoredObject } from "../../operator/kube/objects.ts";
 import { statusReply } from "../../operator/kube/testing/object-base.ts";
+import { watchSyncs } from "../../proto/testing/syncs.ts";
 import { identifyProcess } from "../process-identity.ts";
 import { markerFile } from "./claims.ts";
 import { isReady } from "./pod-status.ts";
@@ -46,6 +47,37 @@ async function expectLost(pid: number): Promise<void> {
   );
   expect(JSON.stringify(statusOf(stuck))).toContain('"reason":"ContainerCreating"');
 }
+
+describe("a new volume", () => {
+  test("would survive a power cut once its claim is bound, because a missing one is lost for ever", async () => {
+    const unsynced = await watchSyncs(world.directory);
+    await world.start();
+    await world.member("quick-a");
+    await world.until(persistentVolumeClaims, "quick-a", phase("Bound"));
+    const needed = ["quick", "quick/volumes", "quick/volumes/quick-a", `quick/volumes/quick-a/${markerFile}`];
+    expect(unsynced().filter((path) => needed.includes(path))).toEqual([]);
+  });
+
+  test("is not run on before the API has it", async () => {
+    const { server } = world.fixture;
+    let open = false;
+    const refused = Promise.withResolvers<void>();
+    server.admission(({ resource }, body) => {
+      if (open || !resource.endsWith("claims") || !JSON.stringify(body).includes('"Bound"')) return undefined;
+      refused.resolve();
+      return statusReply(500, "InternalError", "no");
+    });
+    await world.start();
+    await world.member("quick-a");
+    await refused.promise;
+    const waits = (pod: StoredObject | undefined) => JSON.stringify(statusOf(pod)).includes("it is not bound yet");
+    expect(waits(await world.until(pods, "quick-a", (pod) => waits(pod) || ready(pod)))).toBe(true);
+    expect(existsSync(volume("quick-a"))).toBe(true);
+    expect(existsSync(join(volume("quick-a"), "starts"))).toBe(false);
+    open = true;
+    await world.until(pods, "quick-a", ready);
+  });
+});
 
 describe("a volume", () => {
   test("that disappears under its process is lost at once, and the process ends", async () => {
@@ -115,21 +147,6 @@ describe("a volume", () => {
     expect(existsSync(join(volume("quick-a"), "precious"))).toBe(false);
     const { uid } = world.get(persistentVolumeClaims, "quick-a")!.metadata;
     expect(existsSync(join(folder(), `quick-a.set-aside-for-${uid}`, "precious"))).toBe(true);
-  });
-
-  test("is not run on before the API has it", async () => {
-    const { server } = world.fixture;
-    let open = false;
-    server.admission(({ resource }, body) =>
-      !open && resource.endsWith("claims") && "status" in body ? statusReply(500, "InternalError", "no") : undefined,
-    );
-    await world.start();
-    await world.member("quick-a");
-    await world.until(pods, "quick-a", (pod) => JSON.stringify(statusOf(pod)).includes("it is not bound yet"));
-    expect(existsSync(volume("quick-a"))).toBe(true);
-    expect(existsSync(join(volume("quick-a"), "starts"))).toBe(false);
-    open = true;
-    await world.until(pods, "quick-a", ready);
   });
 
   test("goes with its claim, but not while a pod is on it", async () => {

@@ -3,11 +3,12 @@
  * longer the bound one, is a lost volume for ever: its replacement may be a copy, and a copy of a signing key must not
  * run.
  */
-import { type FSWatcher, mkdirSync, readFileSync, renameSync, rmSync, statSync, watch, writeFileSync } from "node:fs";
-import { rm } from "node:fs/promises";
+import { type FSWatcher, readFileSync, renameSync, statSync, watch } from "node:fs";
+import { rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Clock } from "../../operator/kube/clock.ts";
 import { keyOf, type ObjectKey, type StoredObject, textAt } from "../../operator/kube/objects.ts";
+import { replaceFile, syncFolder } from "../../proto/durable-files.ts";
 import { isSafeName } from "./labels.ts";
 import type { KubeletLayout } from "./layout.ts";
 import type { ClaimResult } from "./mounts.ts";
@@ -23,7 +24,7 @@ export type ClaimState =
 /** Directories of claims. The claims' names must be safe in paths. */
 export interface Claims {
   /** Creates the claim's directory if it never had one, and otherwise checks it. */
-  readonly settle: (claim: StoredObject) => ClaimState;
+  readonly settle: (claim: StoredObject) => Promise<ClaimState>;
   /** Checks the directory for a pod that is about to use it, and returns it. */
   readonly use: (claim: StoredObject) => ClaimResult;
   /** Deletes the directory with its content. */
@@ -52,18 +53,6 @@ export function createClaims({ layout, clock, onHint, pollMs = 5_000 }: ClaimsOp
   const bound = new Map<ObjectKey, Bound>();
   const watchers = new Map<string, FSWatcher>();
   let closed = false;
-
-  /** Returns what is wrong with the directory, or "". */
-  function inspect({ uid, directory, inode }: Bound): string {
-    const found = inodeOf(directory);
-    if (found === undefined) return `the directory ${directory} is gone`;
-    const marker = readMarker(directory);
-    if (marker === undefined)
-      return `the directory ${directory} lost its ${markerFile}: it is not the one that was bound`;
-    if (marker !== uid) return `the directory ${directory} belongs to another claim`;
-    if (inode !== undefined && inode !== found) return `the directory ${directory} was replaced`;
-    return "";
-  }
 
   function look(key: ObjectKey, one: Bound): void {
     if (one.lost === "" && inspect(one) !== "") onHint(key);
@@ -105,36 +94,33 @@ export function createClaims({ layout, clock, onHint, pollMs = 5_000 }: ClaimsOp
     }
   }
 
-  function bind(key: ObjectKey, claim: StoredObject, directory: string): Bound {
+  function bind(claim: StoredObject): Bound {
+    const directory = layout.volumeOf(claim);
     const one: Bound = { uid: claim.metadata.uid, directory, inode: inodeOf(directory), lost: "" };
-    bound.set(key, one);
+    bound.set(keyOf(claim), one);
     watchFolders();
     return one;
   }
 
-  function settle(claim: StoredObject): ClaimState {
-    const { uid } = claim.metadata;
-    const key = keyOf(claim);
-    const directory = layout.volumeOf(claim);
-    const phase = textAt(claim["status"], "phase");
-    if (phase === "Lost") return { kind: "lost", message: "it was lost before" };
-    let one = bound.get(key);
-    if (one?.uid !== uid) {
-      if (phase !== "Bound") provide(directory, uid);
-      one = bind(key, claim, directory);
-    }
+  function check(claim: StoredObject): ClaimState {
+    if (textAt(claim["status"], "phase") === "Lost") return { kind: "lost", message: "it was lost before" };
+    const known = bound.get(keyOf(claim));
+    const one = known?.uid === claim.metadata.uid ? known : bind(claim);
     if (one.lost === "") one.lost = inspect(one);
     return one.lost === "" ? { kind: "bound" } : { kind: "lost", message: one.lost };
   }
 
   return {
-    settle,
+    async settle(claim) {
+      if (isPending(claim) && bound.get(keyOf(claim))?.uid !== claim.metadata.uid) await provide(layout, claim);
+      return check(claim);
+    },
     use(claim) {
       if (claim.metadata.deletionTimestamp !== undefined) return unusable(claim, "it is being deleted");
       if (!isSafeName(claim.metadata.name)) return unusable(claim, "its name cannot be part of a path");
       // The API must record the binding first: after a crash, a used directory could not be told from a new one.
-      if (textAt(claim["status"], "phase") === "") return unusable(claim, "it is not bound yet");
-      const state = settle(claim);
+      if (isPending(claim)) return unusable(claim, "it is not bound yet");
+      const state = check(claim);
       if (state.kind !== "bound") return unusable(claim, state.message, true);
       return { kind: "bound", key: keyOf(claim), directory: layout.volumeOf(claim) };
     },
@@ -160,20 +146,38 @@ export function createClaims({ layout, clock, onHint, pollMs = 5_000 }: ClaimsOp
   };
 }
 
+/** Returns what is wrong with the directory, or "". */
+function inspect({ uid, directory, inode }: Bound): string {
+  const found = inodeOf(directory);
+  if (found === undefined) return `the directory ${directory} is gone`;
+  const marker = readMarker(directory);
+  if (marker === undefined)
+    return `the directory ${directory} lost its ${markerFile}: it is not the one that was bound`;
+  if (marker !== uid) return `the directory ${directory} belongs to another claim`;
+  if (inode !== undefined && inode !== found) return `the directory ${directory} was replaced`;
+  return "";
+}
+
+const isPending = (claim: StoredObject) => !["Bound", "Lost"].includes(textAt(claim["status"], "phase"));
+
 function unusable({ metadata }: StoredObject, why: string, lost = false): ClaimResult {
   return { kind: "unusable", message: `persistentvolumeclaim "${metadata.name}": ${why}`, lost };
 }
 
-/** Creates a directory for a new claim. An existing one of that name is renamed, neither used nor deleted. */
-function provide(directory: string, uid: string): void {
-  // The directory was created for this very claim before a crash.
-  if (readMarker(directory) === uid) return;
-  const fresh = `${directory}.new-${uid}`;
-  rmSync(fresh, { recursive: true, force: true });
-  mkdirSync(fresh, { recursive: true, mode: 0o700 });
-  writeFileSync(join(fresh, markerFile), `${uid}\n`, { mode: 0o600, flush: true });
-  if (inodeOf(directory) !== undefined) renameSync(directory, `${directory}.set-aside-for-${uid}`);
-  renameSync(fresh, directory);
+/** Creates a directory for a new claim, durably. An existing one of that name is renamed, neither used nor deleted. */
+async function provide(layout: KubeletLayout, claim: StoredObject): Promise<void> {
+  const { uid } = claim.metadata;
+  const directory = layout.volumeOf(claim);
+  // The directory may have been created for this very claim before a crash.
+  if (readMarker(directory) !== uid) {
+    const fresh = `${directory}.new-${uid}`;
+    await rm(fresh, { recursive: true, force: true });
+    await replaceFile(join(fresh, markerFile), `${uid}\n`);
+    if (inodeOf(directory) !== undefined) await rename(directory, `${directory}.set-aside-for-${uid}`);
+    await rename(fresh, directory);
+  }
+  // Others create the folders above it too, without a sync.
+  for (let name = directory; name !== layout.root; name = dirname(name)) await syncFolder(dirname(name));
 }
 
 function readMarker(directory: string): string | undefined {

@@ -118,7 +118,7 @@ export function createControllers(options: ControllersOptions): Controllers {
       if (kept.kind === "unavailable" || kept.kind === "conflict") return { kind: "retry" };
       if (kept.kind !== "applied" && kept.kind !== "unchanged") return done;
     }
-    const state = claims.settle(found);
+    const state = await claims.settle(found);
     if (state.kind === "lost" && textAt(found["status"], "phase") !== "Lost") {
       onProblem(`the volume ${key} is lost: ${state.message}`);
       onLost(key);

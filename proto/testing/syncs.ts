@@ -1,7 +1,7 @@
 /** Lets a test see which names a power cut would keep. */
 import { fstatSync, readdirSync, statSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { onTestFinished, vi } from "vitest";
 
 /**
@@ -11,7 +11,8 @@ import { onTestFinished, vi } from "vitest";
 export async function watchSyncs(root: string): Promise<() => string[]> {
   const paths = () => readdirSync(root, { recursive: true, encoding: "utf8" });
   const inodeOf = (path: string) => statSync(join(root, path)).ino;
-  /** Inodes by path: a file that replaces another needs a sync again. */
+  const entryOf = (path: string) => `${inodeOf(join(path, ".."))}/${basename(path)}`;
+  /** Inodes by entry of a folder: a file that replaces another needs a sync again, one in a renamed folder does not. */
   const kept = new Map<string, number>();
   const any = await open(root, "r");
   await any.close();
@@ -19,9 +20,9 @@ export async function watchSyncs(root: string): Promise<() => string[]> {
   const { sync } = prototype;
   const spy = vi.spyOn(prototype, "sync").mockImplementation(function (this: FileHandle) {
     const { ino } = fstatSync(this.fd);
-    for (const path of paths()) if (inodeOf(join(path, "..")) === ino) kept.set(path, inodeOf(path));
+    for (const path of paths()) if (inodeOf(join(path, "..")) === ino) kept.set(entryOf(path), inodeOf(path));
     return sync.call(this);
   });
   onTestFinished(() => spy.mockRestore());
-  return () => paths().filter((path) => kept.get(path) !== inodeOf(path));
+  return () => paths().filter((path) => kept.get(entryOf(path)) !== inodeOf(path));
 }

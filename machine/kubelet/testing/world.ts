@@ -124,7 +124,7 @@ export async function createTestWorld(): Promise<TestWorld> {
       if (!get(validatorSwarms, "quick"))
         put(validatorSwarms, { metadata: { name: "quick" }, spec: { regions: [{ name: "eu-west" }] } });
       if (!get(persistentVolumeClaims, name))
-        put(persistentVolumeClaims, { metadata: { name, labels: labelsOf(name) }, spec: claimSpec });
+        put(persistentVolumeClaims, { metadata: { name, labels: labelsOf(name) }, ...newClaim });
       if (!get(configMaps, name))
         put(configMaps, {
           metadata: { name },
@@ -145,7 +145,11 @@ export async function createTestWorld(): Promise<TestWorld> {
   };
 }
 
-const claimSpec = { accessModes: ["ReadWriteOncePod"], resources: { requests: { storage: "1Gi" } } };
+/** The status is the one that API servers give every new claim. */
+const newClaim = {
+  spec: { accessModes: ["ReadWriteOncePod"], resources: { requests: { storage: "1Gi" } } },
+  status: { phase: "Pending" },
+};
 
 export const labelsOf = (name: string) => ({
   "app.kubernetes.io/instance": "quick",

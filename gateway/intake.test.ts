@@ -1,13 +1,14 @@
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, readdir, readFile, readlink, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { toHex } from "../validator/codec/bytes.ts";
 import { messageKey } from "../validator/codec/payment-message.ts";
-import { type Intake, openIntake, type SettledMessage } from "./intake.ts";
+import type { Intake, SettledMessage } from "./intake.ts";
 import type { FileRecord } from "./intake-lines.ts";
 import { JournalError } from "./journal.ts";
+import { openIntake } from "./journalled-intake.ts";
 import { stateOf } from "./known-files.ts";
 
 const HOUR = 3_600_000;
@@ -163,6 +164,8 @@ test("a journal that is damaged where it begins prevents the start, also when it
   const sound = await readFile(join(folder, name));
   await writeFile(join(folder, name), sound.with(0, sound[0]! ^ 1));
   await expect(openIntake(folder, 4, 1_000)).rejects.toThrow(JournalError);
+  const open = await Promise.all((await readdir("/dev/fd")).map((fd) => readlink(`/dev/fd/${fd}`).catch(() => "")));
+  expect(open.filter((path) => path.startsWith(folder))).toEqual([]);
 });
 
 test("without room for the index files are taken, and the next block ends the gateway, so that it starts again", async () => {

@@ -45,10 +45,15 @@ const FIRST_WORDS = 128;
  */
 export async function openJournalIndex(folder: string, journal: Journal, pageBytes: number): Promise<JournalIndex> {
   const saved = await openJournal(folder).catch(damaged);
-  const read = saved && (await readPages(saved, journal).catch(damaged));
-  // Somebody may have begun the journal anew, or restored an older one. These pages would hide its files.
-  if (saved && read && (await journal.read(read.end, 1)) !== undefined)
-    return new JournalIndex(saved, read.pages, read.end, pageBytes);
+  try {
+    const read = saved && (await readPages(saved, journal).catch(damaged));
+    // Somebody may have begun the journal anew, or restored an older one. These pages would hide its files.
+    if (saved && read && (await journal.read(read.end, 1)) !== undefined)
+      return new JournalIndex(saved, read.pages, read.end, pageBytes);
+  } catch (error) {
+    await saved?.close().catch(() => {});
+    throw error;
+  }
   await saved?.close();
   await rm(folder, { recursive: true });
   return openJournalIndex(folder, journal, pageBytes);

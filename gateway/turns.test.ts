@@ -16,6 +16,7 @@ import { inTurns, jsonOf, workFor } from "./turns.ts";
 
 /** Longest allowed turn, ms of CPU time. */
 const LONGEST_TURN = 50;
+const ATTEMPTS = 8;
 /** Size of the file of payments, bytes. Gateways accept up to 64 MiB. */
 const given = process.env["LARGEST_FILE"];
 const largest = Number(given ?? 8 * 1024 * 1024);
@@ -78,10 +79,13 @@ async function longestTurn(): Promise<number> {
   return longest;
 }
 
-/** Repeats the work, since a busy core adds CPU time to a turn: only a turn that is really too long is so each time. */
+/**
+ * Repeats the work: only a turn that is really too long is so each time. A virtual machine counts its host's pauses as
+ * CPU time, and under load even an empty loop had a turn of 100 ms every ten seconds, which one attempt may take.
+ */
 async function expectShortTurns(work: (attempt: number) => Promise<void>): Promise<void> {
   const longest: number[] = [];
-  for (let attempt = 1; attempt <= 3 && !longest.some((turn) => turn < LONGEST_TURN); attempt++) {
+  for (let attempt = 1; attempt <= ATTEMPTS && !longest.some((turn) => turn < LONGEST_TURN); attempt++) {
     await longestTurn();
     await work(attempt);
     longest.push(await longestTurn());

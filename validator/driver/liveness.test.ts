@@ -12,15 +12,17 @@ const status = (swarm: Swarm, index = 0) => swarm.driver(index).services.status(
 test("invented batches keep no payment waiting, and their maker is named", async () => {
   const swarm = swarmWithLiar(3, indexFilling, { seed: 1 });
   await swarm.startAll();
-  for (let i = 0; i < 12; i++) {
-    const before = swarm.settled(0);
+  const named = () =>
+    swarm.nodes[0]!.events.flatMap((event) =>
+      event.kind === "consensus" && event.event.kind === "withheld" ? [event.event.leader] : [],
+    );
+  // Sixteen of its blocks name as many batches as the index has room for.
+  for (let i = 0; i < 100 && named().length < 18; i++) {
     await settle(swarm, i % 3, `m${i}`, 1);
-    await swarm.until(() => swarm.settled(0) > before, 2_000);
+    await swarm.until(() => swarm.settled(0) > i, 1_000);
   }
-  const named = swarm.nodes[0]?.events.flatMap((event) =>
-    event.kind === "consensus" && event.event.kind === "withheld" ? [event.event.leader] : [],
-  );
-  expect(new Set(named)).toEqual(new Set([3]));
+  expect(named().length).toBeGreaterThanOrEqual(18);
+  expect(new Set(named())).toEqual(new Set([3]));
 });
 
 test("a member whose vote is needed fetches what a block names and nobody pushed to it", async () => {
@@ -70,6 +72,17 @@ test("clocks that were ahead together and are put right: blocks go on, and the c
   const { blockTime, finalizedHeight } = status(swarm);
   await swarm.until(() => status(swarm).finalizedHeight > finalizedHeight + 2, 5_000);
   expect(status(swarm).blockTime).toBe(blockTime + status(swarm).finalizedHeight - finalizedHeight);
+});
+
+test("a member whose clock has always been 7 s slow comes to vote for every block", async () => {
+  const swarm = createSwarm({ seed: 1, clock: (node) => (node === 2 ? { offset: -7_000 } : {}) });
+  await swarm.startAll();
+  await swarm.until(() => status(swarm).finalizedHeight >= 8, 15_000);
+  const { events } = swarm.nodes[2]!;
+  const before = events.length;
+  await swarm.until(() => status(swarm).finalizedHeight >= 16, 15_000);
+  const votes = events.slice(before).flatMap((event) => (event.kind === "vote-cast" ? [event.vote] : []));
+  expect(new Set(votes)).toEqual(new Set(["notarize", "finalize"]));
 });
 
 test("while no block comes, a message is not accepted and the status says why", async () => {

@@ -7,7 +7,7 @@ import { epochEnding } from "../../simulator/strategies/epoch-ending.ts";
 import { swarmWithLiar } from "../testing/lying.ts";
 import { seeded } from "../testing/messages.ts";
 import { evidenceAgainst, rotation } from "../testing/requests.ts";
-import { everyone, settle } from "../testing/settling.ts";
+import { allSettled, everyone, settle } from "../testing/settling.ts";
 import { createSwarm, type Swarm } from "../testing/swarm.ts";
 
 const parameters = { idleInterval: 50 };
@@ -20,6 +20,17 @@ const refusals = (swarm: Swarm, nodes: readonly number[] = everyone) =>
     swarm.nodes[node]!.events.filter((event) => event.kind === "vote-cast" && event.reason === "invalid-proposal"),
   );
 
+/** Runs until a new block of each of these members is final, so that whatever their pools hold has been proposed. */
+async function untilEachHasLed(swarm: Swarm, nodes: readonly number[] = everyone): Promise<void> {
+  const before = swarm.nodes.map(({ events }) => events.length);
+  const blocks = (node: number, kind: "proposed" | "finalized") =>
+    swarm.nodes[node]!.events.slice(before[node]).flatMap((event) =>
+      event.kind === "consensus" && event.event.kind === kind ? [event.event.block] : [],
+    );
+  const hasLed = (node: number) => blocks(node, "proposed").some((own) => blocks(node, "finalized").includes(own));
+  await swarm.until(() => nodes.every(hasLed), 5_000);
+}
+
 test("whoever governs is replaced while a transaction of the old keys waits: it is void, and nobody is stopped by it", async () => {
   const swarm = createSwarm({ seed: 41, parameters });
   await swarm.startAll();
@@ -29,6 +40,8 @@ test("whoever governs is replaced while a transaction of the old keys waits: it 
   for (const transaction of [replace, fund]) expect((await submit(swarm, transaction)).kind).toBe("accepted");
   await swarm.until(() => epochs(swarm).every((at) => at === 1), 5_000);
   await settle(swarm, 1, "after");
+  await swarm.until(allSettled(swarm, 10), 1_000);
+  await untilEachHasLed(swarm);
   expect(refusals(swarm)).toEqual([]);
   expect(await submit(swarm, fund)).toMatchObject({ kind: "refused" });
 });
@@ -56,6 +69,8 @@ test("a seat gets new keys while evidence against the old ones is about: it is v
   const nodes = [0, 1, 2, 4];
   await swarm.until(() => nodes.every((node) => swarm.driver(node).services.status().epoch === 1), 5_000);
   await settle(swarm, 1, "after");
+  await swarm.until(allSettled(swarm, 10, nodes), 1_000);
+  await untilEachHasLed(swarm, nodes);
   expect(refusals(swarm, nodes)).toEqual([]);
   expect(await submit(swarm, evidence)).toMatchObject({ kind: "refused" });
 });

@@ -3,7 +3,7 @@
  * a swarm, and its implementation with child processes.
  *
  * - Each process leads its own process group, so that a signal from the terminal reaches only the operator.
- * - Each holds a pipe whose other end only this process has (`lifeline.ts`): it ends when the pipe closes, however this
+ * - Each holds a pipe whose other end only this process has (`lifeline.js`): it ends when the pipe closes, however this
  *   process ends.
  * - A process that ends by itself is started again after a back-off, unless its exit code says that this is pointless.
  */
@@ -84,7 +84,7 @@ interface Entry {
   readonly gone: PromiseWithResolvers<void>;
 }
 
-const lifeline = pathToFileURL(join(import.meta.dirname, "lifeline.ts")).href;
+const lifeline = pathToFileURL(join(import.meta.dirname, "lifeline.js")).href;
 const defaultGraceMs = 5_000;
 
 /**

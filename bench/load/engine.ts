@@ -1,8 +1,7 @@
 /** Sends messages and follows each to its settlement. */
-import { createGatherer } from "../../gateway/gathering.ts";
-import { maxSheetRows } from "../../validator/codec/payment-message.ts";
 import { type PreparedMessage, sheetMaker } from "./messages.ts";
 import type { SwarmTarget } from "./protocol.ts";
+import { createSheetQueue } from "./sheet-queue.ts";
 import { createSubmitter } from "./submitter.ts";
 import { startWatch } from "./watch.ts";
 
@@ -44,6 +43,11 @@ export function takeOff({ number, payments }: PreparedMessage, intended: number)
   return { number, payments, intended, accepted: -1, final: -1, settled: -1, height: 0 };
 }
 
+function noteAccepted(flights: readonly Flight[]): void {
+  const now = performance.now();
+  for (const flight of flights) flight.accepted = now;
+}
+
 interface Underway {
   readonly flight: Flight;
   readonly done: ((flight: Flight) => void) | undefined;
@@ -83,40 +87,33 @@ export function createEngine({ target, watch, finality, refused }: EngineOptions
     },
   });
 
-  const attempt = (body: Uint8Array, to: number, accepted: () => void): void => {
+  const attempt = (body: Uint8Array, to: number, sent: readonly Flight[], accepted = () => {}): void => {
     submitters[to % submitters.length]?.submit(body, (answer) => {
       switch (answer.kind) {
         case "accepted":
+          noteAccepted(sent);
           return accepted();
         case "refused":
           return refused(answer.reason);
         case "later":
           retries += 1;
-          setTimeout(() => attempt(body, to + 1, accepted), answer.afterMs);
+          setTimeout(() => attempt(body, to + 1, sent, accepted), answer.afterMs);
       }
     });
   };
   const seal = sheetMaker(target);
   /** One queue of single payments per validator, as in a gateway. */
-  const gatherers = submitters.map((_, to) =>
-    createGatherer<Uint8Array, void>({
-      most: maxSheetRows,
-      mostBytes: Number.POSITIVE_INFINITY,
-      sizeOf: ({ length }) => length,
-      send: (rows) => new Promise((resolve) => attempt(seal(rows), to, () => resolve(rows.map(() => undefined)))),
-    }),
+  const queues = submitters.map((_, to) =>
+    createSheetQueue<Flight>((rows, sent) => new Promise((resolve) => attempt(seal(rows), to, sent, resolve))),
   );
 
   return {
     send(message, intended, done) {
       const flight = takeOff(message, intended);
       flights.set(message.number, { flight, done, reports: 0 });
-      const accepted = () => {
-        flight.accepted = performance.now();
-      };
       const to = turn++;
-      if (message.inSheet) void gatherers[to % gatherers.length]?.add(message.body).then(accepted);
-      else attempt(message.body, to, accepted);
+      if (message.inSheet) queues[to % queues.length]?.(message.body, flight);
+      else attempt(message.body, to, [flight]);
       return flight;
     },
     underway: () => flights.size,

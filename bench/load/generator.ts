@@ -35,7 +35,8 @@ export async function startGenerator(target: LoadTarget, options: GeneratorOptio
   const child = fork(join(root, "bench/load/main.ts"), {
     execPath: join(root, "node_modules/.bin/node"),
     serialization: "advanced",
-    execArgv: ["--max-old-space-size=8192"],
+    // Messages live for a second. In a smaller space for young objects each would be copied twice.
+    execArgv: ["--max-old-space-size=8192", "--min-semi-space-size=128", "--max-semi-space-size=128"],
     ...(options.signal && { signal: options.signal }),
   });
   let listener: (event: LoadEvent) => void = () => {};

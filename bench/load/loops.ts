@@ -64,10 +64,10 @@ export async function openLoop(
       interval.start();
     }
     if (due >= until) break;
-    await reach(begin + due);
+    const now = performance.now();
     // A sender that is late still has to read answers and settlements.
-    if (performance.now() - left > mostAtOnceMs) {
-      await turn();
+    if (now < begin + due || now - left > mostAtOnceMs) {
+      await (now < begin + due ? delay(begin + due - now) : turn());
       left = performance.now();
     }
     send(supply(), begin + due);

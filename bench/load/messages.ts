@@ -119,11 +119,11 @@ function createRandomBytes(): (length: number) => Uint8Array {
 }
 
 /** Returns a function that makes and signs a sheet's request body at the time of sending. */
-export function sheetMaker(target: SwarmTarget): (rows: readonly Uint8Array[]) => Uint8Array {
+export function sheetMaker(target: SwarmTarget): (rows: Uint8Array) => Uint8Array {
   const { publicKey, sign } = ed25519Signer(Buffer.from(target.delegate ?? "00".repeat(32), "hex"));
   const fields = { chainId: digest(target.chainId), zone: 0, delegate: publicKey, privateRoot: new Uint8Array(32) };
   return (rows) => {
-    const message = buildSheet({ ...fields, signedAt: Date.now() }, Buffer.concat(rows), sign);
+    const message = buildSheet({ ...fields, signedAt: Date.now() }, rows, sign);
     return toBinary(SubmitRequestSchema, create(SubmitRequestSchema, { message }));
   };
 }

@@ -32,7 +32,7 @@ for (let height = 1; height <= messages; height++) {
   const added = performance.now();
   adds.push((added - start) / payments);
   if (!keys.needsFlush) continue;
-  await keys.flush();
+  await keys.flush().then(keys.merge);
   flushes.push((performance.now() - added) / (keys.size - flushed));
   flushed = keys.size;
 }

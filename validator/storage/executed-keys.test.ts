@@ -46,7 +46,7 @@ test("every key is executed once, whatever flushes, merges, forgetting and resta
         expect(add(keys, n, at), `seed ${seed}, key ${n}`).toBe(!isKnown);
         if (!isKnown) model.set(n, at);
       }
-      if (keys.needsFlush) await keys.flush();
+      if (keys.needsFlush) await keys.flush().then(keys.merge);
       if (block % 17 === 16) {
         // Execution may already be ahead of the checkpoint's height, as in the driver.
         const height = at - Math.floor(draw() * 2);
@@ -214,7 +214,7 @@ test("the keys of a column are added and found like single ones, wherever they a
       expect(added).toBe(!model.has(n));
       if (!model.has(n)) model.set(n, at);
     }
-    if (keys.needsFlush) await keys.flush();
+    if (keys.needsFlush) await keys.flush().then(keys.merge);
   }
   for (const [n, height] of model) expect(find(keys, n)).toEqual({ height, position: n % 1000 });
 });
@@ -240,7 +240,7 @@ test("files that nobody needs are removed, and forgetting bounds the disk", asyn
   let most = 0;
   for (let at = 1; at <= 400; at++) {
     for (let i = 0; i < 64; i++) expect(add(keys, at * 64 + i, at)).toBe(true);
-    await keys.flush();
+    await keys.flush().then(keys.merge);
     if (at % 20 === 0) {
       await keys.checkpoint(at);
       await keys.release(at - 20);
@@ -294,7 +294,7 @@ test("a checkpoint's keys travel to a peer in parts, without those of later bloc
   const here = await openExecutedKeys(createSimDisk(seeded(4)), "/k", options);
   for (let n = 0; n < 5_000; n++) {
     add(here, n, 1 + Math.floor(n / 1000));
-    if (here.needsFlush) await here.flush();
+    if (here.needsFlush) await here.flush().then(here.merge);
   }
   await here.checkpoint(3);
   const exported = here.export(3)!;
@@ -310,7 +310,7 @@ test("a damaged page is named by the lookup that meets it", async () => {
   const disk = createSimDisk(seeded(6));
   const keys = await openExecutedKeys(disk, "/k", options);
   for (let n = 0; n < 64; n++) add(keys, n, 1);
-  await keys.flush();
+  await keys.flush().then(keys.merge);
   const [path] = disk.files().keys();
   disk.flip(path!, 100, 4);
   expect(() => find(keys, 1)).toThrow(
@@ -325,7 +325,7 @@ test("a damaged file that cannot be merged does not keep new keys from the disk"
     add(keys, n, 1);
     // The last flush closes a run, whose files are merged.
     if (n === 959) disk.flip(disk.files().keys().next().value!, 100, 4);
-    if (keys.needsFlush) await keys.flush();
+    if (keys.needsFlush) await keys.flush().then(keys.merge);
   }
   expect(keys.needsFlush).toBe(false);
 });
@@ -339,7 +339,7 @@ test("a full disk keeps the keys in memory until it has room", async () => {
   for (let n = 100; n < 150; n++) expect(add(keys, n, 2)).toBe(true);
   for (let n = 0; n < 150; n++) expect(add(keys, n, 3)).toBe(false);
   disk.failing = undefined;
-  await keys.flush();
+  await keys.flush().then(keys.merge);
   await keys.checkpoint(2);
   for (let n = 0; n < 150; n++) expect(find(keys, n)?.height).toBe(n < 100 ? 1 : 2);
 });
@@ -349,7 +349,7 @@ test("keys whose sync failed are written again before a checkpoint names them", 
   const keys = await openExecutedKeys(disk, "/k", options);
   for (let n = 0; n < 500; n++) {
     add(keys, n, 1);
-    if (keys.needsFlush) await keys.flush();
+    if (keys.needsFlush) await keys.flush().then(keys.merge);
   }
   disk.failsSync = () => true;
   await expect(keys.checkpoint(1)).rejects.toThrow("simulated input-output");

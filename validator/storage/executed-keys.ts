@@ -1,7 +1,7 @@
 /**
  * Stores the keys of executed payments in bounded memory: a table of the newest, immutable sorted files for the rest,
  * and Bloom filters in memory that answer for nearly every new key. Keys are grouped in runs of at most `runKeys`. Each
- * run has one filter, and its files are merged into one in the background, a bounded piece with each flush and each
+ * run has one filter, and its files are merged into one in the background, a bounded piece after each flush and
  * checkpoint. The store is not durable by itself: a checkpoint's manifest names the files with everything up to its
  * height, and a restart continues from there.
  */
@@ -40,8 +40,10 @@ export interface DurableExecutedKeys extends ExecutedKeys {
   readonly size: number;
   /** True when the table is full. Await `flush` before the next block; the table may grow by one block until then. */
   readonly needsFlush: boolean;
-  /** Writes the table to a file and merges a bounded piece. */
+  /** Writes the table to a file. Call `merge` after each. */
   flush(): Promise<void>;
+  /** Merges a bounded piece of the files. Keys may be added and found meanwhile; the next flush waits for it. */
+  merge(): Promise<void>;
   /**
    * Makes all keys up to this height durable and returns the manifest that restores them. The files may contain keys of
    * later blocks. They stay until `release`.
@@ -170,11 +172,7 @@ export async function openExecutedKeys(
    */
   async function merge(): Promise<void> {
     await runs.merge(seed, mergeShare * limit).catch((error: unknown) => asStorageFault(error, directory));
-  }
-
-  async function flush(): Promise<void> {
-    await writeTable();
-    await merge();
+    await files.removeDropped();
   }
 
   async function checkpoint(height: number): Promise<Uint8Array> {
@@ -189,7 +187,6 @@ export async function openExecutedKeys(
     runs.forget(forgettable);
     // A quiet chain never fills the table and has a file for each checkpoint.
     await merge();
-    await files.removeDropped();
     return encodeManifest(manifest);
   }
 
@@ -239,11 +236,8 @@ export async function openExecutedKeys(
     get needsFlush() {
       return table.count >= limit;
     },
-    flush: () =>
-      serially(async () => {
-        await flush();
-        await files.removeDropped();
-      }),
+    flush: () => serially(writeTable),
+    merge: () => serially(merge),
     checkpoint: (height) => serially(() => checkpoint(height)),
     restore: (bytes) => serially(() => restore(bytes)),
     pin: (height, bytes) => {
@@ -271,7 +265,7 @@ export async function openExecutedKeys(
         seek(seed, one, 0, view, at, view.getUint32(at + 16, true));
         add(one, 0, height, view.getUint32(at + 24, true), above);
       }
-      if (table.count >= limit) await serially(flush);
+      if (table.count >= limit) await serially(() => writeTable().then(merge));
       return "ok";
     },
     close: async () => {

@@ -4,7 +4,7 @@ import type { KeyManifest } from "./key-manifest.ts";
 import type { KeySegment } from "./key-segment.ts";
 import { noCeiling, pageBytes, pageEntries, readEntries } from "./key-segment.ts";
 import type { HashSeed, KeyFilter } from "./key-table.ts";
-import { addToFileFilter, addToFilter, createFilter, entryWords, hashAgain } from "./key-table.ts";
+import { addToFileFilter, addToFilter, createFileFilter, entryWords, hashAgain } from "./key-table.ts";
 import { type PartReader, StorageFaultError } from "./types.ts";
 
 /** Number of pages in one part. */
@@ -51,6 +51,7 @@ export async function restoreSegment(
   row: KeyManifest["segments"][number],
   seed: HashSeed,
   runFilter: KeyFilter,
+  withFilter: boolean,
 ): Promise<KeySegment> {
   const fault = (kind: "missing" | "corrupt", message: string) =>
     new StorageFaultError({ kind, path: path, offset: undefined, message });
@@ -58,7 +59,7 @@ export async function restoreSegment(
   const file = await disk.open(path, { create: false });
   const pages = Math.ceil(row.count / pageEntries);
   const fences = new Uint32Array(pages);
-  const filter = createFilter(row.count);
+  const filter = withFilter ? createFileFilter(row.count) : undefined;
   let last = -1;
   let whole = 0;
   await readEntries({ file, ceiling: noCeiling }, seed, 0, pages, (slot, page) => {
@@ -68,7 +69,7 @@ export async function restoreSegment(
       last = page;
     }
     if (slot[6]! - 1 > row.ceiling) return;
-    addToFileFilter(filter, slot[0]!);
+    if (filter) addToFileFilter(filter, slot[0]!);
     addToFilter(runFilter, slot[0]!, hashAgain(seed, slot[0]!, slot[1]!, slot[4]!));
   });
   if (whole !== row.count || (await file.size()) !== pages * pageBytes)

@@ -31,11 +31,12 @@ export async function startMerge(
   const ranges = Math.max(1, Math.ceil(total / rangeEntries));
   const span = Math.ceil(2 ** 32 / ranges);
   let range = 0;
+  // Hashes are spread evenly, so a range has hardly more than its share.
+  let words = new Uint32Array((Math.min(total, rangeEntries) + 2_048) * slotWords);
   return {
     number,
     step: async (entries) => {
       const last = Math.min(ranges, range + Math.max(1, Math.ceil(entries / rangeEntries)));
-      let words = new Uint32Array(2 * rangeEntries * slotWords);
       for (; range < last; range++) {
         const low = range * span;
         const high = Math.min(2 ** 32, low + span);

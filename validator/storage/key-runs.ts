@@ -125,7 +125,8 @@ export function createKeyRuns(disk: Disk, files: KeyFiles, keys: number, small: 
       for (const row of manifest.segments) {
         while (all.length <= row.run) all.push(newRun());
         const run = all[row.run]!;
-        addToRun(run, await restoreSegment(disk, files.path(row.number), row, manifest.seed, run.filter));
+        const path = files.path(row.number);
+        addToRun(run, await restoreSegment(disk, path, row, manifest.seed, run.filter, !isMerged(manifest, row.run)));
       }
       if (all.length === 0) all.push(newRun());
     },
@@ -134,6 +135,10 @@ export function createKeyRuns(disk: Disk, files: KeyFiles, keys: number, small: 
     close: closeAll,
   };
 }
+
+/** Returns whether the run is closed and has one file. That needs no filter besides the run's. */
+const isMerged = ({ segments }: KeyManifest, run: number): boolean =>
+  run !== segments.at(-1)?.run && segments.filter((row) => row.run === run).length === 1;
 
 /** Adds a file whose keys are in the run's filter. */
 export function addToRun(run: Run, segment: KeySegment): void {

@@ -6,7 +6,15 @@ import { crc32 } from "node:zlib";
 import type { KeyLocation } from "../ledger/types.ts";
 import type { Disk, DiskFile } from "./disk.ts";
 import type { HashSeed, KeyFilter, KeyTable } from "./key-table.ts";
-import { addToFileFilter, createFilter, entryWords, hashKey, isSameKey, slotsInOrder, slotWords } from "./key-table.ts";
+import {
+  addToFileFilter,
+  createFileFilter,
+  entryWords,
+  hashKey,
+  isSameKey,
+  slotsInOrder,
+  slotWords,
+} from "./key-table.ts";
 import { StorageFaultError } from "./types.ts";
 
 export const pageBytes = 4096;
@@ -48,7 +56,7 @@ export async function createSegmentWriter(
 ): Promise<SegmentWriter> {
   if (await disk.exists(path)) await disk.remove(path);
   const file = await disk.open(path, { create: true });
-  const filter = withFilter ? createFilter(expected) : undefined;
+  const filter = withFilter ? createFileFilter(expected) : undefined;
   const fences: number[] = [];
   /** Pages that are written together. The last one may have room left. */
   const pages = new Uint32Array(writePages * pageWords);

@@ -112,10 +112,10 @@ export interface KeyFilter {
 const hashes = 7;
 const blockWords = 16;
 
-/** Creates a filter with at least 12 bits for each key, so that less than one answer in a hundred is false. */
-export function createFilter(keys: number): KeyFilter {
+/** Creates a filter with at least so many bits for each key. With 12, less than one answer in a hundred is false. */
+export function createFilter(keys: number, bitsPerKey = 12): KeyFilter {
   let blocks = 2;
-  while (blocks * 512 < keys * 12) blocks *= 2;
+  while (blocks * 512 < keys * bitsPerKey) blocks *= 2;
   return { bits: wordsInLines(blocks * blockWords), shift: 32 - Math.log2(blocks) };
 }
 
@@ -144,10 +144,12 @@ export function addToFilter(filter: KeyFilter, h: number, g: number): void {
 
 /**
  * Returns a key's bits in the filter of a single file. All three are in the word that the hash's top bits select, so a
- * file's keys, which come in hash order, fill the filter from its beginning to its end. One to three answers in a
+ * file's keys, which come in hash order, fill the filter from its beginning to its end. Two to eight answers in a
  * hundred are false, which is enough for the few keys that the run's filter lets through.
  */
 const fileBits = (h: number): number => (1 << h) | (1 << (h >>> 5)) | (1 << (h >>> 10));
+
+export const createFileFilter = (keys: number): KeyFilter => createFilter(keys, 6);
 
 export function mayFileContain({ bits, shift }: KeyFilter, h: number): boolean {
   return (fileBits(h) & ~bits[h >>> (shift - 4)]!) === 0;

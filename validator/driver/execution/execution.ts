@@ -29,6 +29,12 @@ export interface ExecutionOptions
 
 export type Execution = Awaited<ReturnType<typeof createExecution>>;
 
+/** Writes the newest executed keys. Execution does not wait for the merge, which takes several times as long. */
+async function flushKeys({ store: { keys }, guard, onFatal }: ExecutionOptions): Promise<void> {
+  await guard.retry(keys.flush);
+  guard.retry(keys.merge).catch(onFatal);
+}
+
 /** Resolves when all final blocks that are complete on the volume have been executed. */
 export async function createExecution(options: ExecutionOptions) {
   const { store, observe, feed, state, ledger, view, membership, voting, shadow, governance, index } = options;
@@ -49,7 +55,7 @@ export async function createExecution(options: ExecutionOptions) {
     executed,
   });
   const replayed = await replay(store, ledger(), async (block) => {
-    if (store.keys.needsFlush) await store.keys.flush();
+    if (store.keys.needsFlush) await store.keys.flush().then(store.keys.merge);
     const result = await executor.execute(block);
     options.passed(block);
     // The process may have died when the block was durable and its outcome was not.
@@ -81,7 +87,7 @@ export async function createExecution(options: ExecutionOptions) {
     await checkpoints.executed(block, result);
     if (block.header.closing) await options.turnEpoch(block, { height, root, coverage, sequence });
     options.onExecuted();
-    if (store.keys.needsFlush) await options.guard.retry(store.keys.flush);
+    if (store.keys.needsFlush) await flushKeys(options);
     voting.lookAtRules(ledger());
   }
 

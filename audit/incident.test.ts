@@ -2,7 +2,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { encodeGossip } from "../validator/codec/peer.ts";
 import { anchorOf } from "../validator/driver/testing/anchor.ts";
-import { allSettled, settle } from "../validator/driver/testing/settling.ts";
+import { accept, allSettled } from "../validator/driver/testing/settling.ts";
 import { createSwarm, type Swarm } from "../validator/driver/testing/swarm.ts";
 import { digestOf, testBlock } from "../validator/storage/testing.ts";
 import { createChainShown } from "./chain.ts";
@@ -38,7 +38,7 @@ function report(options: Partial<IncidentOptions> = {}, end = Number.POSITIVE_IN
 beforeAll(async () => {
   swarm = createSwarm({ seed: 94, protocolVersion: 5, trails: true, parameters: { idleInterval: 500 } });
   await swarm.startAll();
-  await settle(swarm, 0, "before");
+  await accept(swarm, 0, "before");
   await swarm.until(allSettled(swarm, 10), 20_000);
   for (const node of [2, 3]) swarm.crash(node);
   const during = swarm.message({ id: "during", payments: 3, amount: 125 });

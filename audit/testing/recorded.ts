@@ -1,5 +1,5 @@
 /** Trails of a simulated swarm, whose chain vouches for them. */
-import { expectSameRoots, settle } from "../../validator/driver/testing/settling.ts";
+import { accept, expectSameRoots } from "../../validator/driver/testing/settling.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
 import { canonicalJson } from "../../validator/ledger/genesis.ts";
 import type { Files } from "./trails.ts";
@@ -39,7 +39,7 @@ export async function recordTrails(): Promise<RecordedTrails> {
   await swarm.startAll();
   let earlier: Files = new Map();
   for (let round = 0; round < 4; round++) {
-    await settle(swarm, 0, `round ${round}`);
+    await accept(swarm, 0, `round ${round}`);
     if (round === 0) swarm.submit(0, swarm.message(zoned), swarm.privateOf(zoned));
     await publish();
     if (round === 2) earlier = await filesOf(swarm, 0);

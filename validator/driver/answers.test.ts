@@ -8,7 +8,7 @@ import { memberKeys } from "../crypto/bls.ts";
 import { assemble } from "../crypto/certificates.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Store } from "../storage/types.ts";
-import { answering, everyone, expectSameRoots, settle } from "./testing/settling.ts";
+import { accept, answering, everyone, expectSameRoots } from "./testing/settling.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
 
 const liar = 3;
@@ -38,7 +38,7 @@ test("a height that one member alone names makes nobody unready, and is held aga
   const swarm = createSwarm({ seed: 61, port: boasting });
   await swarm.startAll();
   swarm.crash(2);
-  for (let i = 0; i < 5; i++) await settle(swarm, i % 2, `a${i}`);
+  for (let i = 0; i < 5; i++) await accept(swarm, i % 2, `a${i}`);
   await swarm.start(2);
   await swarm.until(() => statusOf(swarm, 2).executedHeight >= statusOf(swarm, 0).executedHeight, 5_000);
   await swarm.world.runFor(1_000);
@@ -72,7 +72,7 @@ test("a block that one member never got is fetched, whatever height another name
     },
   });
   await swarm.startAll();
-  await settle(swarm, 0, "a");
+  await accept(swarm, 0, "a");
   await swarm.world.runFor(1_000);
   last = statusOf(swarm, 0).view + 2;
   await swarm.until(() => swarm.nodes[liar]!.driver === undefined, 10_000);
@@ -90,7 +90,7 @@ test("who says that it keeps no old blocks sends nobody to a checkpoint while ot
   });
   await swarm.startAll();
   swarm.crash(2);
-  await settle(swarm, 0, "a");
+  await accept(swarm, 0, "a");
   await swarm.until(() => statusOf(swarm, 0).finalizedHeight > 12, 10_000);
   await swarm.start(2);
   await swarm.until(() => statusOf(swarm, 2).executedHeight >= statusOf(swarm, 0).executedHeight - 1, 5_000);
@@ -115,7 +115,7 @@ test("blocks that nobody made are held against who sends them, and delay nobody"
   });
   await swarm.startAll();
   swarm.crash(2);
-  for (let i = 0; i < 5; i++) await settle(swarm, i % 2, `a${i}`);
+  for (let i = 0; i < 5; i++) await accept(swarm, i % 2, `a${i}`);
   await swarm.start(2);
   await swarm.until(() => statusOf(swarm, 2).executedHeight >= statusOf(swarm, 0).executedHeight, 5_000);
   await swarm.until(() => heldAgainstLiar(swarm).size > 0, 10_000);
@@ -154,7 +154,7 @@ async function returnToGone(after: number, lie = (truth: FetchBlocksReply): Fetc
   });
   await swarm.startAll();
   swarm.crash(2);
-  await settle(swarm, 0, "a");
+  await accept(swarm, 0, "a");
   const stands = (index: number) => {
     const { finalizedHeight, executedHeight } = statusOf(swarm, index);
     return executedHeight === finalizedHeight && executedHeight === 2 * interval + after;

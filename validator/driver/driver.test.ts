@@ -21,7 +21,7 @@ import { keysPart } from "./answers/serving.ts";
 import type { Reply } from "./ports.ts";
 import type { MessageState, PaymentState, ProofResult } from "./services.ts";
 import { anchorOf } from "./testing/anchor.ts";
-import { allSettled, answering, everyone, expectSameRoots, settle, submitted } from "./testing/settling.ts";
+import { accept, allSettled, answering, everyone, expectSameRoots, settle, submitted } from "./testing/settling.ts";
 import { createSwarm } from "./testing/swarm.ts";
 
 describe("four validators", () => {
@@ -30,7 +30,7 @@ describe("four validators", () => {
     await swarm.startAll();
     await swarm.world.runFor(3_000);
     const before = swarm.world.now();
-    await settle(swarm, 0, "m1");
+    await accept(swarm, 0, "m1");
     await swarm.until(allSettled(swarm, 10), 2_000);
     expect(swarm.world.now() - before).toBeLessThan(60);
     await expectSameRoots(swarm);
@@ -85,7 +85,7 @@ describe("four validators", () => {
     const swarm = createSwarm({ seed: 4 });
     await swarm.startAll();
     const early = swarm.stream(1, 1);
-    for (let i = 0; i < 5; i++) await settle(swarm, i % 4, `m${i}`);
+    for (let i = 0; i < 5; i++) await accept(swarm, i % 4, `m${i}`);
     await swarm.until(allSettled(swarm, 50), 2_000);
     const late = swarm.stream(1, 1);
     const messages = () => [early, late].map(({ blocks }) => blocks.flatMap((block) => block.messages).length);
@@ -105,8 +105,8 @@ describe("four validators", () => {
 test("a settled payment's proof is verified offline from genesis; one that was rejected has none", async () => {
   const swarm = createSwarm({ seed: 20 });
   await swarm.startAll();
-  await settle(swarm, 0, "a", 7);
-  await settle(swarm, 1, "poor", 1, 2_000_000_000);
+  await accept(swarm, 0, "a", 7);
+  await accept(swarm, 1, "poor", 1, 2_000_000_000);
   await swarm.world.runFor(3_000);
   const ask = async (uetr: Uint8Array): Promise<ProofResult> => {
     const results: ProofResult[] = [];
@@ -138,7 +138,7 @@ test("a settled payment's proof is verified offline from genesis; one that was r
 test("a payment is proven across epochs, from genesis and from a later epoch's set, after a restart too", async () => {
   const swarm = createSwarm({ seed: 36, parameters: { epochBlocks: 6, idleInterval: 50 } });
   await swarm.startAll();
-  await settle(swarm, 0, "a", 7);
+  await accept(swarm, 0, "a", 7);
   const epochOf = () => swarm.driver(2).services.status().epoch;
   await swarm.until(() => epochOf() >= 3, 20_000);
   swarm.crash(2);
@@ -175,9 +175,9 @@ describe("crashes", () => {
   test("one dies under load: the others go on; it comes back, catches up and has the same root", async () => {
     const swarm = createSwarm({ seed: 5 });
     await swarm.startAll();
-    for (let i = 0; i < 10; i++) await settle(swarm, i % 4, `a${i}`);
+    for (let i = 0; i < 10; i++) await accept(swarm, i % 4, `a${i}`);
     swarm.crash(3);
-    for (let i = 0; i < 20; i++) await settle(swarm, i % 3, `b${i}`);
+    for (let i = 0; i < 20; i++) await accept(swarm, i % 3, `b${i}`);
     await swarm.until(allSettled(swarm, 300, [0, 1, 2]), 20_000);
     await swarm.start(3);
     await swarm.until(
@@ -191,7 +191,7 @@ describe("crashes", () => {
   test("two of four dead: nothing is final; restarted, it goes on and nothing accepted is lost", async () => {
     const swarm = createSwarm({ seed: 6 });
     await swarm.startAll();
-    await settle(swarm, 0, "a");
+    await accept(swarm, 0, "a");
     swarm.crash(1);
     swarm.crash(2);
     const sent = swarm.submit(0, swarm.message({ id: "b", payments: 10 }));
@@ -228,8 +228,8 @@ describe("crashes", () => {
   test("all four die at once, right after an acceptance: restarted, the message settles", async () => {
     const swarm = createSwarm({ seed: 7 });
     await swarm.startAll();
-    for (let i = 0; i < 5; i++) await settle(swarm, i % 4, `a${i}`);
-    await settle(swarm, 0, "last");
+    for (let i = 0; i < 5; i++) await accept(swarm, i % 4, `a${i}`);
+    await accept(swarm, 0, "last");
     for (const i of everyone) swarm.crash(i);
     await swarm.world.runFor(500);
     await swarm.startAll();
@@ -247,9 +247,9 @@ test("one that is further behind than an answer holds blocks follows while the o
   const swarm = createSwarm({ seed: 14, limits: { replyBlocks: 4 } });
   await swarm.startAll();
   swarm.crash(3);
-  for (let i = 0; i < 60; i++) await settle(swarm, i % 3, `a${i}`);
+  for (let i = 0; i < 60; i++) await accept(swarm, i % 3, `a${i}`);
   const load = [0, 1, 2].map(async (index) => {
-    for (let i = 0; i < 60; i++) await settle(swarm, index, `b${index} ${i}`);
+    for (let i = 0; i < 60; i++) await accept(swarm, index, `b${index} ${i}`);
   });
   await swarm.start(3);
   await Promise.all(load);
@@ -264,9 +264,9 @@ describe("checkpoints", () => {
     const parameters = { checkpointInterval: 5, idleInterval: 50, suspectAfter: 200 };
     const swarm = createSwarm({ seed: 21, parameters, segmentBytes: 1 << 14 });
     await swarm.startAll();
-    for (let i = 0; i < 4; i++) await settle(swarm, i, `a${i}`);
+    for (let i = 0; i < 4; i++) await accept(swarm, i, `a${i}`);
     swarm.crash(3);
-    for (let i = 0; i < 30; i++) await settle(swarm, i % 3, `b${i}`);
+    for (let i = 0; i < 30; i++) await accept(swarm, i % 3, `b${i}`);
     await swarm.until(() => [0, 1, 2].every((i) => swarm.driver(i).services.status().queuedPayments === 0), 20_000);
     await swarm.world.runFor(1_000);
     await swarm.start(3);
@@ -274,7 +274,7 @@ describe("checkpoints", () => {
       swarm.nodes[3]!.events.some((event) => event.kind === "catch-up" && event.source === "checkpoint");
     await swarm.until(jumped, 20_000);
     await expectSameRoots(swarm);
-    await settle(swarm, 3, "c");
+    await accept(swarm, 3, "c");
     // No block is held that has this message, but its id is still known.
     const { services } = swarm.driver(3);
     let states: readonly [MessageState, PaymentState] | undefined;
@@ -313,9 +313,9 @@ test("a peer that leaves executed keys out of its checkpoint is refused with the
     }),
   });
   await swarm.startAll();
-  for (let i = 0; i < 4; i++) await settle(swarm, i, `a${i}`);
+  for (let i = 0; i < 4; i++) await accept(swarm, i, `a${i}`);
   swarm.crash(3);
-  for (let i = 0; i < 12; i++) await settle(swarm, i % 3, `b${i}`);
+  for (let i = 0; i < 12; i++) await accept(swarm, i % 3, `b${i}`);
   await swarm.until(() => [0, 1, 2].every((i) => swarm.driver(i).services.status().queuedPayments === 0), 20_000);
   await swarm.world.runFor(1_000);
   await swarm.start(3);
@@ -336,7 +336,7 @@ describe("networks", () => {
     for (const from of swarm.nodes)
       for (const to of swarm.nodes)
         if (from !== to) swarm.network.link(from.name, to.name, { loss: 0.1, duplicate: 0.2, delay: [1, 40] });
-    for (let i = 0; i < 10; i++) await settle(swarm, i % 4, `m${i}`);
+    for (let i = 0; i < 10; i++) await accept(swarm, i % 4, `m${i}`);
     await swarm.until(allSettled(swarm, 100), 60_000);
     await expectSameRoots(swarm);
   });
@@ -344,10 +344,10 @@ describe("networks", () => {
   test("a minority that was cut off follows once the cut heals", async () => {
     const swarm = createSwarm({ seed: 15 });
     await swarm.startAll();
-    await settle(swarm, 0, "a");
+    await accept(swarm, 0, "a");
     const names = swarm.nodes.map(({ name }) => name);
     swarm.network.partition([names.slice(0, 3), names.slice(3)]);
-    for (let i = 0; i < 10; i++) await settle(swarm, i % 3, `b${i}`);
+    for (let i = 0; i < 10; i++) await accept(swarm, i % 3, `b${i}`);
     await swarm.until(() => swarm.driver(3).services.status().notReady !== "", 5_000);
     swarm.network.heal();
     await swarm.until(allSettled(swarm, 110), 60_000);
@@ -361,7 +361,7 @@ describe("networks", () => {
     const replies: Reply[] = [];
     const bytes = new Uint8Array(40).fill(255);
     void swarm.nodes[3]!.port.request(swarm.nodes[0]!.name, "batch", bytes, 1_000).then((reply) => replies.push(reply));
-    await settle(swarm, 0, "a");
+    await accept(swarm, 0, "a");
     await swarm.until(() => replies.length > 0, 1_000);
     expect(replies[0]).toMatchObject({ kind: "failed", failure: { kind: "refused" } });
     expect(swarm.network.penalties.filter(({ peer }) => peer === swarm.nodes[3]!.name).length).toBe(4);
@@ -372,7 +372,7 @@ test("a seed is a run: the same events in the same order", async () => {
   const run = async () => {
     const swarm = createSwarm({ seed: 17 });
     await swarm.startAll();
-    for (let i = 0; i < 5; i++) await settle(swarm, i % 4, `m${i}`);
+    for (let i = 0; i < 5; i++) await accept(swarm, i % 4, `m${i}`);
     await swarm.world.runFor(2_000);
     return { events: swarm.world.events(), now: swarm.world.now(), told: swarm.nodes.map(({ events }) => events) };
   };
@@ -385,7 +385,7 @@ describe("disks", () => {
     await swarm.startAll();
     (swarm.nodes[2] ?? swarm.nodes[0])!.syncDelay = 300;
     await swarm.world.runFor(3_000);
-    await settle(swarm, 0, "a");
+    await accept(swarm, 0, "a");
     await swarm.until(() => [0, 1, 3].every((i) => swarm.driver(i).services.status().queuedPayments === 0), 5_000);
     await swarm.until(allSettled(swarm, 10), 10_000);
     await expectSameRoots(swarm);
@@ -394,7 +394,7 @@ describe("disks", () => {
   test("a full disk stops the votes of its validator, is named, and recovers without a restart", async () => {
     const swarm = createSwarm({ seed: 9 });
     await swarm.startAll();
-    await settle(swarm, 0, "a");
+    await accept(swarm, 0, "a");
     const node = swarm.nodes[1]!;
     node.disk.failing = "no-space";
     await swarm.until(() => swarm.driver(1).services.status().notReady !== "", 10_000);
@@ -403,10 +403,10 @@ describe("disks", () => {
     const refused = swarm.submit(1, swarm.message({ id: "refused" }));
     await swarm.until(() => refused.result !== undefined, 100);
     expect(refused.result?.kind).toBe("not-ready");
-    for (let i = 0; i < 5; i++) await settle(swarm, 0, `b${i}`);
+    for (let i = 0; i < 5; i++) await accept(swarm, 0, `b${i}`);
     node.disk.failing = undefined;
     await swarm.until(() => swarm.driver(1).services.status().notReady === "", 20_000);
-    await settle(swarm, 1, "c");
+    await accept(swarm, 1, "c");
     await swarm.until(allSettled(swarm, 70), 20_000);
     await expectSameRoots(swarm);
   });

@@ -5,22 +5,22 @@ import { blsSigner } from "../crypto/bls.ts";
 import { ed25519Signer } from "../crypto/ed25519.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Network, PeerAddress } from "./ports.ts";
-import { everyone, expectSameRoots, settle, submitted } from "./testing/settling.ts";
+import { accept, everyone, expectSameRoots, settle, submitted } from "./testing/settling.ts";
 import { createSwarm } from "./testing/swarm.ts";
 
 describe("epochs", () => {
   test("a governance transaction closes the epoch: the next begins on every validator, and one that slept follows", async () => {
     const swarm = createSwarm({ seed: 10 });
     await swarm.startAll();
-    await settle(swarm, 0, "a");
+    await accept(swarm, 0, "a");
     swarm.crash(2);
     const transaction = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 400 } });
     expect(await swarm.driver(0).services.submitGovernance(transaction.bytes)).toMatchObject({ kind: "accepted" });
     await swarm.until(() => [0, 1, 3].every((i) => swarm.driver(i).services.status().epoch === 1), 20_000);
-    await settle(swarm, 1, "b");
+    await accept(swarm, 1, "b");
     await swarm.start(2);
     await swarm.until(() => swarm.driver(2).services.status().epoch === 1, 20_000);
-    await settle(swarm, 2, "c");
+    await accept(swarm, 2, "c");
     const streams = everyone.map((i) => swarm.stream(i, 1));
     await swarm.until(
       () => streams.every(({ blocks }) => blocks.flatMap(({ messages }) => messages).length === 3),
@@ -32,7 +32,7 @@ describe("epochs", () => {
   test("short epochs and checkpoints: restarts begin at the checkpoint", async () => {
     const swarm = createSwarm({ seed: 11, parameters: { epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 } });
     await swarm.startAll();
-    for (let i = 0; i < 30; i++) await settle(swarm, i % 4, `a${i}`);
+    for (let i = 0; i < 30; i++) await accept(swarm, i % 4, `a${i}`);
     for (const i of everyone) swarm.crash(i);
     await swarm.startAll();
     for (let i = 0; i < 5; i++) await settle(swarm, i % 4, `b${i}`);
@@ -89,7 +89,7 @@ test("a transaction that comes between the execution of an epoch's last block an
 test("an epoch begins before the checkpoint of the one before is durable; killed then, it is gone on with", async () => {
   const swarm = createSwarm({ seed: 37, parameters: { idleInterval: 50 } });
   await swarm.startAll();
-  await settle(swarm, 0, "a");
+  await accept(swarm, 0, "a");
   for (const node of swarm.nodes) node.syncDelay = 100;
   const transaction = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 60 } });
   expect(await swarm.driver(0).services.submitGovernance(transaction.bytes)).toMatchObject({ kind: "accepted" });
@@ -115,7 +115,7 @@ test("who joins when the first epochs' blocks are gone stands on a checkpoint of
     parameters: { epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 },
   });
   for (const i of everyone) await swarm.start(i);
-  for (let i = 0; i < 24; i++) await settle(swarm, i % 4, `a${i}`);
+  for (let i = 0; i < 24; i++) await accept(swarm, i % 4, `a${i}`);
   await swarm.until(() => everyone.every((i) => swarm.nodes[i]!.store!.lowestHeight > 20), 120_000);
   await swarm.until(() => swarm.driver(0).services.status().epoch > 3, 120_000);
   for (const learner of [4, 5]) {
@@ -167,7 +167,7 @@ test("a seat that was given new keys is dialled where the seat was", async () =>
 test("a learner of the epoch follows, executes to the same root and votes never; whom the chain does not name is let in nowhere", async () => {
   const swarm = createSwarm({ seed: 34, learners: 2, parameters: { epochBlocks: 20, idleInterval: 50 } });
   await swarm.startAll();
-  await settle(swarm, 0, "a");
+  await accept(swarm, 0, "a");
   const learner = swarm.driver(4).services;
   await swarm.until(() => swarm.settled(4) === 10 && swarm.settled(5) === 10, 20_000);
   expect(learner.status()).toMatchObject({ role: "learner", voting: false });
@@ -180,7 +180,7 @@ test("a learner of the epoch follows, executes to the same root and votes never;
   });
   expect(await swarm.driver(1).services.submitGovernance(only.bytes)).toMatchObject({ kind: "accepted" });
   await swarm.until(() => [0, 1, 2, 3, 4].every((i) => swarm.driver(i).services.status().epoch >= 1), 20_000);
-  await settle(swarm, 2, "c");
+  await accept(swarm, 2, "c");
   await swarm.until(() => swarm.settled(4) === 20, 20_000);
   await expectSameRoots(swarm, [0, 1, 2, 3, 4]);
   expect(swarm.nodes[4]!.events.filter(({ kind }) => kind === "vote-cast")).toEqual([]);
@@ -210,7 +210,7 @@ test("a seat proven to equivocate has no power from the next epoch on, and settl
   expect([0, 1, 2].map((i) => swarm.driver(i).services.directory().faultPower)).toEqual([0, 0, 0]);
   swarm.crash(3);
   swarm.crash(4);
-  await settle(swarm, 0, "after");
+  await accept(swarm, 0, "after");
   await swarm.until(() => [0, 1, 2].every((i) => swarm.settled(i) >= 16), 30_000);
   await expectSameRoots(swarm, [0, 1, 2]);
   // A member that restarts replays to the same state.

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { createSimClock, createSimWorld } from "../simulator/ports/sim-clock.ts";
 import { createGuardedClock } from "./guarded-clock.ts";
-import { allSettled, settle } from "./testing/settling.ts";
+import { accept, allSettled } from "./testing/settling.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
 
 const minute = 60_000;
@@ -79,7 +79,7 @@ describe("a swarm", () => {
     swarm.nodes[2]!.clock.stepWall(-67_000);
     for (let sent = 1; sent <= 10; sent++) {
       await swarm.world.runFor(2_500);
-      await settle(swarm, 0, `payment ${sent}`, 1);
+      await accept(swarm, 0, `payment ${sent}`, 1);
       await swarm.until(allSettled(swarm, sent, [0, 1, 2]), 10_000);
     }
   });
@@ -90,7 +90,7 @@ describe("a swarm", () => {
     for (const node of swarm.nodes) node.clock.stepWall(day);
     await swarm.world.runFor(30_000);
     for (const node of swarm.nodes) node.clock.stepWall(-day);
-    await settle(swarm, 1, "a");
+    await accept(swarm, 1, "a");
     await swarm.until(allSettled(swarm, 10), 10_000);
   });
 

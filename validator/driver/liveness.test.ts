@@ -4,7 +4,7 @@ import { decodeGossip } from "../codec/peer.ts";
 import { indexFilling } from "../simulator/strategies/index-filling.ts";
 import { regionErasing } from "../simulator/strategies/region-erasing.ts";
 import { swarmWithLiar } from "./testing/lying.ts";
-import { settle, submitted } from "./testing/settling.ts";
+import { accept, settle, submitted } from "./testing/settling.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
 
 const status = (swarm: Swarm, index = 0) => swarm.driver(index).services.status();
@@ -18,7 +18,7 @@ test("invented batches keep no payment waiting, and their maker is named", async
     );
   // Sixteen of its blocks name as many batches as the index has room for.
   for (let i = 0; i < 100 && named().length < 18; i++) {
-    await settle(swarm, i % 3, `m${i}`, 1);
+    await accept(swarm, i % 3, `m${i}`, 1);
     await swarm.until(() => swarm.settled(0) > i, 1_000);
   }
   expect(named().length).toBeGreaterThanOrEqual(18);
@@ -51,7 +51,7 @@ test("a region whose votes come in time stays required, whoever leaves them out"
   const swarm = swarmWithLiar(3, regionErasing, { seed: 1, parameters: { suspectAfter: 200, idleInterval: 50 } });
   await swarm.startAll();
   for (let i = 0; i < 10; i++) {
-    await settle(swarm, i % 3, `m${i}`, 1);
+    await accept(swarm, i % 3, `m${i}`, 1);
     await swarm.world.runFor(60);
   }
   expect(swarm.nodes[1]?.events.filter(({ kind }) => kind === "region-mode")).toEqual([]);
@@ -64,7 +64,7 @@ test("clocks that were ahead together and are put right: blocks go on, and the c
   const step = (by: number) => {
     for (const node of swarm.nodes) node.clock.stepWall(by);
   };
-  await settle(swarm, 0, "a", 1);
+  await accept(swarm, 0, "a", 1);
   step(20_000);
   await swarm.until(() => status(swarm).blockTime > swarm.nodes[0]!.clock.now().wall - 1_000, 2_000);
   step(-20_000);
@@ -88,7 +88,7 @@ test("a member whose clock has always been 7 s slow comes to vote for every bloc
 test("while no block comes, a message is not accepted and the status says why", async () => {
   const swarm = createSwarm({ seed: 1 });
   await swarm.startAll();
-  await settle(swarm, 0, "a", 1);
+  await accept(swarm, 0, "a", 1);
   await swarm.until(() => swarm.settled(0) === 1, 1_000);
   // The peers stay connected, but no vote arrives.
   swarm.network.tap(() => undefined);

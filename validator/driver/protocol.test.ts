@@ -3,7 +3,7 @@ import { parseBatch } from "../codec/batch.ts";
 import { leastNotice } from "../ledger/govern.ts";
 import type { RuleBook } from "../ledger/rules.ts";
 import { rulesOfOne, rulesOfTwo } from "../ledger/testing/chain.ts";
-import { allSettled, expectSameRoots, settle } from "./testing/settling.ts";
+import { accept, allSettled, expectSameRoots, settle } from "./testing/settling.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
 
 const parameters = { idleInterval: 50 };
@@ -12,7 +12,7 @@ const large = 400_000_000;
 
 const settledOf = async (swarm: Swarm, id: string) => {
   const before = swarm.settled(0);
-  await settle(swarm, 0, id, 3, large);
+  await accept(swarm, 0, id, 3, large);
   const { services } = swarm.driver(0);
   const { settledHeight } = services.status();
   await swarm.until(() => services.status().settledHeight > settledHeight + 8, 20_000);
@@ -24,7 +24,7 @@ test("governance brings the next rules into force at a height; a release without
   const swarm = createSwarm({ seed: 81, parameters, rules: (node) => releases[node] });
   await swarm.startAll();
   const status = (node: number) => swarm.driver(node).services.status();
-  await settle(swarm, 0, "first");
+  await accept(swarm, 0, "first");
   const height = status(0).finalizedHeight + leastNotice + 16;
   const activation = swarm.governance(0, { kind: "activate-protocol", version: 2, height });
   expect(await swarm.driver(0).services.submitGovernance(activation.bytes)).toMatchObject({ kind: "accepted" });
@@ -44,7 +44,7 @@ test("governance brings the next rules into force at a height; a release without
 
   // The others continue under the next rules.
   expect(await settledOf(swarm, "all or none")).toBe(0);
-  await settle(swarm, 1, "second");
+  await accept(swarm, 1, "second");
   await swarm.until(allSettled(swarm, 20, [0, 1, 2]), 20_000);
   const seen = events.length;
   swarm.crash(3);

@@ -7,7 +7,7 @@ import { decodeGossip } from "../codec/peer.ts";
 import { zeroDigest } from "../consensus/types.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Network, StreamProtocol } from "./ports.ts";
-import { allSettled, everyone, expectSameRoots, settle } from "./testing/settling.ts";
+import { accept, allSettled, everyone, expectSameRoots } from "./testing/settling.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
 
 const before = [["EU"], ["EU"], ["EU"], []] as const;
@@ -78,7 +78,7 @@ test.each([
     await swarm.until(allSettled(swarm, 1), 5_000);
     // From here on nothing becomes final without the returned member.
     swarm.crash(1);
-    await settle(swarm, away, "b", 1);
+    await accept(swarm, away, "b", 1);
     await swarm.until(isExecuted(2), 5_000);
     await expectSameRoots(swarm, [0, 2, 3]);
     expect(swarm.network.penalties).toEqual([]);
@@ -236,7 +236,7 @@ test("who restarts before it could execute a block gets the private payloads tha
   });
   await swarm.startAll();
   swarm.crash(late);
-  await settle(swarm, 0, "first");
+  await accept(swarm, 0, "first");
   const order = { id: "second", private: "Erika Mustermann" };
   const bytes = swarm.message(order);
   swarm.submit(0, bytes, swarm.privateOf(order));
@@ -279,7 +279,7 @@ test("who gives private payloads to nobody and finalizes nothing holds its zone 
     return from !== swarm.nodes[0]?.name || isNotarize ? bytes : undefined;
   });
   await swarm.startAll();
-  await settle(swarm, 2, "first", 1);
+  await accept(swarm, 2, "first", 1);
   await swarm.until(() => swarm.settled(1) === 1, 20_000);
   const began = swarm.world.now();
   swarm.submit(0, swarm.message(message), swarm.privateOf(message));

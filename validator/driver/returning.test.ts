@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { decodeFetchBlocks, encodeBatchPush, encodeFetchBlocks } from "../codec/exchange.ts";
 import type { Digest } from "../consensus/types.ts";
-import { everyone, settle } from "./testing/settling.ts";
+import { accept, everyone } from "./testing/settling.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
 
 test("a batch of an old block, sent to a member that forgot it in a restart, costs it a few turns and not all", async () => {
@@ -11,7 +11,7 @@ test("a batch of an old block, sent to a member that forgot it in a restart, cos
     parameters: { checkpointInterval: 5, idleInterval: 200 },
   });
   await swarm.startAll();
-  await settle(swarm, 0, "a");
+  await accept(swarm, 0, "a");
   await swarm.until(() => swarm.settled(3) === 10, 10_000);
   const [digest] = swarm.nodes[3]!.events.flatMap((event) => (event.kind === "block-final" ? event.batches : []));
   const batch = await swarm.nodes[3]!.store!.batch(digest as Digest);

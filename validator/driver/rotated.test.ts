@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { decodeCheckpointPart, encodeCheckpointPart } from "../codec/exchange.ts";
 import { handoversIn } from "./catch-up/handover-transfer.ts";
 import type { Network } from "./ports.ts";
-import { settle } from "./testing/settling.ts";
+import { accept } from "./testing/settling.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
 
 const away = 3;
@@ -20,7 +20,7 @@ const status = (swarm: Swarm, index: number) => swarm.driver(index).services.sta
 async function replace(swarm: Swarm, seats: readonly number[]): Promise<void> {
   const successors = seats.map((seat) => 4 + seat);
   for (const seat of seats) {
-    await settle(swarm, seat, `last of ${seat}`);
+    await accept(swarm, seat, `last of ${seat}`);
     const next = swarm.signersOf(4 + seat);
     const { bytes } = swarm.governance(seat, {
       kind: "rotate-seat",

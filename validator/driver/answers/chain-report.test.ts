@@ -13,7 +13,7 @@ import {
   trustNext,
 } from "../../ledger/proof-report.ts";
 import type { ChainReport } from "../services.ts";
-import { settle } from "../testing/settling.ts";
+import { accept } from "../testing/settling.ts";
 import { createSwarm } from "../testing/swarm.ts";
 
 const crypto: ReportCrypto = {
@@ -34,7 +34,7 @@ test("a report leads from genesis to the set, the governance set and the outcome
   await swarm.startAll();
   const { genesis, chainId } = swarm.chain;
   const first = genesisSet(genesis, chainId, crypto);
-  await settle(swarm, 0, "a");
+  await accept(swarm, 0, "a");
   const report = (from: number, hashes: readonly Uint8Array[] = []) =>
     swarm.driver(1).services.chainReport(from, hashes);
   await swarm.until(() => swarm.driver(1).services.status().finalizedHeight >= 2, 20_000);
@@ -50,7 +50,7 @@ test("a report leads from genesis to the set, the governance set and the outcome
     await swarm.driver(0).services.submitGovernance(bytes);
     await swarm.until(() => swarm.driver(1).services.status().epoch === i + 1, 20_000);
   }
-  await settle(swarm, 0, "b");
+  await accept(swarm, 0, "b");
   await swarm.until(() => swarm.driver(1).services.status().settledPayments === 20, 20_000);
 
   const after = await report(0, [...hashes, new Uint8Array(32)]);

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { memberKeys } from "../../crypto/bls.ts";
 import { createProofs, type ProofsOptions } from "../answers/proofs.ts";
-import { everyone, settle } from "../testing/settling.ts";
+import { accept, everyone } from "../testing/settling.ts";
 import { createSwarm } from "../testing/swarm.ts";
 import { encodeHandovers, followTo } from "./handover-transfer.ts";
 
@@ -10,7 +10,7 @@ import { encodeHandovers, followTo } from "./handover-transfer.ts";
 async function chainOfEpochs() {
   const swarm = createSwarm({ seed: 37, parameters: { epochBlocks: 8, checkpointInterval: 5, idleInterval: 50 } });
   await swarm.startAll();
-  for (let i = 0; i < 6; i++) await settle(swarm, i % 4, `a${i}`);
+  for (let i = 0; i < 6; i++) await accept(swarm, i % 4, `a${i}`);
   await swarm.until(() => everyone.every((i) => swarm.driver(i).services.status().epoch > 3), 120_000);
   await swarm.until(() => swarm.nodes[0]!.store!.handovers.has(3), 20_000);
   const handovers = [...swarm.nodes[0]!.store!.handovers].map(([, bytes]) => bytes);

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import type { Block, Certificate, Height } from "../../consensus/types.ts";
 import { digest, height as toHeight } from "../../consensus/types.ts";
 import type { Store } from "../../storage/types.ts";
-import { settle } from "../testing/settling.ts";
+import { accept, settle } from "../testing/settling.ts";
 import { createSwarm } from "../testing/swarm.ts";
 import { createShadow, type RootMismatch } from "./shadow.ts";
 
@@ -119,7 +119,7 @@ describe("a process whose ledger is another", () => {
     const status = () => swarm.driver(4).services.status();
     expect((await report(4)).shadow).toMatchObject({ mismatch: undefined });
     expect(status().role).toBe("learner");
-    await settle(swarm, 0, "m1");
+    await accept(swarm, 0, "m1");
     await swarm.until(() => status().role === "quarantined", 5_000);
     // A notarization revealed the mismatch; the proof comes with the next final header.
     await swarm.world.runFor(2_000);
@@ -142,7 +142,7 @@ describe("a process whose ledger is another", () => {
   test("a member signs nothing that names another root, and nothing at all once it is seen", async () => {
     const swarm = faulty(72, 3, 0);
     await swarm.startAll();
-    await settle(swarm, 0, "m1");
+    await accept(swarm, 0, "m1");
     const { events } = swarm.nodes[3]!;
     await swarm.until(() => events.some(({ kind }) => kind === "quarantined"), 5_000);
     const seen = events.findIndex(({ kind }) => kind === "quarantined");
@@ -155,7 +155,7 @@ describe("a process whose ledger is another", () => {
     // The process stays quarantined after a restart, because the ledger on its volume still differs.
     swarm.crash(3);
     await swarm.start(3);
-    await settle(swarm, 0, "m3");
+    await accept(swarm, 0, "m3");
     await swarm.until(() => swarm.driver(3).services.status().role === "quarantined", 10_000);
   });
 });

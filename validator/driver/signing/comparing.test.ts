@@ -14,7 +14,7 @@ import { altered, type Puppet, type Strategy, signed } from "../../simulator/str
 import { ledgerFromGenesis } from "../execution/ledger-port.ts";
 import { swarmWithLiar } from "../testing/lying.ts";
 import { seeded } from "../testing/messages.ts";
-import { settle } from "../testing/settling.ts";
+import { accept } from "../testing/settling.ts";
 import { createSwarm, type Swarm } from "../testing/swarm.ts";
 import { createComparing } from "./comparing.ts";
 
@@ -74,7 +74,7 @@ test.each(Object.keys(lies))(
   async (name) => {
     const swarm = swarmWithLiar(liar, lies[name]!, { seed: 51, parameters: { ...parameters, epochBlocks: 16 } });
     await swarm.startAll();
-    for (let i = 0; i < 3; i++) await settle(swarm, i, `m${i}`);
+    for (let i = 0; i < 3; i++) await accept(swarm, i, `m${i}`);
     await swarm.until(() => offenders(swarm).length > 0, 5_000);
     const powers = () =>
       swarm

@@ -7,7 +7,7 @@ import { epochEnding } from "../../simulator/strategies/epoch-ending.ts";
 import { swarmWithLiar } from "../testing/lying.ts";
 import { seeded } from "../testing/messages.ts";
 import { evidenceAgainst, rotation } from "../testing/requests.ts";
-import { allSettled, everyone, settle } from "../testing/settling.ts";
+import { accept, allSettled, everyone, settle } from "../testing/settling.ts";
 import { createSwarm, type Swarm } from "../testing/swarm.ts";
 
 const parameters = { idleInterval: 50 };
@@ -39,7 +39,7 @@ test("whoever governs is replaced while a transaction of the old keys waits: it 
   const fund = swarm.governance(1, { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1000 });
   for (const transaction of [replace, fund]) expect((await submit(swarm, transaction)).kind).toBe("accepted");
   await swarm.until(() => epochs(swarm).every((at) => at === 1), 5_000);
-  await settle(swarm, 1, "after");
+  await accept(swarm, 1, "after");
   await swarm.until(allSettled(swarm, 10), 1_000);
   await untilEachHasLed(swarm);
   expect(refusals(swarm)).toEqual([]);
@@ -68,7 +68,7 @@ test("a seat gets new keys while evidence against the old ones is about: it is v
   port.send(swarm.nodes[2]!.name, encodeGossip({ kind: "governance", transaction: evidence.bytes }));
   const nodes = [0, 1, 2, 4];
   await swarm.until(() => nodes.every((node) => swarm.driver(node).services.status().epoch === 1), 5_000);
-  await settle(swarm, 1, "after");
+  await accept(swarm, 1, "after");
   await swarm.until(allSettled(swarm, 10, nodes), 1_000);
   await untilEachHasLed(swarm, nodes);
   expect(refusals(swarm, nodes)).toEqual([]);

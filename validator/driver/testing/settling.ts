@@ -33,8 +33,20 @@ export async function submitted(swarm: Swarm, index: number, id: string): Promis
   return sent.result;
 }
 
-export async function settle(swarm: Swarm, index: number, id: string, payments = 10, amount = 1): Promise<void> {
+/** Submits a message and runs until the node has accepted it. */
+export async function accept(swarm: Swarm, index: number, id: string, payments = 10, amount = 1): Promise<void> {
   const sent = swarm.submit(index, swarm.message({ id, payments, amount }));
   await swarm.until(() => sent.result !== undefined, 10_000);
   expect(sent.result).toMatchObject({ kind: "accepted" });
+}
+
+/** Submits a message and runs until the node has executed all that it accepted, and those blocks are settled. */
+export async function settle(swarm: Swarm, index: number, id: string, payments = 10): Promise<void> {
+  const status = () => swarm.driver(index).services.status();
+  const before = swarm.settled(index);
+  await accept(swarm, index, id, payments);
+  await swarm.until(() => status().queuedPayments === 0, 20_000);
+  const { executedHeight } = status();
+  await swarm.until(() => status().settledHeight >= executedHeight, 20_000);
+  expect(swarm.settled(index)).toBeGreaterThanOrEqual(before + payments);
 }

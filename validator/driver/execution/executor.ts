@@ -1,4 +1,4 @@
-/** Executes final blocks in order, off the voting path: other work gets a turn between two batches. */
+/** Executes final blocks in order, off the voting path: other work gets a turn every few milliseconds. */
 import type { Block } from "../../consensus/types.ts";
 import type { ExecutedBlock } from "../../ledger/types.ts";
 import type { ChainView } from "../chain-view.ts";
@@ -39,6 +39,25 @@ export interface ExecutorOptions extends Pick<Common, "clock" | "observe" | "onF
 
 /** Time for payments before others' votes and messages get their turn, ms. A step that has begun is finished. */
 const atOnceMs = 2;
+/**
+ * Most such time, ms. It grows with each block that waits: a busy loop would otherwise accept payments faster than it
+ * executes them, until all queues are full.
+ */
+const longestAtOnceMs = 16;
+
+/** Returns a function that takes steps. All its calls share their turns, because a block may have many small batches. */
+export function createPace(clock: Pick<Common["clock"], "now" | "yield">, backlog: () => number) {
+  let began = clock.now().monotonic;
+  const isOver = () => clock.now().monotonic - began >= Math.min(atOnceMs * (1 + backlog()), longestAtOnceMs);
+  return async (steps: Iterator<void>): Promise<void> => {
+    for (let isDone = false; !isDone; ) {
+      isDone = steps.next().done === true;
+      if (!isOver()) continue;
+      await clock.yield();
+      began = clock.now().monotonic;
+    }
+  };
+}
 
 const given = Symbol("abandoned");
 
@@ -67,20 +86,15 @@ export function createExecutor(options: ExecutorOptions): Executor {
     const machine = ledger();
     machine.begin(block);
     const applied: StoredBatch[] = [];
+    const pace = createPace(clock, () => queue.length);
     for (const reference of block.body.batches) {
       const stored = await load(reference);
       if (!stored) return undefined;
       const authentic = (i: number) => isAuthentic(stored, i, chain(), block.header.time);
-      const steps = measuredSteps(clock, observe, "execute", machine.apply(stored.batch, authentic));
-      let began = clock.now().monotonic;
-      for (const _ of steps) {
-        if (clock.now().monotonic - began < atOnceMs) continue;
-        await clock.yield();
-        began = clock.now().monotonic;
-      }
+      await pace(measuredSteps(clock, observe, "execute", machine.apply(stored.batch, authentic)));
       applied.push(stored);
-      await clock.yield();
     }
+    if (applied.length > 0) await clock.yield();
     const result = measured(clock, observe, "root", () => machine.end());
     for (const hear of options.ended) hear(result);
     options.applied(applied, result);

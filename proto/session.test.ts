@@ -51,6 +51,21 @@ test("a small answer does not wait for the rest of a large one", async () => {
   await once(server, "close");
 });
 
+test("the report of 10,000 single payments is sent without waiting for a round trip", async () => {
+  const server = createServer();
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const session = createSession(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, () => ({}));
+  const asked = once(server, "stream");
+  const unread = (await session.request("GET", "/", {}, {})).end();
+  const [stream] = await asked;
+  stream.respond();
+  await once(stream.end(Buffer.alloc(10_000 * 80)), "finish", { signal: AbortSignal.timeout(4_000) });
+  await once(unread.resume(), "end");
+  session.end();
+  server.close();
+  await once(server, "close");
+});
+
 test("a session that ends in the moment in which it is connected ends no process", async () => {
   const server = createServer();
   await once(server.listen(0, "127.0.0.1"), "listening");

@@ -31,9 +31,10 @@ const pingEveryMs = 2_500;
 
 /**
  * Bytes that a server may send before they are read: of one answer, and of all together. If one answer could take all,
- * servers would finish a large one before they send any other.
+ * servers would finish a large one before they send any other. A stream gets at most one window in each round trip,
+ * which takes 150 ms between regions or busy processes: this one is enough for 85,000 single payments a second.
  */
-const windowOfOne = 256 << 10;
+const windowOfOne = 1 << 20;
 const windowOfAll = 8 << 20;
 
 /** Creates a session. Each new connection uses what `tls` returns at that time. */

@@ -3,32 +3,37 @@
  * one's answer. A row has no promise of its own here, because the load shares its cores with the validators, and under
  * overload a million rows wait.
  */
-import { setImmediate as turn } from "node:timers/promises";
+import { createGatherer } from "../../gateway/gathering.ts";
 import { type Writer, writer } from "../../validator/codec/bytes.ts";
 import { maxSheetRows } from "../../validator/codec/payment-message.ts";
+
+interface Sheet<Tag> {
+  readonly rows: Writer;
+  readonly tags: Tag[];
+}
 
 /** Returns a function that adds a row. `send` gets a sheet's rows with their tags, and must never reject. */
 export function createSheetQueue<Tag>(
   send: (rows: Uint8Array, tags: readonly Tag[]) => Promise<void>,
 ): (row: Uint8Array, tag: Tag) => void {
-  const waiting: { readonly rows: Writer; readonly tags: Tag[] }[] = [];
-  let sending = false;
-
-  async function sendAll(): Promise<void> {
-    sending = true;
-    await turn();
-    for (let sheet = waiting.shift(); sheet; sheet = waiting.shift()) await send(sheet.rows.finish(), sheet.tags);
-    sending = false;
-  }
+  /** The sheet that still takes rows. */
+  let open: Sheet<Tag> | undefined;
+  const sheets = createGatherer<Sheet<Tag>, void>({
+    most: 1,
+    mostBytes: 0,
+    sizeOf: () => 0,
+    send(due) {
+      if (due[0] === open) open = undefined;
+      return Promise.all(due.map(({ rows, tags }) => send(rows.finish(), tags)));
+    },
+  });
 
   return (row, tag) => {
-    let sheet = waiting.at(-1);
-    if (!sheet || sheet.tags.length === maxSheetRows) {
-      sheet = { rows: writer(), tags: [] };
-      waiting.push(sheet);
+    if (!open || open.tags.length === maxSheetRows) {
+      open = { rows: writer(), tags: [] };
+      void sheets.add(open);
     }
-    sheet.rows.bytes(row);
-    sheet.tags.push(tag);
-    if (!sending) void sendAll();
+    open.rows.bytes(row);
+    open.tags.push(tag);
   };
 }

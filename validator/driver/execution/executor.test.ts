@@ -14,6 +14,8 @@ async function turnsOf(batches: number, steps: number, backlog: number): Promise
   }
   const pace = createPace(clock, () => backlog);
   for (let i = 0; i < batches; i++) await pace(batch());
+  // The executor ends each block with a turn.
+  await clock.yield();
   return turns;
 }
 

@@ -51,10 +51,11 @@ export function createPace(clock: Pick<Common["clock"], "now" | "yield">, backlo
   const isOver = () => clock.now().monotonic - began >= Math.min(atOnceMs * (1 + backlog()), longestAtOnceMs);
   return async (steps: Iterator<void>): Promise<void> => {
     for (let isDone = false; !isDone; ) {
+      if (isOver()) {
+        await clock.yield();
+        began = clock.now().monotonic;
+      }
       isDone = steps.next().done === true;
-      if (!isOver()) continue;
-      await clock.yield();
-      began = clock.now().monotonic;
     }
   };
 }

@@ -60,9 +60,20 @@ const require = require_(import.meta.url), { dirname: __dirname, filename: __fil
     },
   });
   return {
-    files: outputFiles.map(({ path, contents }) => ({ name: relative(outdir, path), contents })),
+    files: outputFiles.map((file) => ({
+      name: relative(outdir, file.path),
+      contents: file.path.endsWith(".mjs") ? narrow(file.text) : file.contents,
+    })),
     packages: packagesOf(metafile),
   };
+}
+
+/**
+ * Replaces characters beyond Latin-1 in comments. V8 keeps a program's text in memory, with two bytes for each character
+ * if there is one of these. esbuild has escaped those of strings, so a line with one cannot be a string's.
+ */
+function narrow(program: string): Uint8Array {
+  return Buffer.from(program.replace(/^ *(?:\/\/|\* ).*$/gm, (comment) => comment.replace(/[\u0100-\uffff]/g, "?")));
 }
 
 /** Returns the folders of the bundled packages, relative to the repository's root. */

@@ -1,6 +1,8 @@
 /**
  * Ends a process of the runtime when its parent is gone, even after kill -9; loaded with `node --import`. The parent
  * holds the only other end of a pipe and never writes to it, and the kernel closes that end with the parent.
+ *
+ * This file is JavaScript because Node's type stripper would cost each bundled process 25 MB.
  */
 import { Socket } from "node:net";
 import { isMainThread } from "node:worker_threads";

@@ -77,7 +77,10 @@ export function* checkSubmission(
     if (!(yield* matchesMessage(message, items.value, sha256)))
       return refuse("FF01", "the private payload is not the one committed to");
   }
-  const keys = isSheet ? [header.messageKey] : context.chain.keysAt(header.institution, context.chain.time);
+  // The key is copied, because it is kept with the batch and would keep the whole request in memory.
+  const keys = isSheet
+    ? [Uint8Array.from(header.messageKey)]
+    : context.chain.keysAt(header.institution, context.chain.time);
   const key = keys.find((each) => context.verifySignature(each, message));
   if (!key) return refuse("DS17", `the ${isSheet ? "delegate" : "institution"}'s signature is not genuine`);
   const part = privatePayload && { message: toHex(hash), content: privatePayload };

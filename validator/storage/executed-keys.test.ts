@@ -9,7 +9,7 @@ import type { Disk, DiskFile } from "./disk.ts";
 import type { DurableExecutedKeys } from "./executed-keys.ts";
 import { openExecutedKeys } from "./executed-keys.ts";
 import { readEntries, writeSegment } from "./key-segment.ts";
-import { createTable, findSlot, hashSeed, slotWords } from "./key-table.ts";
+import { addToFilter, createFilter, createTable, findSlot, hashSeed, mayContain, slotWords } from "./key-table.ts";
 import { seek } from "./sought-keys.ts";
 import { bytesFrom, seeded } from "./testing.ts";
 
@@ -277,6 +277,17 @@ test("however many keys come and go, a new one is seldom sought in a file", asyn
   reads = 0;
   for (let n = 100_000; n < 101_000; n++) expect(find(keys, n)).toBeUndefined();
   expect(reads).toBeLessThan(20);
+});
+
+test("a filter as full as a run's takes at most one new key in 280 for a known one", () => {
+  const [known, others] = [40 << 12, 280_000];
+  const filter = createFilter(known);
+  const random = seeded(1);
+  const hash = () => Math.floor(random() * 2 ** 32);
+  for (let n = 0; n < known; n++) addToFilter(filter, hash(), hash());
+  let mistaken = 0;
+  for (let n = 0; n < others; n++) if (mayContain(filter, hash(), hash())) mistaken++;
+  expect(mistaken).toBeLessThan(1_000);
 });
 
 test("a peer gets the keys of a quiet chain in few parts, though each checkpoint writes a file", async () => {

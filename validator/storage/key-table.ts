@@ -119,27 +119,24 @@ export function createFilter(keys: number, bitsPerKey = 12): KeyFilter {
   return { bits: wordsInLines(blocks * blockWords), shift: 32 - Math.log2(blocks) };
 }
 
+/**
+ * Returns the number whose top nine bits select a key's next bit in its block. Equal steps instead of this product would
+ * let keys share several bits, and give two fifths more false answers. Each of those reads the disk.
+ */
+const nextBit = (bit: number): number => Math.imul(bit, 0x9e3779b9);
+
 export function mayContain(filter: KeyFilter, h: number, g: number): boolean {
   const { bits } = filter;
   const base = (g >>> filter.shift) * blockWords;
-  const step = (h >>> 9) | 1;
-  let bit = h;
-  for (let i = 0; i < hashes; i++) {
-    if ((bits[base + ((bit >>> 5) & 15)]! & (1 << (bit & 31))) === 0) return false;
-    bit = (bit + step) | 0;
-  }
+  for (let i = 0, bit = h | 0; i < hashes; i++, bit = nextBit(bit))
+    if ((bits[base + (bit >>> 28)]! & (1 << (bit >>> 23))) === 0) return false;
   return true;
 }
 
 export function addToFilter(filter: KeyFilter, h: number, g: number): void {
   const { bits } = filter;
   const base = (g >>> filter.shift) * blockWords;
-  const step = (h >>> 9) | 1;
-  let bit = h;
-  for (let i = 0; i < hashes; i++) {
-    bits[base + ((bit >>> 5) & 15)]! |= 1 << (bit & 31);
-    bit = (bit + step) | 0;
-  }
+  for (let i = 0, bit = h | 0; i < hashes; i++, bit = nextBit(bit)) bits[base + (bit >>> 28)]! |= 1 << (bit >>> 23);
 }
 
 /**

@@ -380,6 +380,7 @@ test("pruning bounds the disk, keeps what is needed, and survives a restart", as
       });
       store.keys.forget(at - 50, true);
       await store.keys.flush();
+      await store.keys.merge();
       await store.prune(height(at - 10));
       highest = Math.max(highest, disk.used);
     }

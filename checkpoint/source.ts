@@ -1,7 +1,7 @@
 /** Reads checkpoints from a validator's services (ReadCheckpoint in proto/validator/v1/validator.proto). */
 import { readFileSync } from "node:fs";
 import { Code, ConnectError, createClient } from "@connectrpc/connect";
-import { createConnectTransport } from "@connectrpc/connect-node";
+import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
 import { patientTransport } from "../proto/patient-transport.ts";
 import { AdminService } from "../proto/validator/v1/validator_pb.js";
 import { decodeBlock } from "../validator/codec/block.ts";
@@ -89,16 +89,29 @@ const callMs = 5_000;
 /** Timeout for a part: the last one starts the check of the whole state with its executed keys. */
 const provideMs = 600_000;
 
+/** Bytes that a validator may send in each round trip. HTTP/2's 64 KiB give less than 1 MB/s between regions. */
+const window = 8 << 20;
+
+/** Widens the connection's own window too, for which there is no setting. */
+class BulkSession extends Http2SessionManager {
+  override async request(...call: Parameters<Http2SessionManager["request"]>) {
+    const stream = await super.request(...call);
+    if (stream.session?.destroyed === false) stream.session.setLocalWindowSize(window);
+    return stream;
+  }
+}
+
 export function validatorSource(
   identity: string,
   url: string,
   tls: SourceTls | undefined,
 ): Source & Restorable & Witness {
+  const texts = tls && { cert: readFileSync(tls.cert), key: readFileSync(tls.key), ca: readFileSync(tls.ca) };
   const transport = patientTransport(
     createConnectTransport({
       httpVersion: "2",
       baseUrl: url,
-      nodeOptions: tls ? { cert: readFileSync(tls.cert), key: readFileSync(tls.key), ca: readFileSync(tls.ca) } : {},
+      sessionManager: new BulkSession(url, {}, { ...texts, settings: { initialWindowSize: window } }),
       readMaxBytes: largestPart,
     }),
   );

@@ -44,6 +44,8 @@ export interface Limits {
   readonly executionBacklog: number;
   /** Messages whose outcomes are kept in memory, for status queries and repeated submissions. */
   readonly rememberedMessages: number;
+  /** The same for sheets whose rows all settled. Hundreds come in a second, and each row is found without them. */
+  readonly rememberedSheets: number;
   /** Settled blocks kept in memory for the streams, and the payments of all of them. */
   readonly rememberedBlocks: number;
   readonly rememberedPayments: number;
@@ -72,6 +74,7 @@ export const defaultLimits: Limits = {
   requestTimeoutMs: 5_000,
   executionBacklog: 128,
   rememberedMessages: 100_000,
+  rememberedSheets: 8_000,
   rememberedBlocks: 64,
   rememberedPayments: 100_000,
   rehearsedBlocks: 256,

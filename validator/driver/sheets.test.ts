@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { buildBatch } from "../codec/batch.ts";
 import { encodeBatchPush } from "../codec/exchange.ts";
-import { checkMessage, messageHash, messageKey, readRecord } from "../codec/payment-message.ts";
+import { checkMessage, messageHash, messageKey, ofMany, readRecord } from "../codec/payment-message.ts";
 import { decodePrivatePayload } from "../codec/private-payload.ts";
 import { readRow, rowName } from "../codec/sheet.ts";
 import { receiptCode } from "../ledger/receipts.ts";
@@ -115,6 +115,24 @@ describe("a sheet", () => {
     const alone = swarm.submit(3, swarm.message({ id: "a", amount: 5 }));
     await swarm.until(() => alone.result !== undefined, 20_000);
     expect(alone.result).toMatchObject({ kind: "refused", code: "DU01" });
+  });
+
+  test("whose rows all settled is forgotten first, and takes no rejected message's place", async () => {
+    const swarm = await started({ limits: { rememberedMessages: 2, rememberedSheets: 1 } });
+    const sheets = [rows, [{ id: "d" }], [{ id: "e" }]].map((some) => swarm.sheet(some));
+    for (const [i, made] of sheets.entries()) {
+      await hand(swarm, 0, made);
+      await swarm.until(() => swarm.settled(0) === 2 + i, 20_000);
+    }
+    const isSettled = async (institution: number, key: Uint8Array) =>
+      (await answered(swarm, swarm.driver(0).services.message(institution, key))).kind === "settled";
+    for (const [i, { message }] of sheets.entries())
+      expect(await isSettled(ofMany, messageHash(message))).toBe(i !== 1);
+    expect(await isSettled(1, messageKey("b"))).toBe(true);
+    expect(await isSettled(0, messageKey("d"))).toBe(true);
+    expect(await hand(swarm, 0, sheets[1]!)).toMatchObject({ kind: "accepted" });
+    await swarm.until(() => swarm.driver(0).services.status().queuedPayments === 0, 20_000);
+    expect(swarm.settled(0)).toBe(4);
   });
 
   test("is refused at the door when nobody in it named its signer, when it was changed, and before its version", async () => {

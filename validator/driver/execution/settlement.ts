@@ -50,7 +50,7 @@ export interface SettlementOptions extends Pick<Common, "clock" | "store" | "obs
   readonly submissions: Submissions;
   readonly guard: Pick<DiskGuard, "persist">;
   readonly ledger: () => Pick<SettlementLedger, "executed" | "state">;
-  readonly limits: Pick<Limits, "rememberedBlocks" | "rememberedPayments" | "rememberedMessages">;
+  readonly limits: Pick<Limits, "rememberedBlocks" | "rememberedPayments" | "rememberedMessages" | "rememberedSheets">;
 }
 
 export function createSettlement(options: SettlementOptions): Settlement {
@@ -61,8 +61,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
     Math.max(paymentsOf(outcome), Math.ceil(limits.rememberedPayments / limits.rememberedBlocks)),
   );
   const headers = new BoundedMap<Height, Pick<Block, "hash" | "header">>(limits.rememberedBlocks);
-  const byKey = new BoundedMap<string, Height>(limits.rememberedMessages);
-  const byHash = new BoundedMap<string, Height>(limits.rememberedMessages);
+  const { recall, heightOfMessage, heightOfHash } = createMessageHeights(limits);
   const acceptedIn = new Map<Height, Pending[]>();
   /** Payments settled since genesis up to each executed block that is not settled yet. */
   const settledBy = new Map<Height, number>();
@@ -83,11 +82,6 @@ export function createSettlement(options: SettlementOptions): Settlement {
       if (message.rows && message.settled < message.payments)
         for (const row of outcomesOf(message)) if (row.settled === 0) recall(outcome.height, row);
     }
-  }
-
-  function recall(height: Height, { institution, messageKey, messageHash }: MessageOutcome): void {
-    byKey.set(pendingKey(institution, messageKey), height);
-    byHash.set(toHex(messageHash), height);
   }
 
   /** `wasted`: the part of the message that was of no use, 0 to 1. */
@@ -225,8 +219,8 @@ export function createSettlement(options: SettlementOptions): Settlement {
     },
     outcome,
     recall,
-    heightOfMessage: (institution, messageKey) => byKey.get(pendingKey(institution, messageKey)),
-    heightOfHash: (hash) => byHash.get(toHex(hash)),
+    heightOfMessage,
+    heightOfHash,
     stream(fromHeight, signal) {
       const lowest = reachOf(store);
       if (fromHeight !== 0 && fromHeight < lowest) throw new NotKept(lowest);
@@ -236,6 +230,27 @@ export function createSettlement(options: SettlementOptions): Settlement {
       stopped = true;
       wake();
     },
+  };
+}
+
+/** Remembers the blocks of the newest executed messages. */
+function createMessageHeights(
+  limits: SettlementOptions["limits"],
+): Pick<Settlement, "recall" | "heightOfMessage" | "heightOfHash"> {
+  const byKey = new BoundedMap<string, Height>(limits.rememberedMessages);
+  const byHash = new BoundedMap<string, Height>(limits.rememberedMessages);
+  const sheets = new BoundedMap<string, Height>(limits.rememberedSheets);
+  return {
+    recall(height, { institution, messageKey, messageHash, rows, settled, payments }) {
+      (rows && settled === payments ? sheets : byKey).set(pendingKey(institution, messageKey), height);
+      // The hash finds a private payload, and that of a sheet is read only row by row.
+      if (!rows) byHash.set(toHex(messageHash), height);
+    },
+    heightOfMessage(institution, messageKey) {
+      const key = pendingKey(institution, messageKey);
+      return sheets.get(key) ?? byKey.get(key);
+    },
+    heightOfHash: (hash) => byHash.get(toHex(hash)),
   };
 }
 

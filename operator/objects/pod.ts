@@ -39,7 +39,7 @@ const allocation = [
   { name: "MALLOC_ARENA_MAX", value: "2" },
   { name: "MALLOC_MMAP_THRESHOLD_", value: "1048576" },
   { name: "MALLOC_TRIM_THRESHOLD_", value: "16777216" },
-  { name: "NODE_OPTIONS", value: "--max-semi-space-size=16" },
+  { name: "NODE_OPTIONS", value: "--max-semi-space-size=8" },
 ];
 /** Label that identifies a region's nodes when the spec names no other. */
 const nodeRegionLabel = "topology.kubernetes.io/region";

@@ -23,6 +23,8 @@ const screens = {
 export const leastWarmupMs = 20_000;
 const screenWarmupMs = 2_000;
 const screenMs = 3_000;
+/** A window that would take longer to settle is not tried, s: its last messages would count as lost. */
+const longestWindow = 15;
 /** Factor of additional prepared messages, so that a faster run has to make few while it is measured. */
 const spare = 1.6;
 
@@ -36,6 +38,7 @@ export async function screenSaturation(
     let best: Saturation = { window: 0, paymentsPerSecond: 0 };
     let expected: number = screen.expected;
     for (const window of screen.windows) {
+      if (best.window > 0 && window * payments > longestWindow * best.paymentsPerSecond) break;
       await load.prepare(messagesFor(expected, screenWarmupMs + screenMs, payments) + window, payments);
       const result = await load.run({ kind: "closed", window, warmupMs: screenWarmupMs, measureMs: screenMs });
       sound(result);

@@ -80,16 +80,19 @@ async function measure(
   const begin = performance.now();
   let [start, end] = [begin, begin];
   let cpu = process.cpuUsage();
-  const before = { retries: running.retries(), rejected: running.rejected() };
+  let retries = 0;
+  const rejectedBefore = running.rejected();
   const interval: Interval = {
     start: () => {
       start = performance.now();
       cpu = process.cpuUsage();
+      retries = running.retries();
       tell({ kind: "measuring" });
     },
     end: () => {
       end = performance.now();
       cpu = process.cpuUsage(cpu);
+      retries = running.retries() - retries;
       tell({ kind: "measured" });
     },
   };
@@ -130,9 +133,9 @@ async function measure(
       settled: relative(settled),
     })),
     rows: rows.items,
-    retries: running.retries() - before.retries,
+    retries,
     unsettled: Math.max(running.underway(), flights.filter(({ settled }) => settled < 0).length),
-    rejectedPayments: running.rejected() - before.rejected,
+    rejectedPayments: running.rejected() - rejectedBefore,
     generatorCpu: (cpu.user + cpu.system) / 1000 / (end - start),
   };
   tell({ kind: "result", result });

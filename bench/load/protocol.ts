@@ -73,7 +73,7 @@ export interface LoadResult {
   readonly samples: readonly Sample[];
   /** A few of the rows that were sent in sheets, spread over the whole load. Absent in earlier builds. */
   readonly rows?: readonly Uint8Array[];
-  /** Number of submissions that were repeated after "later" or a lost answer. */
+  /** Number of submissions in the measured interval that are repeated after "later" or a lost answer. */
   readonly retries: number;
   /** Number of messages that had not settled when the time limit was over. */
   readonly unsettled: number;

@@ -6,8 +6,8 @@ test("clients without room come again one after the other, as fast as the queue 
   // The queue takes two seconds to empty, a tenth of it 200 ms.
   const admission = createAdmission({
     clock: { now: () => ({ monotonic, wall: 0 }) },
-    limits: { queuePayments: 10, queueBytes: 1_000, retryAfterMs: 250 },
-    submissions: { payments: 10, bytes: 1_000, waitedMs: 2_000 },
+    limits: { retryAfterMs: 250 },
+    submissions: { fits: () => false, bytes: 1_000, waitedMs: 2_000 },
   });
   const wait = () => (admission.refuse(100) as { readonly retryAfterMs: number }).retryAfterMs;
   expect([wait(), wait(), wait()]).toEqual([250, 450, 650]);

@@ -84,9 +84,16 @@ export function* checkSubmission(
   const key = keys.find((each) => context.verifySignature(each, message));
   if (!key) return refuse("DS17", `the ${isSheet ? "delegate" : "institution"}'s signature is not genuine`);
   const part = privatePayload && { message: toHex(hash), content: privatePayload };
-  const [first, ...others] = isSheet ? institutionsOf(message.records) : [header.institution];
-  const sender = others.length > 0 ? toHex(key) : String(first);
-  return { kind: "ok", submission: { message, hash, private: part, key, sender, zone, traceparent } };
+  return {
+    kind: "ok",
+    submission: { message, hash, private: part, key, sender: senderOf(message), zone, traceparent },
+  };
+}
+
+/** Returns the `sender` of a message's submission. */
+export function senderOf({ header, records }: PaymentMessage): string {
+  const [first, ...others] = header.kind === creditSheet ? institutionsOf(records) : [header.institution];
+  return others.length > 0 ? toHex(header.messageKey) : String(first);
 }
 
 function notOfInstitution({ header }: PaymentMessage, { chain, wall, maxClockDrift }: IngressContext) {

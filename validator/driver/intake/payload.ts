@@ -82,8 +82,7 @@ export function createPayload(options: PayloadOptions): Payload {
       index.add(sealed.batch);
       await dissemination.spread(sealed);
     }
-    const now = clock.now().monotonic;
-    for (const entry of sealed.entries) submissions.accept(entry, now);
+    for (const entry of sealed.entries) submissions.accept(entry, clock.now().monotonic);
     sealer.arrived(sealed);
   }
 
@@ -155,7 +154,8 @@ export function createPayload(options: PayloadOptions): Payload {
       const reason = options.notReady();
       if (reason !== "") return { kind: "not-ready", reason };
       const size = bytes.length + (privatePayload?.length ?? 0);
-      if (admission.isFull()) return admission.refuse(size);
+      const isFull = () => admission.isFullFor(bytes, size);
+      if (isFull()) return admission.refuse(size);
       const { config, self, inZone } = membership();
       const context = {
         chainId: config.chainId,
@@ -169,7 +169,7 @@ export function createPayload(options: PayloadOptions): Payload {
       };
       // The queue may have filled up while this message waited for its turn. Then the work can be saved.
       function* check() {
-        return admission.isFull() ? undefined : yield* checkSubmission(bytes, privatePayload, traceparent, context);
+        return isFull() ? undefined : yield* checkSubmission(bytes, privatePayload, traceparent, context);
       }
       const checked = await inTurns(queueOf(size), measuredSteps(clock, observe, "ingress-check", check()));
       if (!checked) return admission.refuse(size);

@@ -27,6 +27,8 @@ export interface Submissions {
   readonly waitedMs: number;
   /** `id`: as returned by `idOf`. */
   find(institution: number, id: Uint8Array): Pending | undefined;
+  /** Returns false if queued messages leave this sender no room for so many payments and bytes. */
+  fits(sender: string, payments: number, bytes: number): boolean;
   /** Returns undefined if the queue has no room. */
   add(submission: Submission): Pending | undefined;
   /** Answers everyone who waits for the submission, because enough members reported its batch durable. */
@@ -79,6 +81,7 @@ export function createSubmissions(
       return oldest ? clock.now().monotonic - oldest.since : 0;
     },
     find: (institution, id) => pending.get(pendingKey(institution, id)),
+    fits: (sender, count, size) => payments.fits(sender, count) && bytes.fits(sender, size),
     add(submission) {
       const { header } = submission.message;
       const size = sizeOf(submission);

@@ -1,0 +1,18 @@
+import { expect, test } from "vitest";
+import { createSwarm } from "./testing/swarm.ts";
+
+test.each([
+  ["its sender's share is taken", { institution: 0, payments: 1 }, "overloaded"],
+  ["less room is left than it needs", { institution: 1, payments: 5 }, "overloaded"],
+  ["there is room", { institution: 1, payments: 4 }, "refused"],
+])("a message is checked only if the queue could take it: %s", async (_, options, kind) => {
+  const swarm = createSwarm({ seed: 92, limits: { queuePayments: 16 } });
+  await swarm.startAll();
+  await swarm.until(() => swarm.driver(0).services.status().executedHeight > 0, 20_000);
+  swarm.submit(0, swarm.message({ id: "first", payments: 12 }));
+  const forged = swarm.message({ id: "second", ...options });
+  forged[170]! ^= 1;
+  const answer = swarm.submit(0, forged);
+  await swarm.until(() => answer.result !== undefined, 20_000);
+  expect(answer.result?.kind).toBe(kind);
+});

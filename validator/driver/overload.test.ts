@@ -9,7 +9,10 @@ test.each([
   const swarm = createSwarm({ seed: 92, limits: { queuePayments: 16 } });
   await swarm.startAll();
   await swarm.until(() => swarm.driver(0).services.status().executedHeight > 0, 20_000);
+  // Without a quorum the first message stays in the queue.
+  for (const i of [2, 3]) swarm.crash(i);
   swarm.submit(0, swarm.message({ id: "first", payments: 12 }));
+  await swarm.until(() => swarm.driver(0).services.status().queuedPayments === 12, 20_000);
   const forged = swarm.message({ id: "second", ...options });
   forged[170]! ^= 1;
   const answer = swarm.submit(0, forged);

@@ -14,7 +14,7 @@ import { measuredSteps } from "../signing/measure.ts";
 import { createAdmission } from "./admission.ts";
 import { signedBy } from "./authenticity.ts";
 import { type Dissemination, tracesOf } from "./dissemination.ts";
-import { checkSubmission, type Submission } from "./ingress.ts";
+import { checkSubmission, type IngressContext, type Submission } from "./ingress.ts";
 import type { MessageIndex } from "./message-index.ts";
 import { createSealer, largestPayment, type Sealed } from "./sealing.ts";
 import type { Pending, Submissions } from "./submissions.ts";
@@ -56,6 +56,20 @@ export interface PayloadOptions {
 const [payments, files] = [{ sender: "clients" }, { sender: "clients" }];
 
 const queueOf = (bytes: number): Request => (bytes > largestPayment ? files : payments);
+
+function ingressContext({ membership, chain, clock, limits }: PayloadOptions): IngressContext {
+  const { config, self, inZone } = membership();
+  return {
+    chainId: config.chainId,
+    chain: chain(),
+    wall: clock.now().wall,
+    maxClockDrift: config.parameters.maxClockDrift,
+    maxBatchMessageBytes: limits.batchBytes,
+    maxBatchPrivateBytes: limits.batchPrivateBytes,
+    inZone: (zone) => self !== undefined && inZone(self, zone),
+    verifySignature: signedBy,
+  };
+}
 
 export function createPayload(options: PayloadOptions): Payload {
   const { clock, observe, inTurns, membership, chain, submissions, index, dissemination, limits } = options;
@@ -156,17 +170,7 @@ export function createPayload(options: PayloadOptions): Payload {
       const size = bytes.length + (privatePayload?.length ?? 0);
       const isFull = () => admission.isFullFor(bytes, size);
       if (isFull()) return admission.refuse(size);
-      const { config, self, inZone } = membership();
-      const context = {
-        chainId: config.chainId,
-        chain: chain(),
-        wall: clock.now().wall,
-        maxClockDrift: config.parameters.maxClockDrift,
-        maxBatchMessageBytes: limits.batchBytes,
-        maxBatchPrivateBytes: limits.batchPrivateBytes,
-        inZone: (zone: string) => self !== undefined && inZone(self, zone),
-        verifySignature: signedBy,
-      };
+      const context = ingressContext(options);
       // The queue may have filled up while this message waited for its turn. Then the work can be saved.
       function* check() {
         return isFull() ? undefined : yield* checkSubmission(bytes, privatePayload, traceparent, context);

@@ -2,8 +2,6 @@
 export interface Shares<Who = string> {
   /** Amount taken by all parties. */
   readonly taken: number;
-  /** Returns whether `take` would succeed. */
-  fits(who: Who, amount: number): boolean;
   /** Takes an amount; false when too little is left, in all or for this party. */
   take(who: Who, amount: number): boolean;
   /** Returns an amount that was taken. */
@@ -18,20 +16,17 @@ export interface Shares<Who = string> {
 export function createShares<Who = string>(most: number, ofOne: number): Shares<Who> {
   const own = new Map<Who, number>();
   let taken = 0;
-  function fits(who: Who, amount: number): boolean {
-    const before = own.get(who) ?? 0;
-    const left = most - taken - amount;
-    return left >= 0 && (before === 0 || (before + amount) * (most - ofOne) <= left * ofOne);
-  }
   return {
     get taken() {
       return taken;
     },
-    fits,
     take(who, amount) {
-      if (!fits(who, amount)) return false;
+      const before = own.get(who) ?? 0;
+      const left = most - taken - amount;
+      const isFair = before === 0 || (before + amount) * (most - ofOne) <= left * ofOne;
+      if (left < 0 || !isFair) return false;
       taken += amount;
-      own.set(who, (own.get(who) ?? 0) + amount);
+      own.set(who, before + amount);
       return true;
     },
     give(who, amount) {

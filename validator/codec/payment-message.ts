@@ -34,7 +34,7 @@ export type Sha256 = (...parts: readonly Uint8Array[]) => Uint8Array;
 export const pureSha256: Sha256 = (...parts) => sha256(parts.length === 1 ? parts[0]! : concat(...parts));
 
 /** Header fields of a message. Byte fields are views into the message. */
-interface MessageHeader {
+export interface MessageHeader {
   readonly kind: number;
   readonly institution: number;
   readonly zone: number;
@@ -224,7 +224,15 @@ function hasReservedBits(rows: Uint8Array): boolean {
 /** Reads a message inside a stored batch, whose records were checked before. */
 export function parseMessage(source: Uint8Array): Decoded<PaymentMessage> {
   const bytes = plain(source);
-  if (bytes.length < messageHeaderLength + recordLength) return refused("message: too short");
+  const header = parseHeader(bytes, bytes.length);
+  if (header.kind === "refused") return header;
+  return decoded({ bytes, header: header.value, records: bytes.subarray(messageHeaderLength) });
+}
+
+/** Reads the header from the first bytes of a message of `length` bytes, with the checks of `parseMessage`. */
+export function parseHeader(bytes: Uint8Array, length: number): Decoded<MessageHeader> {
+  if (bytes.length < messageHeaderLength || length < messageHeaderLength + recordLength)
+    return refused("message: too short");
   const view = viewOf(bytes);
   if (!bytesEqual(bytes.subarray(0, 4), magic) || view.getUint16(4, true) !== 1)
     return refused("message: magic or version");
@@ -233,8 +241,7 @@ export function parseMessage(source: Uint8Array): Decoded<PaymentMessage> {
   const count = view.getUint32(88, true);
   if (count === 0 || count > (kind === creditSheet ? maxSheetRows : maxMessagePayments))
     return refused("message: count of payments out of bounds", "too-large");
-  if (bytes.length !== messageHeaderLength + count * strideOf(kind))
-    return refused("message: length is not its count's");
+  if (length !== messageHeaderLength + count * strideOf(kind)) return refused("message: length is not its count's");
   const flags = view.getUint16(14, true);
   if (flags & ~atomicFlag || view.getUint32(92, true) !== 0)
     return refused("message: reserved bits set", "not-canonical");
@@ -256,5 +263,5 @@ export function parseMessage(source: Uint8Array): Decoded<PaymentMessage> {
     privateRoot: bytes.subarray(128, 160),
     signature: bytes.subarray(160, 224),
   };
-  return decoded({ bytes, header, records: bytes.subarray(messageHeaderLength) });
+  return decoded(header);
 }

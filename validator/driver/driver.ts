@@ -106,6 +106,9 @@ export async function startDriver({ clock, ...given }: DriverOptions): Promise<D
   };
 }
 
+/** Most time for checks in a turn of a busy loop, ms. With less, pushed batches wait so long that they are fetched too. */
+const checksPerTurnMs = 2;
+
 function commonOf(options: DriverOptions, core: CoreLoop, hasStopped: () => boolean): Common {
   const { signers, createGate: open = createGate, ...given } = options;
   const { clock, network, store, observe } = given;
@@ -124,7 +127,7 @@ function commonOf(options: DriverOptions, core: CoreLoop, hasStopped: () => bool
     limits: { ...defaultLimits, ...options.limits },
     gate,
     noting: createNoting({ clock, store, membership, state }),
-    inTurns: createTurns(clock),
+    inTurns: createTurns(clock, checksPerTurnMs),
     state,
     feed: core.feed,
     replaceCore: core.replace,

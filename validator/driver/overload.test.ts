@@ -19,3 +19,20 @@ test.each([
   await swarm.until(() => answer.result !== undefined, 20_000);
   expect(answer.result?.kind).toBe(kind);
 });
+
+test("messages that wait to be checked take room, and forged ones give it back", async () => {
+  const swarm = createSwarm({ seed: 93, limits: { queuePayments: 16 } });
+  await swarm.startAll();
+  await swarm.until(() => swarm.driver(0).services.status().executedHeight > 0, 20_000);
+  const { services } = swarm.driver(0);
+  const answers = ["a", "b", "c"].map((id) => {
+    const forged = swarm.message({ id, payments: 6 });
+    forged[170]! ^= 1;
+    return swarm.submit(0, forged);
+  });
+  expect(services.shed({ institution: 0, count: 1 })?.kind).toBe("overloaded");
+  expect(services.shed({ institution: 1, count: 4 })).toBeUndefined();
+  await swarm.until(() => answers.every(({ result }) => result !== undefined), 20_000);
+  expect(answers.map(({ result }) => result?.kind)).toEqual(["refused", "refused", "overloaded"]);
+  expect(services.status().queuedPayments).toBe(0);
+});

@@ -22,6 +22,12 @@ import type { ShadowState } from "./execution/shadow.ts";
 import type { PeerName } from "./ports.ts";
 import type { GovernanceResult } from "./signing/governance.ts";
 
+/** The queue is full and nothing was kept. Try again after the given time. */
+export interface Overloaded {
+  readonly kind: "overloaded";
+  readonly retryAfterMs: number;
+}
+
 /** Result of a submission. All four are ordinary answers; a rejected promise is a bug. */
 export type SubmitResult =
   /** Members with `F + 1` power have each said that they hold the batch durably, or a final block has it. */
@@ -33,8 +39,7 @@ export type SubmitResult =
     }
   /** The message can never be accepted as it is. Carries an ISO external status reason code and a sentence. */
   | { readonly kind: "refused"; readonly code: string; readonly reason: string }
-  /** The queue is full and nothing was kept. Try again after the given time. */
-  | { readonly kind: "overloaded"; readonly retryAfterMs: number }
+  | Overloaded
   /** This validator cannot accept now (learner, quarantined, disk, too few members reached). */
   | { readonly kind: "not-ready"; readonly reason: string };
 
@@ -298,6 +303,8 @@ export interface ValidatorServices {
    * traced) comes back in `batch-sealed`, for spans.
    */
   submit(message: Uint8Array, privatePayload: Uint8Array | undefined, traceparent: string): Promise<SubmitResult>;
+  /** Returns the answer of `submit` if an institution's message of so many payments finds no room; otherwise undefined. */
+  shed(header: { readonly institution: number; readonly count: number }): Overloaded | undefined;
   /**
    * Streams settled blocks from a height on (0: from the next one), each once, ascending, without end. Blocks without
    * messages are included, because they tell the time: a message that expires before a block's time and has not settled

@@ -15,6 +15,11 @@ export function retryLater(
   ]);
 }
 
+/** The queue of payments has no room for a message. */
+export function queueFull(retryAfterMs: number): ConnectError {
+  return retryLater(Code.ResourceExhausted, "the queue of payments is full", retryAfterMs);
+}
+
 /** The process runs no chain. `why`: the reason as in its status. */
 export function noChain(why: string): ConnectError {
   return retryLater(Code.Unavailable, `this validator ${why}`, 1_000);

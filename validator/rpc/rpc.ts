@@ -9,6 +9,7 @@ import type { Log } from "./logging.ts";
 import type { Metrics } from "./metrics.ts";
 import { type RpcServer, startRpcServer, type TlsTexts } from "./server.ts";
 import { largestMessage, routeSettlement } from "./settlement.ts";
+import { shedSubmission } from "./shedding.ts";
 import type { Telemetry } from "./telemetry.ts";
 import { createWatchers } from "./watchers.ts";
 
@@ -52,6 +53,9 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
     limits: config.limits,
     knows,
     largestRequest: (method) => largest[method] ?? smallRequest,
+    shed(method, caller, first) {
+      if (method === "Submit") shedSubmission({ host, metrics, gateways }, caller, first);
+    },
     metrics,
     log,
     routes: (router) => {

@@ -28,7 +28,7 @@ import { callerGone, invalid, retryLater } from "./errors.ts";
 import type { Log } from "./logging.ts";
 import type { Metrics } from "./metrics.ts";
 import { streamKey } from "./places.ts";
-import { answerUnary, isPlain, noteUnary, type UnaryCall } from "./unary.ts";
+import { answerUnary, discardRest, isPlain, noteUnary, type UnaryCall } from "./unary.ts";
 
 /** Contents of the PEM files. */
 export interface TlsTexts {
@@ -52,6 +52,8 @@ export interface RpcServerOptions {
   readonly knows: (caller: Caller) => boolean;
   /** Returns the largest request of a method in bytes, framing included. */
   readonly largestRequest: (method: string) => number;
+  /** Gets the first piece of a request, and throws a `ConnectError` if the rest need not be kept. */
+  readonly shed: (method: string, caller: Caller, first: Uint8Array) => void;
   readonly metrics: Metrics;
   readonly log: Log;
 }
@@ -120,7 +122,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     });
     // Errors of a client that went away or broke its stream need no report.
     request.stream.on("error", () => {});
-    const take = meter(lease, handler.method.name, options.largestRequest(handler.method.name));
+    const take = meter(options, lease, handler.method.name, caller);
     const call = isPlain(request.headers) ? unary.get(request.url) : undefined;
     const answered = call
       ? answerUnary(call, values, request, response, take)
@@ -254,14 +256,17 @@ async function answerByLibrary(
   // The library makes a URL of it, which fails if it names no host. Nothing here depends on it.
   request.headers[":authority"] = "validator";
   const received = universalRequestFromNodeRequest(request, response, undefined, values);
-  const body = metered(received.body as AsyncIterable<Uint8Array>, take);
-  await universalResponseToNodeResponse(await handler({ ...received, body }), response);
+  const answer = await handler({ ...received, body: metered(request, take) });
+  if (answer.status === constants.HTTP_STATUS_TOO_MANY_REQUESTS) await discardRest(request);
+  await universalResponseToNodeResponse(answer, response);
 }
 
 /** Checks a request's bytes as they arrive, because clients need not declare a length. */
-function meter(lease: Lease, method: string, largest: number): (piece: Uint8Array) => void {
+function meter(options: RpcServerOptions, lease: Lease, method: string, caller: Caller): (piece: Uint8Array) => void {
+  const largest = options.largestRequest(method);
   let total = 0;
   return (piece) => {
+    if (total === 0) options.shed(method, caller, piece);
     total += piece.length;
     if (total > largest) throw invalid("request", `at most ${largest} bytes for ${method}`);
     if (lease.grow(piece.length)) return;
@@ -271,12 +276,11 @@ function meter(lease: Lease, method: string, largest: number): (piece: Uint8Arra
 }
 
 /** Passes on a request's bytes. Ends when `take` throws. */
-async function* metered(body: AsyncIterable<Uint8Array>, take: (piece: Uint8Array) => void): AsyncIterable<Uint8Array> {
-  const chunks = body[Symbol.asyncIterator]();
-  // `for await` would destroy the stream on an error, before the answer is written.
-  for (let next = await chunks.next(); !next.done; next = await chunks.next()) {
-    take(next.value);
-    yield next.value;
+async function* metered(request: Http2ServerRequest, take: (piece: Uint8Array) => void): AsyncIterable<Uint8Array> {
+  // The stream has to outlast an error, whose answer is still to be written.
+  for await (const piece of request.iterator({ destroyOnReturn: false })) {
+    take(piece);
+    yield piece;
   }
 }
 

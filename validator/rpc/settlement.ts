@@ -30,7 +30,7 @@ import { outcomeOfRow } from "../ledger/rows.ts";
 import { callerKey, mayActFor, mayOperate } from "./caller.ts";
 import type { Calls } from "./calls.ts";
 import { accountsMessage, directoryMessage, messageStateMessage, paymentStateMessage } from "./convert.ts";
-import { callerGone, forbidden, invalid, noChain, retryLater } from "./errors.ts";
+import { callerGone, forbidden, invalid, noChain, queueFull, retryLater } from "./errors.ts";
 import { type Host, withoutChain } from "./host.ts";
 import type { Metrics } from "./metrics.ts";
 import { settledBlockMessage } from "./settled-block.ts";
@@ -234,7 +234,7 @@ function submitAnswer(result: SubmitResult): MessageInitShape<typeof SubmitRespo
     case "refused":
       return { outcome: Outcome.REFUSED, reasonCode: result.code, reason: result.reason };
     case "overloaded":
-      throw retryLater(Code.ResourceExhausted, "the queue of payments is full", result.retryAfterMs);
+      throw queueFull(result.retryAfterMs);
     case "not-ready":
       throw retryLater(Code.Unavailable, result.reason, 1_000);
   }

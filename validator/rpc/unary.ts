@@ -60,17 +60,27 @@ export async function answerUnary(
     // Otherwise a long search would go on for nobody, and the next one waits for it.
     const leave = () => context.abort();
     request.once("close", leave);
-    const output = toBinary(method.output, create(method.output, await impl(input, context)));
-    request.off("close", leave);
+    const answer = await Promise.resolve(impl(input, context)).finally(() => request.off("close", leave));
+    const output = toBinary(method.output, create(method.output, answer));
     response.writeHead(200, { "content-type": "application/proto", "content-length": output.length });
     // A stream closes as soon as its end is queued, so that of a large answer has to wait until the answer was sent.
     if (response.write(output)) response.end();
     else response.once("drain", () => response.end());
   } catch (error) {
     const failure = error instanceof ConnectError ? error : new ConnectError("internal error", Code.Internal);
+    if (failure.code === Code.ResourceExhausted) await discardRest(request);
     const headers = { ...Object.fromEntries(failure.metadata), "content-type": "application/json" };
     response.writeHead(codeToHttpStatus(failure.code), headers).end(errorToJsonBytes(failure, undefined));
   }
+}
+
+/**
+ * Resolves when a request has ended or its caller has gone. A client that is told to come again gets its answer only
+ * then: Connect's own never ends a request that was answered, and would soon have no stream left.
+ */
+export async function discardRest(request: Http2ServerRequest): Promise<void> {
+  if (request.readableEnded || request.stream.destroyed) return;
+  await new Promise((resolve) => request.once("end", resolve).once("close", resolve).resume());
 }
 
 /** Rejects if the caller goes away before the end. */
@@ -83,6 +93,7 @@ function readAll(request: Http2ServerRequest, take: (piece: Uint8Array) => void)
       pieces.push(piece);
     } catch (error) {
       request.off("data", read);
+      pieces.length = 0;
       reject(error);
     }
   };

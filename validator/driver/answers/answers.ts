@@ -47,6 +47,7 @@ export function createAnswers(options: AnswersOptions) {
     received: createReceived({ ...options, chain: view }, queries),
     proof: (institution, uetr, from = 0) => proofs.proof(institution, uetr, from),
     submit: payload.submit,
+    shed: payload.shed,
     settlements: settlement.stream,
     directory: view.directory,
     accounts: view.accounts,

@@ -7,9 +7,9 @@ test("clients without room come again one after the other, as fast as the queue 
   const admission = createAdmission({
     clock: { now: () => ({ monotonic, wall: 0 }) },
     limits: { retryAfterMs: 250 },
-    submissions: { fits: () => false, bytes: 1_000, waitedMs: 2_000 },
+    submissions: { reserve: () => undefined, payments: 10, bytes: 1_000, waitedMs: 2_000 },
   });
-  const wait = () => (admission.refuse(100) as { readonly retryAfterMs: number }).retryAfterMs;
+  const wait = () => admission.refuse(100).retryAfterMs;
   expect([wait(), wait(), wait()]).toEqual([250, 450, 650]);
   monotonic += 500;
   expect(wait()).toBe(350);

@@ -9,7 +9,7 @@ import { batchesOfOneMember, type Limits } from "../limits.ts";
 import type { Membership } from "../membership.ts";
 import type { Noting } from "../noting.ts";
 import type { Clock } from "../ports.ts";
-import type { Observer, SubmitResult } from "../services.ts";
+import type { Observer, SubmitResult, ValidatorServices } from "../services.ts";
 import { measuredSteps } from "../signing/measure.ts";
 import { createAdmission } from "./admission.ts";
 import { signedBy } from "./authenticity.ts";
@@ -19,10 +19,9 @@ import type { MessageIndex } from "./message-index.ts";
 import { createSealer, largestPayment, type Sealed } from "./sealing.ts";
 import type { Pending, Submissions } from "./submissions.ts";
 
-export interface Payload {
+export interface Payload extends Pick<ValidatorServices, "submit" | "shed"> {
   /** Called with the batches of each final block. It may make room for more. */
   ordered(batches: readonly Digest[]): void;
-  submit(message: Uint8Array, privatePayload: Uint8Array | undefined, traceparent: string): Promise<SubmitResult>;
 }
 
 export interface PayloadOptions {
@@ -164,19 +163,15 @@ export function createPayload(options: PayloadOptions): Payload {
       sealer.look();
       for (const digest of digests) for (const accept of elsewhere.get(digest)?.splice(0) ?? []) accept();
     },
+    shed: (header) => (options.notReady() === "" ? admission.shed(header) : undefined),
     async submit(bytes, privatePayload, traceparent) {
       const reason = options.notReady();
       if (reason !== "") return { kind: "not-ready", reason };
       const size = bytes.length + (privatePayload?.length ?? 0);
-      const isFull = () => admission.isFullFor(bytes, size);
-      if (isFull()) return admission.refuse(size);
-      const context = ingressContext(options);
-      // The queue may have filled up while this message waited for its turn. Then the work can be saved.
-      function* check() {
-        return isFull() ? undefined : yield* checkSubmission(bytes, privatePayload, traceparent, context);
-      }
-      const checked = await inTurns(queueOf(size), measuredSteps(clock, observe, "ingress-check", check()));
-      if (!checked) return admission.refuse(size);
+      const check = checkSubmission(bytes, privatePayload, traceparent, ingressContext(options));
+      const free = admission.reserve(bytes, size);
+      if (!free) return admission.refuse(size);
+      const checked = await inTurns(queueOf(size), measuredSteps(clock, observe, "ingress-check", check)).finally(free);
       if (checked.kind === "refused") return checked;
       const known = await repeated(checked.submission);
       if (known) return known;

@@ -20,15 +20,15 @@ export interface Pending {
 }
 
 export interface Submissions {
-  /** Number of payments in the queue, in no final block yet. */
+  /** Number of payments in the queue, in no final block yet, and of those for which room is reserved. */
   readonly payments: number;
   readonly bytes: number;
   /** Time for which the oldest submission has waited, ms; 0 if none waits. */
   readonly waitedMs: number;
   /** `id`: as returned by `idOf`. */
   find(institution: number, id: Uint8Array): Pending | undefined;
-  /** Returns false if queued messages leave this sender no room for so many payments and bytes. */
-  fits(sender: string, payments: number, bytes: number): boolean;
+  /** Takes room for so many payments and bytes. Returns the function that frees it; undefined if there is none. */
+  reserve(sender: string, payments: number, bytes: number): (() => void) | undefined;
   /** Returns undefined if the queue has no room. */
   add(submission: Submission): Pending | undefined;
   /** Answers everyone who waits for the submission, because enough members reported its batch durable. */
@@ -48,6 +48,7 @@ export function pendingKey(institution: number, id: Uint8Array): string {
 }
 
 const keyOf = ({ message: { header }, hash }: Submission) => pendingKey(header.institution, idOf(header, hash));
+const sizeOf = ({ message, private: part }: Submission) => message.bytes.length + (part?.content.length ?? 0);
 
 /** Largest part of the queue that one sender may fill, which leaves room for the others. */
 const partOfOne = 3 / 4;
@@ -67,7 +68,21 @@ export function createSubmissions(
   /** For each sender that wasted room, the monotonic time at which it has all of it again, ms. */
   const wholeAt = new Map<string, number>();
   const lostTime = (sender: string) => Math.max(0, (wholeAt.get(sender) ?? 0) - clock.now().monotonic);
-  const sizeOf = ({ message, private: part }: Submission) => message.bytes.length + (part?.content.length ?? 0);
+
+  function take(sender: string, count: number, size: number): boolean {
+    if (!payments.take(sender, count)) return false;
+    const lost = Math.ceil(lostTime(sender) * bytesPerMs);
+    const fits = bytes.take(sender, size + lost);
+    if (fits) bytes.give(sender, lost);
+    else payments.give(sender, count);
+    return fits;
+  }
+
+  function give(sender: string, count: number, size: number): void {
+    payments.give(sender, count);
+    bytes.give(sender, size);
+    changed(payments.taken, bytes.taken);
+  }
 
   return {
     get payments() {
@@ -81,18 +96,9 @@ export function createSubmissions(
       return oldest ? clock.now().monotonic - oldest.since : 0;
     },
     find: (institution, id) => pending.get(pendingKey(institution, id)),
-    fits: (sender, count, size) => payments.fits(sender, count) && bytes.fits(sender, size),
+    reserve: (sender, count, size) => (take(sender, count, size) ? () => give(sender, count, size) : undefined),
     add(submission) {
-      const { header } = submission.message;
-      const size = sizeOf(submission);
-      const { sender } = submission;
-      if (!payments.take(sender, header.count)) return undefined;
-      const lost = Math.ceil(lostTime(sender) * bytesPerMs);
-      if (!bytes.take(sender, size + lost)) {
-        payments.give(sender, header.count);
-        return undefined;
-      }
-      bytes.give(sender, lost);
+      if (!take(submission.sender, submission.message.header.count, sizeOf(submission))) return undefined;
       const entry: Pending = {
         submission,
         since: clock.now().monotonic,
@@ -114,9 +120,7 @@ export function createSubmissions(
       if (!entry) return;
       pending.delete(key);
       const { sender, message } = entry.submission;
-      payments.give(sender, message.header.count);
-      bytes.give(sender, sizeOf(entry.submission));
-      changed(payments.taken, bytes.taken);
+      give(sender, message.header.count, sizeOf(entry.submission));
     },
     wasted({ submission: { message, sender, key } }, part) {
       // A gateway signs sheets of several banks. They must not pay for one of them.

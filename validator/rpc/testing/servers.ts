@@ -227,6 +227,7 @@ export function scriptedServices(): Script {
         script.submitted.push({ message, privatePayload, traceparent });
         return script.answerSubmit(message);
       },
+      shed: () => undefined,
       settlements: async function* (fromHeight, signal) {
         try {
           if (fromHeight === 99) throw new NotKept(100);

@@ -7,12 +7,21 @@ import type { BenchFleet } from "../fleet.ts";
 import type { LoadGenerator, LoadRun } from "../load/generator.ts";
 import type { LoadResult } from "../load/protocol.ts";
 import { scrape, sumOf } from "../scrape.ts";
-import { type Figure, fullMessage, type Measurement, type RunContext, underLoad } from "./figure.ts";
+import { type Figure, fullMessage, type Measurement, onFreshChain, type RunContext } from "./figure.ts";
 import { leastWarmupMs, messagesFor, sound, withoutSamples } from "./saturation.ts";
 
 /** Messages of one payment a second that leave the swarm idle between its blocks. */
 const lightRate = 100;
 const overloaded = 2;
+
+interface Offer {
+  /** Payments in each message. */
+  readonly payments: number;
+  readonly paymentsPerSecond: number;
+  /** Messages under way in a closed loop, whose rate is only expected; absent for an open loop. */
+  readonly window?: number;
+  readonly busy: boolean;
+}
 
 /** A load and what it did to the validators' event loops. */
 interface Outcome {
@@ -28,24 +37,20 @@ export const overload: Figure = {
   async run(context) {
     const sizes = [1, fullMessage];
     for (const payments of sizes) await context.saturation(payments);
-    // This figure only measures systems of this working tree.
-    const chain = (await context.system.start(context)) as BenchFleet;
-    return underLoad(chain, { signal: context.signal }, async (fleet, load) => {
-      const { measureMs } = context;
-      const warmupMs = Math.max(context.warmupMs, leastWarmupMs);
-      const light = await offer(fleet, load, 1, lightRate, { kind: "open", perSecond: lightRate, warmupMs, measureMs });
-      const measurements: Measurement[] = [
-        { name: "blocks at 100 messages/s of 1 payment", value: light.blocksPerSecond, unit: "blocks/s" },
-      ];
-      const details: unknown[] = [withoutSamples(light.result)];
-      for (const payments of sizes)
-        for (const busy of [false, true]) {
-          const [best, over] = await beside(busy, () => bestAndOverload(fleet, load, context, payments));
-          measurements.push(...rows(`messages of ${payments}${busy ? ", a core busy" : ""}`, best, over, light));
-          details.push({ payments, busy, best: withoutSamples(best.result), over: withoutSamples(over.result) });
-        }
-      return { measurements, details };
-    });
+    const light = await offer(context, { payments: 1, paymentsPerSecond: lightRate, busy: false });
+    const measurements: Measurement[] = [
+      { name: "blocks at 100 messages/s of 1 payment", value: light.blocksPerSecond, unit: "blocks/s" },
+    ];
+    const details: unknown[] = [withoutSamples(light.result)];
+    for (const payments of sizes)
+      for (const busy of [false, true]) {
+        const best = await offer(context, { ...(await context.saturation(payments)), payments, busy });
+        const paymentsPerSecond = overloaded * best.result.paymentsPerSecond;
+        const over = await offer(context, { paymentsPerSecond, payments, busy });
+        measurements.push(...rows(`messages of ${payments}${busy ? ", a core busy" : ""}`, best, over, light));
+        details.push({ payments, busy, best: withoutSamples(best.result), over: withoutSamples(over.result) });
+      }
+    return { measurements, details };
   },
 };
 
@@ -59,31 +64,21 @@ async function beside<Result>(busy: boolean, work: () => Promise<Result>): Promi
   }
 }
 
-async function bestAndOverload(
-  fleet: BenchFleet,
-  load: LoadGenerator,
-  context: RunContext,
-  payments: number,
-): Promise<readonly [best: Outcome, over: Outcome]> {
-  const { window, paymentsPerSecond } = await context.saturation(payments);
-  const { warmupMs, measureMs } = context;
-  const warm = payments === 1 ? Math.max(warmupMs, leastWarmupMs) : warmupMs;
-  const closed = { kind: "closed", window, warmupMs: warm, measureMs } as const;
-  const best = await offer(fleet, load, payments, paymentsPerSecond, closed);
-  const offered = overloaded * best.result.paymentsPerSecond;
-  const open = { kind: "open", perSecond: offered / payments, warmupMs, measureMs } as const;
-  return [best, await offer(fleet, load, payments, offered, open)];
+/** Each load has a new chain: on a shared one, later loads would meet merges of executed keys that earlier ones did not. */
+async function offer(context: RunContext, { payments, paymentsPerSecond, window, busy }: Offer): Promise<Outcome> {
+  const times = { warmupMs: Math.max(context.warmupMs, leastWarmupMs), measureMs: context.measureMs };
+  const run: LoadRun = window
+    ? { kind: "closed", window, ...times }
+    : { kind: "open", perSecond: paymentsPerSecond / payments, ...times };
+  const messages = messagesFor(paymentsPerSecond, times.warmupMs + times.measureMs, payments) + (window ?? 1);
+  return onFreshChain(context, {}, async (chain, load) => {
+    await load.prepare(messages, payments);
+    // This figure only measures systems of this working tree.
+    return beside(busy, () => observe(chain as BenchFleet, load, run));
+  });
 }
 
-async function offer(
-  fleet: BenchFleet,
-  load: LoadGenerator,
-  payments: number,
-  paymentsPerSecond: number,
-  run: Exclude<LoadRun, { kind: "alone" }>,
-): Promise<Outcome> {
-  const window = run.kind === "closed" ? run.window : 1;
-  await load.prepare(messagesFor(paymentsPerSecond, run.warmupMs + run.measureMs, payments) + window, payments);
+async function observe(fleet: BenchFleet, load: LoadGenerator, run: LoadRun): Promise<Outcome> {
   const urls = fleet.fleet.view.endpoints.seats.map(({ metrics }) => metrics);
   // Each scrape begins a new interval of the event loop's statistics.
   const all = () => Promise.all(urls.map(scrape));

@@ -9,7 +9,7 @@ import type { LoadCommand, LoadEvent, LoadResult } from "./protocol.ts";
 import { createSample } from "./sample.ts";
 
 /** Time for messages to settle after the last one was sent, ms: an overloaded swarm has clients wait for up to 30 s. */
-const drainMs = 90_000;
+const drainMs = 120_000;
 
 /** A parent that has closed the channel is about to end this process. */
 const tell = (event: LoadEvent): void => {

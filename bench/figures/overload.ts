@@ -35,14 +35,12 @@ export const overload: Figure = {
   letter: "j",
   title: "twice of what it can take, and a core less",
   async run(context) {
-    const sizes = [1, fullMessage];
-    for (const payments of sizes) await context.saturation(payments);
     const light = await offer(context, { payments: 1, paymentsPerSecond: lightRate, busy: false });
     const measurements: Measurement[] = [
       { name: "blocks at 100 messages/s of 1 payment", value: light.blocksPerSecond, unit: "blocks/s" },
     ];
     const details: unknown[] = [withoutSamples(light.result)];
-    for (const payments of sizes)
+    for (const payments of [1, fullMessage])
       for (const busy of [false, true]) {
         const best = await offer(context, { ...(await context.saturation(payments)), payments, busy });
         const paymentsPerSecond = overloaded * best.result.paymentsPerSecond;

@@ -28,7 +28,7 @@ export function shedSubmission(
   throw queueFull(refusal.retryAfterMs);
 }
 
-/** Returns undefined unless the request begins with a whole, valid header. It is then judged once it has arrived. */
+/** Returns the whole, valid header with which the request begins. Without one it is judged once it has arrived. */
 function headerIn(first: Uint8Array): MessageHeader | undefined {
   try {
     const reader = new BinaryReader(first);

@@ -168,9 +168,9 @@ export function createPayload(options: PayloadOptions): Payload {
       const reason = options.notReady();
       if (reason !== "") return { kind: "not-ready", reason };
       const size = bytes.length + (privatePayload?.length ?? 0);
-      const check = checkSubmission(bytes, privatePayload, traceparent, ingressContext(options));
       const free = admission.reserve(bytes, size);
       if (!free) return admission.refuse(size);
+      const check = checkSubmission(bytes, privatePayload, traceparent, ingressContext(options));
       const checked = await inTurns(queueOf(size), measuredSteps(clock, observe, "ingress-check", check)).finally(free);
       if (checked.kind === "refused") return checked;
       const known = await repeated(checked.submission);

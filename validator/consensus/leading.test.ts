@@ -75,7 +75,8 @@ describe("a leader's block", () => {
       const hinted = one.feed({ kind: "batch-hinted", digest: batch.digest, holders: [seatIndex((leads + 2) % 4)] });
       return { one, effects: [...held, ...hinted] };
     };
-    expect(proposals(afterNotarization(1_000_000).effects)).toBe(1);
+    expect(proposals(afterNotarization(2 ** 20).effects)).toBe(1);
+    expect(proposals(afterNotarization(2 ** 20 - 1).effects)).toBe(0);
     const final = afterNotarization(300);
     expect(proposals(final.effects)).toBe(0);
     const finalization = trust(certificate("finalize", 1, parent));

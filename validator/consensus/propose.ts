@@ -157,7 +157,7 @@ function waitForPayload(state: State, parent: Parent, lagging: boolean, now: num
  */
 export const paceTime = 20;
 /** Size of a block's batches from which it does not wait for its parent, bytes. */
-const paceBytes = 128 * 1024;
+const paceBytes = 1024 * 1024;
 
 /** Returns how long a small block waits for its parent to be final, in milliseconds. */
 function waitForParent(state: State, parent: Parent, body: Body, now: number): number {

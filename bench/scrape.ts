@@ -1,4 +1,5 @@
 /** Reads the validators' metrics (docs/metrics.md). */
+import { loopSampleMs } from "../validator/rpc/metrics-table.ts";
 
 /** Returns the metrics in Prometheus' text format. */
 export async function scrape(metricsUrl: string): Promise<string> {
@@ -11,6 +12,10 @@ export function sumOf(scraped: string, metric: string, label = ""): number {
   if (series.length === 0) throw new Error(`the validators have no metric ${metric}`);
   return series.reduce((sum, [, labels = "", value]) => sum + (labels.includes(label) ? Number(value) : 0), 0);
 }
+
+/** 99th percentile of the event loop's delay since the scrape before, ms. */
+export const loopDelayP99 = (scraped: string): number =>
+  1000 * sumOf(scraped, "nodejs_eventloop_lag_p99_seconds") - loopSampleMs;
 
 /** Seconds by stage since the process began, from `stage_seconds_total`. */
 export async function stageSeconds(metricsUrl: string): Promise<ReadonlyMap<string, number>> {

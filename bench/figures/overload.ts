@@ -6,7 +6,7 @@ import { spawn } from "node:child_process";
 import type { BenchFleet } from "../fleet.ts";
 import type { LoadGenerator, LoadRun } from "../load/generator.ts";
 import type { LoadResult } from "../load/protocol.ts";
-import { scrape, sumOf } from "../scrape.ts";
+import { loopDelayP99, scrape, sumOf } from "../scrape.ts";
 import { type Figure, fullMessage, type Measurement, onFreshChain, type RunContext } from "./figure.ts";
 import { leastWarmupMs, messagesFor, sound, withoutSamples } from "./saturation.ts";
 
@@ -97,7 +97,7 @@ async function observe(fleet: BenchFleet, load: LoadGenerator, run: LoadRun): Pr
   return {
     result,
     blocksPerSecond: ((blocks(to) - blocks(from)) * 1000) / result.elapsedMs,
-    loopDelayP99: 1000 * Math.max(...to.map((scraped) => sumOf(scraped, "nodejs_eventloop_lag_p99_seconds"))),
+    loopDelayP99: Math.max(...to.map(loopDelayP99)),
   };
 }
 

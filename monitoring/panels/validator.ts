@@ -1,4 +1,5 @@
 /** Dashboard for people who look for a cause: every seat beside the others. */
+import { loopSampleMs } from "../../validator/rpc/metrics-table.ts";
 import { type Dashboard, ofSwarm, quantile, rate } from "../panel.ts";
 
 const { of, buckets } = ofSwarm;
@@ -112,11 +113,13 @@ export const validator: Dashboard = {
     },
     {
       title: "Event loop delay",
-      description: "99 % of the event loop's turns take less. 0.1 s is normal; above 0.2 s votes come late.",
+      description: "99 % of the waits for the event loop are shorter. Above 0.1 s votes come late.",
       view: "lines",
       unit: "s",
-      queries: bySeat(`max by (seat) (${of("nodejs_eventloop_lag_p99_seconds")})`),
-      bad: { from: 0.2 },
+      queries: bySeat(
+        `clamp_min(max by (seat) (${of("nodejs_eventloop_lag_p99_seconds")}) - ${loopSampleMs / 1000}, 0)`,
+      ),
+      bad: { from: 0.1 },
     },
   ],
 };

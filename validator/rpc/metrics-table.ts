@@ -17,6 +17,12 @@ export interface MetricRow {
   readonly buckets?: readonly number[];
 }
 
+/**
+ * Interval at which the event loop's delay is sampled, ms. Each sample wakes the process. The statistics of
+ * `nodejs_eventloop_lag_*` are times between samples, so they include it.
+ */
+export const loopSampleMs = 100;
+
 /** 0.5 ms … 10 s. */
 const latencyBuckets = [
   0.0005, 0.001, 0.002, 0.004, 0.006, 0.008, 0.012, 0.016, 0.024, 0.032, 0.05, 0.075, 0.1, 0.15, 0.25, 0.5, 1, 2.5, 5,
@@ -388,7 +394,7 @@ export function metricsDocument(): string {
     "<!-- Made by `npm run generate` from validator/rpc/metrics-table.ts. -->",
     "# Metrics of a validator",
     "",
-    "The validator serves them as `/metrics` on its metrics port, in Prometheus' text format, together with prom-client's process metrics (`process_*`, `nodejs_*`). Every series has the label `seat`.",
+    "The validator serves them as `/metrics` on its metrics port, in Prometheus' text format, together with prom-client's process metrics (`process_*`, `nodejs_*`). Every series has the label `seat`. Percentiles, minimum, mean and maximum of `nodejs_eventloop_lag_*` include the 0.1 s between two samples.",
     "",
     "| name | type | labels | unit | owner | meaning |",
     "|---|---|---|---|---|---|",

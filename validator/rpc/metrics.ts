@@ -1,6 +1,6 @@
 /** Creates the prom-client objects of the metrics table, in a registry of their own. */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
-import { type MetricName, type MetricRow, metricTable } from "./metrics-table.ts";
+import { loopSampleMs, type MetricName, type MetricRow, metricTable } from "./metrics-table.ts";
 
 type LabelsOf<Name extends MetricName> = Readonly<Record<keyof (typeof metricTable)[Name]["labels"] & string, string>>;
 type NamesOf<Type extends MetricRow["type"]> = {
@@ -22,8 +22,7 @@ export interface Metrics {
 export function createMetrics(seat: string): Metrics {
   const registry = new Registry();
   registry.setDefaultLabels({ seat });
-  // Measuring the event loop's delay wakes the process, by default 100 times a second.
-  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: 100 });
+  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: loopSampleMs });
   const counters = new Map<string, Counter>();
   const gauges = new Map<string, Gauge>();
   const histograms = new Map<string, Histogram>();

@@ -79,3 +79,13 @@ test("a device that signs the same bytes differently each time is refused: a fil
   await expect.poll(() => said.join("")).toContain("RFC 8032");
   expect([held(), keys?.usable()]).toEqual([[], false]);
 });
+
+test("a check that ends after closing logs nothing", async () => {
+  put(arn);
+  const answer = Promise.withResolvers<Signed>();
+  await follow(device(() => answer.promise));
+  keys?.close();
+  answer.resolve({ kind: "failed", reason: "it is away" });
+  await new Promise(setImmediate);
+  expect(said).toEqual([]);
+});

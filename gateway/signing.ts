@@ -111,12 +111,13 @@ export async function followKeys(file: string, keyring: Keyring, log: Logger, ti
     return "";
   };
   const look = async (read: FileRead) => {
+    if (closed) return;
     const reason = read.kind === "invalid" ? read.message : await use(read.reference);
+    if (closed) return;
     // After an invalid file the previous key continues to sign.
     if (read.kind === "ok") usable = reason === "";
     tell(reason);
-    if (!closed)
-      looking = setTimeout(async () => look(await readKeyFile(file)), reason === "" ? times.lookMs : times.retryMs);
+    looking = setTimeout(async () => look(await readKeyFile(file)), reason === "" ? times.lookMs : times.retryMs);
   };
   const looked = look(first);
   if (first.reference.kind === "seed") await looked;

@@ -1,9 +1,7 @@
 version: v2
-inputs:
-  - directory: proto
 plugins:
   - local: protoc-gen-es
-    out: proto
+    out: .
     opt:
       - target=js+dts
       - import_extension=js

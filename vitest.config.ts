@@ -2,9 +2,7 @@ import { defineConfig } from "vitest/config";
 
 export default defineConfig({
   test: {
-    include: [
-      "{audit,validator,proto,checkpoint,gateway,keys,operator,machine,client,cli,console,image,monitoring,tools,bench,chaos,e2e}/**/*.test.ts",
-    ],
+    include: ["{lib,protocol,validator,gateway,operator,cli,tools,devnet,chaos,bench,e2e}/**/*.test.ts"],
     // One process a core, which loads what many files import once: a third of the time. No test changes what others see.
     pool: "forks",
     maxWorkers: "100%",

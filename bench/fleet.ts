@@ -1,10 +1,10 @@
 /** Starts this project for the benchmark: a new chain of four validator processes. */
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { type Fleet, startFleet } from "../machine/fleet.ts";
+import { type Fleet, startFleet } from "../devnet/fleet.ts";
 import type { ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import { delegateKey } from "../operator/objects/names.ts";
-import { currencyOf } from "../validator/ledger/currencies.ts";
+import { currencyOf } from "../protocol/ledger/currencies.ts";
 import { letters } from "./figures/figure.ts";
 import type { LoadTarget } from "./load/protocol.ts";
 import { benchmarkSwarm } from "./manifest.ts";

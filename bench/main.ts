@@ -1,5 +1,5 @@
 /**
- * `npm run bench`: measures four validator processes under load. `--help` explains the options, `docs/benchmarks.md`
+ * `npm run bench`: measures four validator processes under load. `--help` explains the options, `docs/internals/benchmarks.md`
  * the figures.
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";

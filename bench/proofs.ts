@@ -1,10 +1,10 @@
 /** Checks that what a benchmark counts as settled can be proven to somebody who trusts only the genesis document. */
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
-import type { Fleet } from "../machine/fleet.ts";
+import type { Fleet } from "../devnet/fleet.ts";
 import { trustGenesis, verifyOffline } from "../operator/verification.ts";
-import { bytesEqual } from "../validator/codec/bytes.ts";
-import { readRow } from "../validator/codec/sheet.ts";
+import { bytesEqual } from "../protocol/codec/bytes.ts";
+import { readRow } from "../protocol/codec/sheet.ts";
 
 /** Time in which a later block names a payment's state root, ms. An idle swarm makes one each second. */
 const provenWithinMs = 10_000;

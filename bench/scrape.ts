@@ -1,4 +1,4 @@
-/** Reads the validators' metrics (docs/metrics.md). */
+/** Reads the validators' metrics (docs/reference/metrics.md). */
 import { loopSampleMs } from "../validator/rpc/metrics-table.ts";
 
 /** Returns the metrics in Prometheus' text format. */

@@ -1,9 +1,9 @@
 /** `npm run chaos -- FILE…`: runs experiments on a swarm of this machine, or in a cluster that has Chaos Mesh. */
 import { Command, Option } from "commander";
-import { stopSignal } from "../client/stop-signal.ts";
+import { stopSignal } from "../cli/client/stop-signal.ts";
 import { openCluster } from "./runner/cluster/open.ts";
-import { machineRefusals } from "./runner/embedded/injector.ts";
-import { openMachine } from "./runner/embedded/open.ts";
+import { machineRefusals } from "./runner/devnet/injector.ts";
+import { openMachine } from "./runner/devnet/open.ts";
 import { readExperiments } from "./runner/experiment.ts";
 import { resultJson, resultLines } from "./runner/result.ts";
 import { run } from "./runner/run.ts";

@@ -1,20 +1,20 @@
-/** `docs/cli.md`, generated from the commands and their JSON output. */
+/** `docs/reference/cli.md`, generated from the commands and their JSON output. */
 import type { Argument, Command, Option } from "commander";
 import { z } from "zod";
-import { exitMeanings } from "./exit.ts";
+import { exitMeanings } from "./output/exit.ts";
+import { shapes } from "./output/schemas.ts";
 import { createProgram } from "./program.ts";
-import { shapes } from "./shapes.ts";
 
 /** Path from the repository's root, and the file's content. */
 export function cliDocuments(): readonly { readonly path: string; readonly content: string }[] {
-  return [{ path: "docs/cli.md", content: page(createProgram().commands) }];
+  return [{ path: "docs/reference/cli.md", content: page(createProgram().commands) }];
 }
 
 function page(program: Command): string {
   return `<!-- Made by \`npm run generate\` from cli/. -->
 # The command line: \`swarm\` and \`kubectl swarm\`
 
-\`swarm\` manages swarms through the Kubernetes API, on this machine (\`npm start\`) and in a cluster alike. For Linux the plugin is [one file of a release](install.md#the-plugin). From the repository run \`npx swarm\`; \`npm link\` puts \`swarm\` into the PATH, together with \`kubectl-swarm\`, which makes it the plugin \`kubectl swarm\`, and \`kubectl_complete-swarm\`, which completes the plugin's arguments.
+\`swarm\` manages swarms through the Kubernetes API, on this machine (\`npm start\`) and in a cluster alike. For Linux the plugin is [one file of a release](../operations/install.md#the-plugin). From the repository run \`npx swarm\`; \`npm link\` puts \`swarm\` into the PATH, together with \`kubectl-swarm\`, which makes it the plugin \`kubectl swarm\`, and \`kubectl_complete-swarm\`, which completes the plugin's arguments.
 
 **Which API server.** The first of these that exists: \`--kubeconfig FILE\`; \`KUBECONFIG\`; \`kubeconfig\` in \`SWARM_DIR\` (default \`.swarm\`), which a swarm of this machine writes there (used only if it leads to this machine and runs no program); \`~/.kube/config\`; the service account of the pod that \`swarm\` runs in. \`kubectl swarm\` skips the third: it uses kubectl's cluster. \`--context\` and \`--namespace\` work as in kubectl; the default namespace is the context's, or \`default\`.
 

@@ -1,6 +1,6 @@
 /** Wrong arguments, and help. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { exitMeanings } from "./exit.ts";
+import { exitMeanings } from "./output/exit.ts";
 import { createHome, type Home } from "./testing/run.ts";
 
 let home: Home;

@@ -1,13 +1,13 @@
 /** The commands of `swarm` and their options. Each command's code is loaded only when it runs. */
 import { Argument, Command, CommanderError } from "commander";
-import type { OutputOptions } from "./arguments.ts";
-import { addAudit } from "./audit-program.ts";
-import { createBuilder, help } from "./builder.ts";
-import { complete, completeWord, completionScript, filesLine, type Shell, shells } from "./completion.ts";
-import { type ExitCode, exitCodes } from "./exit.ts";
-import { harmless, type Output } from "./output.ts";
-import { addPayments, addProofs } from "./payment-commands.ts";
-import { addGovernance, addPods, addRollouts, addSwarms } from "./swarm-commands.ts";
+import { addAudit } from "./audit/commands.ts";
+import { type ExitCode, exitCodes } from "./output/exit.ts";
+import { harmless, type Output } from "./output/output.ts";
+import type { OutputOptions } from "./parsing/arguments.ts";
+import { createBuilder, help } from "./parsing/builder.ts";
+import { complete, completeWord, completionScript, filesLine, type Shell, shells } from "./parsing/completion.ts";
+import { addPayments, addProofs } from "./payments/commands.ts";
+import { addGovernance, addPods, addRollouts, addSwarms } from "./swarms/commands.ts";
 
 export interface ProgramOptions {
   /** `swarm` or `kubectl swarm`. */
@@ -60,10 +60,10 @@ export function createProgram(options: ProgramOptions = {}): Program {
   command("public-key", "Print the public key of a private key, and check that the private key can sign.")
     .argument(
       "<file>",
-      "key file, or what a key file can contain: a pkcs11: URI or the ARN of a KMS key (docs/hardware-keys.md)",
+      "key file, or what a key file can contain: a pkcs11: URI or the ARN of a KMS key (docs/operations/hardware-keys.md)",
     )
     .action((key: string, options: OutputOptions) =>
-      run(options, async (output) => (await import("./public-key.ts")).showPublicKey(key, output)),
+      run(options, async (output) => (await import("./governance/public-key.ts")).showPublicKey(key, output)),
     );
   for (const add of [addPayments, addProofs]) add(builder);
   addAudit(program, builder);
@@ -73,7 +73,7 @@ export function createProgram(options: ProgramOptions = {}): Program {
   )
     .argument("<file>", "YAML file of a swarm, or - for standard input")
     .action((file: string, options: OutputOptions) =>
-      run(options, async (output) => (await import("./make-keys.ts")).makeKeys(file, output)),
+      run(options, async (output) => (await import("./governance/make-keys.ts")).makeKeys(file, output)),
     );
   program
     .command("completion")
@@ -93,7 +93,7 @@ export function createProgram(options: ProgramOptions = {}): Program {
     const candidates =
       found.kind === "words"
         ? found.words
-        : (await (await import("./complete-names.ts")).knownNames(found.of, found.options, plugin))
+        : (await (await import("./parsing/complete-names.ts")).knownNames(found.of, found.options, plugin))
             .filter((word) => word.startsWith(last))
             .map((word) => ({ word, description: "" }));
     for (const { word, description } of candidates)

@@ -559,7 +559,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - id
                 consensus:
-                  description: Parameters of the protocol (docs/parameters.md).
+                  description: Parameters of the protocol (docs/reference/parameters.md).
                   type: object
                   default: {}
                   properties:
@@ -1995,7 +1995,7 @@ spec:
                         - error
                       default: info
                     prometheus:
-                      description: Prometheus server that scrapes the validators (monitoring/prometheus-operator.yaml). The operator judges canaries and promotions by its samples. If unset, the operator asks the validators themselves.
+                      description: Prometheus server that scrapes the validators (tools/monitoring/prometheus-operator.yaml). The operator judges canaries and promotions by its samples. If unset, the operator asks the validators themselves.
                       type: object
                       required:
                         - url
@@ -2041,7 +2041,7 @@ spec:
                           minimum: 0
                           maximum: 100
                 audit:
-                  description: "Audit trails of the validators (docs/audit.md). Default: 2 GB on each volume, without an auditor's key."
+                  description: "Audit trails of the validators (docs/operations/audit.md). Default: 2 GB on each volume, without an auditor's key."
                   type: object
                   properties:
                     auditorKey:

@@ -24,7 +24,7 @@ test("every command of docs/ is run by a suite, as it stands there", () => {
   const unrun = withCommands.filter(
     ({ link }) => !followed.includes(link) && !followed.includes(link.split("#")[0] ?? ""),
   );
-  expect(unrun.map(({ link }) => link)).toEqual(["on-call.md#names"]);
+  expect(unrun.map(({ link }) => link)).toEqual(["operations/on-call.md#names"]);
 });
 
 /** A command of the documentation: `program` in one spelling of several, options without their values. */
@@ -85,23 +85,23 @@ test("what no suite can run is little, and says why", () => {
     blocks.flatMap((each) => (each.untried ? [`${link}: ${each.untried}`] : [])),
   );
   expect(untried).toEqual([
-    "governance.md#a-bank-that-lost-its-only-validator: another bank",
-    "governance.md#a-bank-that-lost-its-only-validator: another bank",
-    "hardware-keys.md#a-key-in-aws-kms: an AWS account",
-    "install.md#the-image: a registry",
-    "install.md#tried-on-a-real-kubernetes: kind",
+    "operations/governance.md#a-bank-that-lost-its-only-validator: another bank",
+    "operations/governance.md#a-bank-that-lost-its-only-validator: another bank",
+    "operations/hardware-keys.md#a-key-in-aws-kms: an AWS account",
+    "operations/install.md#the-image: a registry",
+    "operations/install.md#tried-on-a-real-kubernetes: kind",
   ]);
 });
 
 test("whoever is on call finds commands in blocks alone: nothing else is run", () => {
-  const loose = ["on-call.md", "runbooks.md"].flatMap(sectionsOf).flatMap(({ link, text }) => {
+  const loose = ["operations/on-call.md", "operations/runbooks.md"].flatMap(sectionsOf).flatMap(({ link, text }) => {
     const prose = text.replace(/^```.*?^```$/gms, "");
     return [...prose.matchAll(/`((?:kubectl|helm|swarm|openssl) [^`]+ [^`]+)`/g)].map(
       ([, command]) => `${link}: ${command}`,
     );
   });
   expect(loose).toEqual([]);
-  const others = ["on-call.md", "runbooks.md"].flatMap(
+  const others = ["operations/on-call.md", "operations/runbooks.md"].flatMap(
     (page) => readFileSync(join(docs, page), "utf8").match(/^```(?!sh\n).+/gm) ?? [],
   );
   expect(others).toEqual([]);

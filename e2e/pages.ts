@@ -24,7 +24,7 @@ export interface Block {
 }
 
 export interface Section {
-  /** The section as a link names it: `on-call.md#back-up`. */
+  /** The section as a link names it: `operations/on-call.md#back-up`. */
   readonly link: string;
   readonly text: string;
   readonly blocks: readonly Block[];
@@ -68,7 +68,7 @@ export interface Terminal {
 }
 
 /**
- * Runs the commands of a section (`on-call.md#section`), or of all sections of a page (`on-call.md`), each section in
+ * Runs the commands of a section (`operations/on-call.md#section`), or of all sections of a page (`operations/on-call.md`), each section in
  * its own shell. Resolves with the output. Throws the output when a command fails or prints something other than the
  * page says.
  */

@@ -1,6 +1,6 @@
 /** Runs a suite's scenarios one after the other, prints each result, and counts them. */
 import { rmSync } from "node:fs";
-import { stopwatch } from "./machine-speed.ts";
+import { stopwatch } from "../lib/testing/machine-speed.ts";
 
 export interface Scenarios {
   /** Prints `passed` with the figures that `run` resolves with, or `FAILED` with its error. */

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { SubmitResponse_Outcome as Outcome } from "../proto/validator/v1/validator_pb.js";
+import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
 import { writeFile as writePayments } from "./testing/files.ts";
 import { asSender } from "./testing/harness.ts";
 import { startSwarm, type TestSwarm } from "./testing/swarm.ts";

@@ -3,11 +3,11 @@ import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { parseArgs } from "node:util";
 import { pino } from "pino";
-import { readConfig } from "./config.ts";
 import { openGateway } from "./gateway.ts";
-import { untilSettled } from "./leaving.ts";
-import { createGatewayServer, createMetricsServer } from "./server.ts";
-import { startTelemetry } from "./telemetry.ts";
+import { untilSettled } from "./graceful-shutdown.ts";
+import { createGatewayServer, createMetricsServer } from "./http/server.ts";
+import { readConfig } from "./runtime/config.ts";
+import { startTelemetry } from "./runtime/telemetry.ts";
 
 const { values } = parseArgs({ options: { config: { type: "string" } } });
 const log = pino({ name: "gateway", level: process.env["LOG_LEVEL"] ?? "info" });

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test } from "vitest";
-import { SubmitResponse_Outcome as Outcome } from "../proto/validator/v1/validator_pb.js";
+import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
 import { uetrAt, writeFile } from "./testing/files.ts";
 import { harness, until } from "./testing/harness.ts";
 

@@ -2,7 +2,7 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { afterBlock } from "./feed.ts";
+import { afterBlock } from "./delivery/feed.ts";
 import { uetrAt, writeFile } from "./testing/files.ts";
 import { harness, until } from "./testing/harness.ts";
 import { openHook } from "./testing/hook.ts";

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { readDirectory } from "./directory.ts";
+import { readDirectory } from "./chain/directory.ts";
 import { parseCreditTransfer } from "./iso20022/parse.ts";
 import { validate } from "./iso20022/validate.ts";
 import { testDirectory } from "./testing/swarm.ts";

@@ -4,13 +4,13 @@
  */
 import { randomUUID } from "node:crypto";
 import { parseArgs } from "node:util";
-import { seedSigner } from "../keys/signer.ts";
-import { atOnce } from "../proto/turns.ts";
-import { readDirectory } from "./directory.ts";
+import { atOnce } from "../lib/async/cooperative-scheduler.ts";
+import { seedSigner } from "../lib/keys/signer.ts";
+import { readDirectory } from "./chain/directory.ts";
+import { buildMessages, signMessage } from "./chain/messages.ts";
+import { saltsFrom } from "./chain/signing.ts";
 import { creditTransferParser } from "./iso20022/parse.ts";
 import { validate } from "./iso20022/validate.ts";
-import { buildMessages, signMessage } from "./messages.ts";
-import { saltsFrom } from "./signing.ts";
 
 export const BANKS = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;
 

@@ -1,4 +1,4 @@
-# Autoscalers for manifests/production.yaml. They need a Prometheus adapter with monitoring/prometheus-adapter.yaml. Scale
+# Autoscalers for manifests/production.yaml. They need a Prometheus adapter with tools/monitoring/prometheus-adapter.yaml. Scale
 # gateways first: they parse, check and sign, so more of them accept more files. The operator leaves their number alone.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

@@ -1,6 +1,6 @@
 # Four banks with a quarter of the votes each: none can manipulate settlement alone. Each of the two in the EU's zone can
 # stop it, because payments private to the EU need both: leave out `zones` if you have none. The bank in Frankfurt applies
-# this file, which starts the chain. The others run their validators themselves (docs/running-a-validator.md). First each of
+# this file, which starts the chain. The others run their validators themselves (docs/operations/running-a-validator.md). First each of
 # them starts its validator, which makes its keys, and sends the public halves to Frankfurt. After this file was applied,
 # each gives its validator the genesis document from the ConfigMap consortium-genesis.
 apiVersion: validatorswarm.io/v1alpha1
@@ -9,7 +9,7 @@ metadata:
   name: consortium
 spec:
   image: registry.bank.example/validator-swarm:0.1.0
-  # With 2 the operator can replace a lost seat by itself; with 1 another bank has to help (docs/governance.md).
+  # With 2 the operator can replace a lost seat by itself; with 1 another bank has to help (docs/operations/governance.md).
   replicas: 1
   faultModel: Byzantine
   regions:

@@ -1,5 +1,5 @@
 # Policies for a namespace of swarms: pods get only the connections that they need. The operator itself creates the policies
-# for access to validators and to itself; docs/operator.md lists every connection. Add `from` and `to` to restrict further.
+# for access to validators and to itself; docs/operations/operator.md lists every connection. Add `from` and `to` to restrict further.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,6 +1,6 @@
 # Eight validators in four regions of one cluster, two in each: settlement continues while one of them restarts, and any
 # region may fail. Payments private to the EU, and all after them, wait while one of its two regions is down: a zone can
-# spare a region if it has four. Replace names, keys, buckets and addresses with your own. docs/operator.md names the
+# spare a region if it has four. Replace names, keys, buckets and addresses with your own. docs/operations/operator.md names the
 # Secrets it needs.
 apiVersion: validatorswarm.io/v1alpha1
 kind: ValidatorSwarm

@@ -20,9 +20,9 @@ import { keyOf, type ObjectKey, type StoredObject, textAt } from "./kube/objects
 import { type Controller, type ControllerOptions, runController } from "./kube/runtime.ts";
 import type { WatchedKind } from "./kube/watched.ts";
 import { managedSelector, namesakes, operatorName, swarmOf } from "./objects/names.ts";
+import type { ReconcileOptions } from "./reconcile/visit.ts";
 import { createReconcile } from "./reconcile.ts";
 import { showSwarms } from "./swarm-metrics.ts";
-import type { ReconcileOptions } from "./visit/visit.ts";
 
 export interface OperatorOptions
   extends Omit<ReconcileOptions, "seesNodes">,

@@ -1,8 +1,8 @@
 /** Builds a swarm's genesis document from the spec and the members' keys. */
 import { isDeepStrictEqual } from "node:util";
-import { verifyPossession } from "../validator/crypto/bls.ts";
-import { currencyOf } from "../validator/ledger/currencies.ts";
-import { canonicalJson, type GenesisDocument, parseGenesis, type Recovery } from "../validator/ledger/genesis.ts";
+import { verifyPossession } from "../protocol/crypto/bls.ts";
+import { currencyOf } from "../protocol/ledger/currencies.ts";
+import { canonicalJson, type GenesisDocument, parseGenesis, type Recovery } from "../protocol/ledger/genesis.ts";
 import { minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "./api/validator-swarm.ts";

@@ -3,7 +3,7 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { ed25519Signer } from "../validator/crypto/ed25519.ts";
+import { ed25519Signer } from "../lib/keys/ed25519.ts";
 import { swarmConditions } from "./api/conditions.ts";
 import { parseValidatorSwarm, type ValidatorSwarm } from "./api/validator-swarm.ts";
 import { clusterPlatform } from "./cluster/platform.ts";

@@ -9,11 +9,11 @@ import { validatorSwarms } from "./kube/kinds.ts";
 import type { ObjectKey } from "./kube/objects.ts";
 import type { Run } from "./kube/runtime.ts";
 import type { RunResult } from "./kube/work-queue.ts";
-import { act } from "./visit/acting.ts";
-import { createOperatorKeys, prepare } from "./visit/preparing.ts";
-import { look } from "./visit/scene.ts";
-import { tellStatus } from "./visit/telling.ts";
-import { type ReconcileOptions, report } from "./visit/visit.ts";
+import { act } from "./reconcile/acting.ts";
+import { createOperatorKeys, prepare } from "./reconcile/preparing.ts";
+import { look } from "./reconcile/scene.ts";
+import { tellStatus } from "./reconcile/telling.ts";
+import { type ReconcileOptions, report } from "./reconcile/visit.ts";
 
 /**
  * Retry while the stores do not show the operator's own writes, ms. Their events normally wake the swarm earlier; this

@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { complete } from "../e2e/completed.ts";
+import { complete } from "../lib/testing/completed.ts";
 
 /** Runs the audit against a registry that answers every request for vulnerabilities like this. */
 async function audit(status: number, faults: object): Promise<{ readonly code: number; readonly stdout: string }> {

@@ -2,13 +2,13 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { cliDocuments } from "../cli/documents.ts";
-import { dockerfile } from "../image/config.ts";
-import { monitoringDocuments } from "../monitoring/documents.ts";
 import { apiDocuments } from "../operator/api/documents.ts";
-import { operatorDocuments } from "../operator/cluster/documents.ts";
 import { operatorMetricsDocument } from "../operator/kube/metrics-table.ts";
-import { defaultParameters, type ParameterRow, parameterTable } from "../validator/consensus/parameters.ts";
+import { defaultParameters, type ParameterRow, parameterTable } from "../protocol/consensus/parameters.ts";
 import { rpcDocuments } from "../validator/rpc/documents.ts";
+import { dockerfile } from "./image/config.ts";
+import { operatorDocuments } from "./manifests/documents.ts";
+import { monitoringDocuments } from "./monitoring/documents.ts";
 
 export interface Document {
   /** Path from the repository's root. */
@@ -17,7 +17,7 @@ export interface Document {
 }
 
 export function documents(): readonly Document[] {
-  const operatorMetrics = { path: "docs/operator-metrics.md", content: operatorMetricsDocument() };
+  const operatorMetrics = { path: "docs/reference/operator-metrics.md", content: operatorMetricsDocument() };
   return [
     parametersPage(),
     corePage(),
@@ -26,7 +26,7 @@ export function documents(): readonly Document[] {
     ...cliDocuments(),
     ...operatorDocuments(),
     operatorMetrics,
-    { path: "image/Dockerfile", content: dockerfile() },
+    { path: "tools/image/Dockerfile", content: dockerfile() },
     ...monitoringDocuments(),
   ];
 }
@@ -40,7 +40,7 @@ function parametersPage(): Document {
     (row) =>
       `| \`${row.name}\` | ${defaultParameters[row.name]} | ${range(row)} | ${row.unit} | ${row.scope} | ${row.help} |`,
   );
-  const content = `${made("validator/consensus/parameters.ts")}
+  const content = `${made("protocol/consensus/parameters.ts")}
 # Parameters of the protocol
 
 *Local*: one validator may differ from the others, through its configuration. *Rolling*: differs harmlessly while it is being changed, one validator after the other. *Governed*: chain state, changed by a governance transaction, equal on all.
@@ -49,12 +49,12 @@ function parametersPage(): Document {
 |---|---|---|---|---|---|
 ${rows.join("\n")}
 `;
-  return { path: "docs/parameters.md", content };
+  return { path: "docs/reference/parameters.md", content };
 }
 
 /** The core's unions as declared in the code, one after the other, with their comments. */
 function corePage(): Document {
-  const source = readFileSync(join(import.meta.dirname, "..", "validator", "consensus", "types.ts"), "utf8");
+  const source = readFileSync(join(import.meta.dirname, "../protocol/consensus/types.ts"), "utf8");
   const declaration = (name: string) => {
     const start = source.search(new RegExp(`^export (type|interface) ${name}\\b`, "m"));
     if (start < 0) throw new Error(`no declaration of ${name} in types.ts`);
@@ -66,17 +66,17 @@ function corePage(): Document {
     ["Inputs", "Everything that can happen to the core.", "Input"],
     ["Effects", "Everything the core can ask for. The driver performs each in order.", "Effect"],
     ["Observations", "For metrics and the log; nothing depends on them.", "Observation"],
-    ["Header", "Its bytes are in formats.md.", "Header"],
+    ["Header", "Its bytes are in reference/formats.md.", "Header"],
     ["Body", "", "Body"],
     ["Executed state", "", "ExecutedState"],
     ["Durable record", "What recovery reads.", "DurableRecord"],
   ] as const;
-  const content = `${made("validator/consensus/types.ts")}
+  const content = `${made("protocol/consensus/types.ts")}
 # The consensus core's inputs and effects
 
-\`step(state, input, time) → { state, effects }\` in \`validator/consensus/step.ts\` is pure. Both unions are closed: the driver handles each effect in one exhaustive switch, the core each input.
+\`step(state, input, time) → { state, effects }\` in \`protocol/consensus/step.ts\` is pure. Both unions are closed: the driver handles each effect in one exhaustive switch, the core each input.
 
 ${sections.map(([title, text, name]) => `## ${title}\n${text === "" ? "" : `${text}\n\n`}${declaration(name)}`).join("\n\n")}
 `;
-  return { path: "docs/consensus-core.md", content };
+  return { path: "docs/internals/consensus-core.md", content };
 }

@@ -20,24 +20,23 @@ function put(path: string, content: string): void {
 }
 
 /** Generates the protobuf-es code in a scratch folder and compares it like every other file. */
-function generateWire(): void {
+function generateWire(folder: string): void {
   const out = mkdtempSync(join(tmpdir(), "wire-"));
   const bin = join(root, "node_modules", ".bin");
-  const { status } = spawnSync(join(bin, "buf"), ["generate", "--output", out], {
+  const { status } = spawnSync(join(bin, "buf"), ["generate", folder, "--output", out], {
     cwd: root,
     stdio: ["ignore", "inherit", "inherit"],
     env: { ...process.env, PATH: `${bin}:${process.env["PATH"]}` },
   });
   if (status !== 0) throw new Error("buf generate failed");
-  const made = readdirSync(join(out, "proto"), { recursive: true, encoding: "utf8" }).filter((name) =>
-    /_pb\.(js|d\.ts)$/.test(name),
-  );
-  for (const name of made) put(join("proto", name), readFileSync(join(out, "proto", name), "utf8"));
+  const made = readdirSync(out, { recursive: true, encoding: "utf8" }).filter((name) => /_pb\.(js|d\.ts)$/.test(name));
+  for (const name of made) put(join(folder, name), readFileSync(join(out, name), "utf8"));
   rmSync(out, { recursive: true });
 }
 
 for (const { path, content } of documents()) put(path, content);
-generateWire();
+generateWire("protocol/proto");
+generateWire("devnet/api-server/proto");
 
 if (check && stale.length > 0) {
   console.error(`stale, run \`npm run generate\`: ${stale.join(", ")}`);

@@ -40,13 +40,13 @@ function npm(node, ...args) {
  * cover. A program with another digest is removed before anything runs it.
  */
 function isKnown(program) {
-  const { sha256 } = JSON.parse(readFileSync(join(root, "image/node.json"), "utf8"));
+  const { sha256 } = JSON.parse(readFileSync(join(root, "tools/image/node.json"), "utf8"));
   // The repository has digests for the platforms that images are built for.
   const wanted = sha256[`${process.platform}-${process.arch}`];
   const digest = createHash("sha256").update(readFileSync(program)).digest("hex");
   if (wanted === undefined || digest === wanted) return true;
   rmSync(program);
-  console.error(`The registry gave a Node with the digest ${digest}. image/node.json names ${wanted}.`);
+  console.error(`The registry gave a Node with the digest ${digest}. tools/image/node.json names ${wanted}.`);
   return false;
 }
 

@@ -2,15 +2,15 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } fro
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { complete } from "../e2e/completed.ts";
+import { complete } from "../lib/testing/completed.ts";
 
 let folder: string;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "install-"));
-  for (const made of ["tools", "image"]) mkdirSync(join(folder, made));
+  for (const made of ["tools", "tools/image"]) mkdirSync(join(folder, made));
   writeFileSync(join(folder, "package.json"), `{ "type": "module" }`);
   writeFileSync(join(folder, "package-lock.json"), `{ "packages": {} }`);
-  for (const file of ["tools/install.js", "image/node.json"])
+  for (const file of ["tools/install.js", "tools/image/node.json"])
     cpSync(join(import.meta.dirname, "..", file), join(folder, file));
 });
 afterEach(() => rmSync(folder, { recursive: true }));
@@ -31,14 +31,14 @@ writeFileSync("node_modules/.package-lock.json", '{ "packages": {} }');`;
 
 test("a Node that the repository does not name is never run", async () => {
   const { code, stderr } = await install("#!/bin/sh\ntouch ran");
-  expect(stderr).toContain("image/node.json names");
+  expect(stderr).toContain("tools/image/node.json names");
   expect(code).toBe(1);
   expect(existsSync(join(folder, "ran"))).toBe(false);
   expect(existsSync(join(folder, "node_modules/node/bin/node"))).toBe(false);
 });
 
 test("an installation that ended halfway begins again", async () => {
-  writeFileSync(join(folder, "image/node.json"), `{ "sha256": {} }`);
+  writeFileSync(join(folder, "tools/image/node.json"), `{ "sha256": {} }`);
   // The second half runs with this program: the packages are installed, and then the licence of Node is missing.
   const half = `#!/bin/sh\n[ "$2" = install ] && echo '{ "packages": {} }' > node_modules/.package-lock.json`;
   expect([(await install(half)).code, (await install(half)).code]).toEqual([1, 1]);

@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { complete } from "../e2e/completed.ts";
+import { complete } from "../lib/testing/completed.ts";
 
 const screen = 70;
 /** Number of functions longer than a screen, their total lines, and the lines of the longest. */

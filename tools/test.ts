@@ -1,6 +1,6 @@
 /**
  * `npm test`: every check that needs only npm, one after the other; a failure does not stop the others. Arguments are
- * passed only to vitest: `npm test -- validator/ledger`.
+ * passed only to vitest: `npm test -- protocol/ledger`.
  */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ const steps: readonly { readonly name: string; readonly command: string; readonl
         { name: "types", command: "tsc", args: ["-p", "."] },
         { name: "format and lint", command: "biome", args: ["check", "."] },
         { name: "dead code", command: "knip", args: [] },
-        { name: "wire", command: "buf", args: ["lint", "proto"] },
+        { name: "wire", command: "buf", args: ["lint", "protocol/proto"] },
         { name: "generated files", command: "node", args: ["tools/generate.ts", "--check"] },
         { name: "tests", command: "vitest", args: ["run", "--reporter=dot"] },
       ];

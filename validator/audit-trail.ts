@@ -1,5 +1,5 @@
-/** Keeps the audit trail of one process from its start, before there is a chain, to its end (docs/audit.md). */
-import { type Act, actRecord } from "../audit/record.ts";
+/** Keeps the audit trail of one process from its start, before there is a chain, to its end (docs/operations/audit.md). */
+import { type Act, actRecord } from "../protocol/audit/record.ts";
 import type { Observer } from "./driver/services.ts";
 import type { Chain } from "./genesis-file.ts";
 import type { NoteAct } from "./rpc/administration.ts";

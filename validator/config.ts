@@ -1,12 +1,12 @@
 /**
  * Reads and validates the configuration of one validator process from a JSON file. Everything that all members must
- * agree on is chain state instead: see `docs/parameters.md`.
+ * agree on is chain state instead: see `docs/reference/parameters.md`.
  */
 import { createPublicKey } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { z } from "zod";
-import { parameterTable } from "./consensus/parameters.ts";
-import type { Parameters } from "./consensus/types.ts";
+import { parameterTable } from "../protocol/consensus/parameters.ts";
+import type { Parameters } from "../protocol/consensus/types.ts";
 
 const host = z.string().min(1);
 const port = z.int().min(0).max(65_535);
@@ -89,7 +89,7 @@ function isWords(range: (typeof parameterTable)[number]["range"]): range is read
   return typeof range[0] === "string";
 }
 
-/** Schema of the configuration. `docs/configuration.md` lists its fields. */
+/** Schema of the configuration. `docs/reference/configuration.md` lists its fields. */
 const configSchema = z.strictObject({
   seat: seatName.meta({ description: "Name of this seat in the validator set." }),
   region: z

@@ -7,10 +7,10 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { createClient } from "@connectrpc/connect";
 import { afterAll, expect, test } from "vitest";
-import { createSession } from "../proto/session.ts";
-import { AdminService } from "../proto/validator/v1/validator_pb.js";
-import { validatorTransport } from "../proto/validator-transport.ts";
-import { toHex } from "./codec/bytes.ts";
+import { createSession } from "../lib/net/session.ts";
+import { validatorTransport } from "../lib/net/validator-transport.ts";
+import { toHex } from "../protocol/codec/bytes.ts";
+import { AdminService } from "../protocol/proto/validator/v1/validator_pb.js";
 
 const directory = mkdtempSync(join(tmpdir(), "ending-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));

@@ -1,7 +1,7 @@
 /** Keeps the genesis document on the volume: it is checked first, kept once, and never replaced. */
-import { toHex } from "./codec/bytes.ts";
-import type { Digest } from "./consensus/types.ts";
-import { type Genesis, parseGenesis } from "./ledger/genesis.ts";
+import { toHex } from "../protocol/codec/bytes.ts";
+import type { Digest } from "../protocol/consensus/types.ts";
+import { type Genesis, parseGenesis } from "../protocol/ledger/genesis.ts";
 import { readFile, replaceFile } from "./storage/boot-marker.ts";
 import type { Disk } from "./storage/disk.ts";
 

@@ -10,14 +10,20 @@ import { createInterface } from "node:readline";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { bundleInto } from "../image/bundle.ts";
-import { SubmitResponse_Outcome as Outcome } from "../proto/validator/v1/validator_pb.js";
-import { buildMessage, creditTransfer, messageKey, recordLength, writeRecord } from "./codec/payment-message.ts";
-import { digest } from "./consensus/types.ts";
-import { verifyChallenge } from "./crypto/challenge.ts";
-import { ed25519Signer } from "./crypto/ed25519.ts";
-import { sha256 } from "./crypto/hash.ts";
-import { canonicalJson } from "./ledger/genesis.ts";
+import { ed25519Signer } from "../lib/keys/ed25519.ts";
+import {
+  buildMessage,
+  creditTransfer,
+  messageKey,
+  recordLength,
+  writeRecord,
+} from "../protocol/codec/payment-message.ts";
+import { digest } from "../protocol/consensus/types.ts";
+import { verifyChallenge } from "../protocol/crypto/challenge.ts";
+import { sha256 } from "../protocol/crypto/hash.ts";
+import { canonicalJson } from "../protocol/ledger/genesis.ts";
+import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
+import { bundleInto } from "../tools/image/bundle.ts";
 import { allInstitutions } from "./rpc/settlement.ts";
 import { clients } from "./rpc/testing/servers.ts";
 import { volumeFormats } from "./storage/volume-format.ts";

@@ -1,5 +1,5 @@
 /** (d) Payments per second that one core of the gateway accepts as XML: over HTTP, with the swarm behind it. */
-import { awaitSettlement, submitFile } from "../../client/gateway-client.ts";
+import { awaitSettlement, submitFile } from "../../cli/client/gateway-client.ts";
 import { benchmarkFile, benchmarkRun } from "../../gateway/xml.bench.ts";
 import { here } from "../peers/build/checkout.ts";
 import { cpuSeconds } from "../processes.ts";

@@ -1,8 +1,8 @@
 /** (b) From acceptance to settlement at fixed rates: 100 messages a second, and half of saturation. */
 import { createClient } from "@connectrpc/connect";
-import { createSession } from "../../proto/session.ts";
-import { AdminService } from "../../proto/validator/v1/validator_pb.js";
-import { validatorTransport } from "../../proto/validator-transport.ts";
+import { createSession } from "../../lib/net/session.ts";
+import { validatorTransport } from "../../lib/net/validator-transport.ts";
+import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { IntervalHooks } from "../load/generator.ts";
 import type { LoadResult } from "../load/protocol.ts";
 import { cpuSeconds } from "../processes.ts";

@@ -1,18 +1,18 @@
 /** Makes signed messages as request bodies, and the rows of sheets. */
 import { randomFillSync, randomInt } from "node:crypto";
 import { create, toBinary } from "@bufbuild/protobuf";
-import { SubmitRequestSchema } from "../../proto/validator/v1/validator_pb.js";
-import { viewOf, writeU64 } from "../../validator/codec/bytes.ts";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { viewOf, writeU64 } from "../../protocol/codec/bytes.ts";
 import {
   buildMessage,
   creditTransfer,
   recordLength,
   recordOffset,
   rowLength,
-} from "../../validator/codec/payment-message.ts";
-import { buildSheet, rowOffset } from "../../validator/codec/sheet.ts";
-import { digest } from "../../validator/consensus/types.ts";
-import { ed25519Signer } from "../../validator/crypto/ed25519.ts";
+} from "../../protocol/codec/payment-message.ts";
+import { buildSheet, rowOffset } from "../../protocol/codec/sheet.ts";
+import { digest } from "../../protocol/consensus/types.ts";
+import { SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { SwarmTarget } from "./protocol.ts";
 
 /** A message that is ready to be sent to any validator, also repeatedly. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { maxSheetRows } from "../../validator/codec/payment-message.ts";
+import { maxSheetRows } from "../../protocol/codec/payment-message.ts";
 import { createSheetQueue } from "./sheet-queue.ts";
 
 test("rows that come while a sheet is on its way follow in order, in sheets that are as full as allowed", async () => {

@@ -3,9 +3,9 @@
  * one's answer. A row has no promise of its own here, because the load shares its cores with the validators, and under
  * overload a million rows wait.
  */
-import { createGatherer } from "../../gateway/gathering.ts";
-import { type Writer, writer } from "../../validator/codec/bytes.ts";
-import { maxSheetRows } from "../../validator/codec/payment-message.ts";
+import { createGatherer } from "../../gateway/submission/batcher.ts";
+import { type Writer, writer } from "../../protocol/codec/bytes.ts";
+import { maxSheetRows } from "../../protocol/codec/payment-message.ts";
 
 interface Sheet<Tag> {
   readonly rows: Writer;

@@ -1,7 +1,10 @@
 /** Submits prepared bodies over one HTTP/2 connection per validator: the Connect protocol without its encoding work. */
 import { type ClientHttp2Session, connect, constants } from "node:http2";
 import { fromBinary } from "@bufbuild/protobuf";
-import { SubmitResponse_Outcome as Outcome, SubmitResponseSchema } from "../../proto/validator/v1/validator_pb.js";
+import {
+  SubmitResponse_Outcome as Outcome,
+  SubmitResponseSchema,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
 
 export type Answer =
   | { readonly kind: "accepted" }

@@ -1,8 +1,8 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { SettledBlockSchema, SubmitRequestSchema } from "../../proto/validator/v1/validator_pb.js";
-import { parseMessage } from "../../validator/codec/payment-message.ts";
-import { readRow } from "../../validator/codec/sheet.ts";
+import { parseMessage } from "../../protocol/codec/payment-message.ts";
+import { readRow } from "../../protocol/codec/sheet.ts";
+import { SettledBlockSchema, SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { createMessageMaker } from "./messages.ts";
 import { readBlock } from "./watch.ts";
 

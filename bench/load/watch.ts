@@ -4,15 +4,15 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { createClient } from "@connectrpc/connect";
 import { encodeEnvelope, transformSplitEnvelope } from "@connectrpc/connect/protocol";
-import { createSession } from "../../proto/session.ts";
+import { createSession } from "../../lib/net/session.ts";
+import { validatorTransport } from "../../lib/net/validator-transport.ts";
+import { viewOf } from "../../protocol/codec/bytes.ts";
 import {
   AdminService,
   MessageOutcomeSchema,
   SettledBlockSchema,
   SettlementService,
-} from "../../proto/validator/v1/validator_pb.js";
-import { validatorTransport } from "../../proto/validator-transport.ts";
-import { viewOf } from "../../validator/codec/bytes.ts";
+} from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readNumber } from "./messages.ts";
 
 export interface WatchHandlers {

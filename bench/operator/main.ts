@@ -10,7 +10,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { createApiServer } from "../../machine/api-server/api-server.ts";
+import { createApiServer } from "../../devnet/api-server/api-server.ts";
 import { clusterPlatform } from "../../operator/cluster/platform.ts";
 import { quickstart } from "../../operator/contract/quickstart.ts";
 import { startOperator } from "../../operator/controller.ts";

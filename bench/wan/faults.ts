@@ -2,7 +2,7 @@
  * Members with faulty communication: the shipped validator over a network that drops or delays some of its messages.
  */
 
-import { decodeGossip } from "../../validator/codec/peer.ts";
+import { decodeGossip } from "../../protocol/codec/peer.ts";
 import type { Network } from "../../validator/driver/ports.ts";
 
 /**

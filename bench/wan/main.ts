@@ -6,9 +6,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { bundleInto } from "../../image/bundle.ts";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
+import { bundleInto } from "../../tools/image/bundle.ts";
 import { fullMessage, underLoad } from "../figures/figure.ts";
 import { startBenchFleet } from "../fleet.ts";
 import type { LoadResult } from "../load/protocol.ts";

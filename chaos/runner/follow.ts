@@ -1,7 +1,7 @@
 /** Follows a running swarm through an API server. */
 
-import { readSeeds } from "../../machine/fleet.ts";
-import { openSwarmView, type ViewOptions } from "../../machine/swarm-view.ts";
+import { readSeeds } from "../../devnet/fleet.ts";
+import { openSwarmView, type ViewOptions } from "../../devnet/swarm-view.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";

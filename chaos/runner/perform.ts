@@ -1,5 +1,5 @@
 /** Carries out an experiment step by step, with any fault injector. */
-import { pause } from "../../proto/pause.ts";
+import { pause } from "../../lib/async/sleep.ts";
 import type { Experiment } from "./experiment.ts";
 import type { FaultInjector } from "./injector.ts";
 import { type Step, stepsOf } from "./steps.ts";

@@ -1,5 +1,5 @@
 /** The result of an experiment, for people and for programs. */
-import { bold, dim, green, red } from "../../client/terminal.ts";
+import { bold, dim, green, red } from "../../cli/client/terminal.ts";
 import { showMs } from "./duration.ts";
 import type { Bounds, Experiment } from "./experiment.ts";
 import type { Safety } from "./safety.ts";

@@ -2,8 +2,8 @@
  * Runs one experiment under a steady load: waits for the steady state, injects the fault for its time, waits for the
  * recovery, and checks safety.
  */
-import { watchGaps } from "../../e2e/fleet/gaps.ts";
-import { startLoad } from "../../e2e/fleet/load.ts";
+import { watchGaps } from "../../devnet/load/gaps.ts";
+import { startLoad } from "../../devnet/load/load.ts";
 import type { Experiment } from "./experiment.ts";
 import { perform } from "./perform.ts";
 import { type Result, verdictOf } from "./result.ts";

@@ -2,12 +2,12 @@
  * Safety checks after any fault: no member votes twice, all validators have one state, and no acknowledged payment is
  * lost.
  */
-import type { Load } from "../../e2e/fleet/load.ts";
-import { doubleVotes } from "../../e2e/operator/votes.ts";
+import type { Load } from "../../devnet/load/load.ts";
 import { allSettled } from "../../e2e/rollouts/swarm.ts";
 import { pods } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
 import type { Subject } from "./subject.ts";
+import { doubleVotes } from "./votes.ts";
 
 export interface Safety {
   /** Sentences on what did not hold; none when everything did. */

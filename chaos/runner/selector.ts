@@ -1,5 +1,5 @@
 /** Finds the pods that an experiment selects, by the rules of Chaos Mesh's selectors and modes. */
-import { label, selects } from "../../machine/kubelet/labels.ts";
+import { label, selects } from "../../devnet/kubelet/labels.ts";
 import { arrayAt, isRecord, type JsonRecord, type StoredObject, textAt } from "../../operator/kube/objects.ts";
 
 /** Fields of a selector that one machine supports. */

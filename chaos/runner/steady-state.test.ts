@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { createFleetState } from "../../machine/fleet-state.ts";
-import type { SeatStatus } from "../../machine/seat-status.ts";
-import type { SwarmView } from "../../machine/swarm-view.ts";
+import { createFleetState } from "../../devnet/fleet-state.ts";
+import type { SeatStatus } from "../../devnet/seat-status.ts";
+import type { SwarmView } from "../../devnet/swarm-view.ts";
 import { awaitWhole, lacking } from "./steady-state.ts";
 
 beforeEach(() => void vi.useFakeTimers());

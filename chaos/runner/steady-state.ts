@@ -2,7 +2,7 @@
  * The steady state of a swarm: every seat votes, every region is required, and blocks become final and settled under
  * load.
  */
-import type { SwarmView } from "../../machine/swarm-view.ts";
+import type { SwarmView } from "../../devnet/swarm-view.ts";
 
 /** Time for which the swarm has to stay whole, ms, because the effect of a fault may show a moment after its end. */
 const calmMs = 3_000;

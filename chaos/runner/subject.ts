@@ -1,6 +1,6 @@
 /** The swarm of an experiment: its API, its validators, and keys to pay with. */
-import type { Fleet } from "../../machine/fleet.ts";
-import type { OpenedView } from "../../machine/swarm-view.ts";
+import type { Fleet } from "../../devnet/fleet.ts";
+import type { OpenedView } from "../../devnet/swarm-view.ts";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import type { FaultInjector } from "./injector.ts";
 

@@ -1,4 +1,4 @@
-# Made by `npm run generate` from operator/cluster/chart.ts.
+# Made by `npm run generate` from tools/manifests/chart.ts.
 apiVersion: v2
 name: validator-swarm
 version: 0.1.0

@@ -1,4 +1,4 @@
-# Made by `npm run generate` from operator/cluster/chart.ts.
+# Made by `npm run generate` from tools/manifests/chart.ts.
 # Image of the operator, and of swarms whose spec names none.
 image:
   # Includes the registry.

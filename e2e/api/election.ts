@@ -7,12 +7,12 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { stopwatch } from "../../lib/testing/machine-speed.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import { startListWatch } from "../../operator/kube/list-watch.ts";
 import { textAt } from "../../operator/kube/objects.ts";
 import type { ControlPlane } from "../control-plane/control-plane.ts";
-import { stopwatch } from "../machine-speed.ts";
 import { contest } from "./contest.ts";
 import { bodyOf, must, reached, type Suite } from "./suite.ts";
 

@@ -1,13 +1,13 @@
 /**
- * kubectl with the embedded API server: its output reads as on a cluster, and the commands of docs/embedded-world.md
+ * kubectl with the embedded API server: its output reads as on a cluster, and the commands of docs/internals/devnet-cluster.md
  * work.
  */
 import { dirname, join } from "node:path";
-import { createApiServer } from "../../machine/api-server/api-server.ts";
+import { createApiServer } from "../../devnet/api-server/api-server.ts";
+import { complete } from "../../lib/testing/completed.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { events, pods } from "../../operator/kube/kinds.ts";
 import { type JsonRecord, type Kind, pathOf } from "../../operator/kube/objects.ts";
-import { complete } from "../completed.ts";
 import { follow } from "../pages.ts";
 import { bodyOf, must, type Suite } from "./suite.ts";
 
@@ -45,8 +45,8 @@ export async function embedded({ scenario, plane }: Suite, kubectl: string): Pro
     );
 
   try {
-    await scenario("one machine: links are cut and healed as docs/embedded-world.md says", async () => {
-      await follow("embedded-world.md#links", { directory: plane.directory, env });
+    await scenario("one machine: links are cut and healed as docs/internals/devnet-cluster.md says", async () => {
+      await follow("internals/devnet-cluster.md#links", { directory: plane.directory, env });
       await type("create", "secret", "generic", "keys", "--from-literal=key=ab");
       must(
         (await type("get", "secret", "keys", "-o", "jsonpath={.data.key}")) === "YWI=",

@@ -6,7 +6,7 @@ import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts"
 import { apiVersionOf, type Kind, pathOf, readObject, type StoredObject } from "../../operator/kube/objects.ts";
 import { orderedByAnnotation, restartAnnotation } from "../../operator/objects/names.ts";
 import { ordererOf, ordersOf } from "../../operator/objects/orders.ts";
-import { isPolicyInForce } from "../../operator/visit/ordering.ts";
+import { isPolicyInForce } from "../../operator/reconcile/ordering.ts";
 import type { ControlPlane } from "../control-plane/control-plane.ts";
 import { quickstart } from "./quickstart.ts";
 import { bodyOf, define, must, reached, type Suite } from "./suite.ts";

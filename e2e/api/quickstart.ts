@@ -3,8 +3,8 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { arrayAt, isRecord, type JsonRecord } from "../../operator/kube/objects.ts";
-import { ed25519Signer } from "../../validator/crypto/ed25519.ts";
 
 const root = join(import.meta.dirname, "../..");
 

@@ -7,6 +7,7 @@ import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
+import { complete } from "../../lib/testing/completed.ts";
 import {
   persistentVolumeClaims,
   pods,
@@ -32,7 +33,6 @@ import {
   seatLabel,
   swarmLabels,
 } from "../../operator/objects/names.ts";
-import { complete } from "../completed.ts";
 import type { ControlPlane } from "../control-plane/control-plane.ts";
 import { createAddresses, type FakeKubelet, startFakeKubelet } from "./fake-kubelet.ts";
 import { accountConfig, type OperatorProcess, startOperatorProcess } from "./operator-process.ts";

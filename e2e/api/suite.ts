@@ -1,14 +1,14 @@
 /** The basis of every scenario here: a name, a result, and an API server. */
 import { join } from "node:path";
+import type { Completed } from "../../lib/testing/completed.ts";
+import { machineTime } from "../../lib/testing/machine-speed.ts";
 import { type Answer, type ApiClient, type ApiRequest, createApiClient } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { KubeConfig } from "../../operator/kube/kube-config.ts";
 import type { Kind, KubeObject } from "../../operator/kube/objects.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
-import type { Completed } from "../completed.ts";
 import type { Plane } from "../control-plane/control-plane.ts";
-import { machineTime } from "../machine-speed.ts";
 import { createScenarios, type Scenarios } from "../scenarios.ts";
 
 export const namespace = "e2e";

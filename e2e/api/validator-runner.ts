@@ -16,7 +16,7 @@ import {
 } from "node:fs";
 import { request } from "node:http";
 import { join } from "node:path";
-import { createProcessRuntime } from "../../machine/process-runtime.ts";
+import { createProcessRuntime } from "../../devnet/process-runtime.ts";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import { configMaps, secrets } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, type Kind, pathOf, type StoredObject, textAt } from "../../operator/kube/objects.ts";
@@ -67,7 +67,7 @@ export function createValidatorRunner({ api, directory, addressOf }: ValidatorRu
     const config = join(home, relativePath("config"), "config.json");
     const hosts = join(home, "hosts.mjs");
     writeFileSync(hosts, resolver(readFileSync(config, "utf8"), addressOf));
-    const args = ["--import", hosts, join(root, "checkpoint/main.ts"), String(command)];
+    const args = ["--import", hosts, join(root, "validator/checkpoint/main.ts"), String(command)];
     runs.set(uid, undefined);
     const child = spawn(process.execPath, [...args, "--config", config], {
       cwd: home,

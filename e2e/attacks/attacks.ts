@@ -8,8 +8,8 @@ import { connect, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { LARGE_FILES } from "../../gateway/testing/large-files.ts";
-import type { Issued } from "../../proto/testing/certificates.ts";
-import { AdminService } from "../../proto/validator/v1/validator_pb.js";
+import type { Issued } from "../../lib/testing/certificates.ts";
+import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { banks, type Target } from "./swarm.ts";
 
 const host = "127.0.0.1";

@@ -10,7 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { type Percentiles, percentiles } from "../../bench/statistics.ts";
-import { elapse, within } from "../machine-speed.ts";
+import { elapse, within } from "../../lib/testing/machine-speed.ts";
 import { createScenarios } from "../scenarios.ts";
 import { attacks, LARGEST_FILES } from "./attacks.ts";
 import { openPayments } from "./payments.ts";

@@ -5,7 +5,7 @@ import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
 import { createInterface } from "node:readline";
 import { writeFile } from "../../gateway/testing/files.ts";
-import { elapse, machineTime, within } from "../machine-speed.ts";
+import { elapse, machineTime, within } from "../../lib/testing/machine-speed.ts";
 import { banks, type Target } from "./swarm.ts";
 
 export interface Payments {

@@ -10,12 +10,12 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
-import { bundleInto } from "../../image/bundle.ts";
-import { seedSigner } from "../../keys/signer.ts";
-import { type Authority, type Issued, issue, makeAuthority } from "../../proto/testing/certificates.ts";
-import { AdminService } from "../../proto/validator/v1/validator_pb.js";
-import { canonicalJson } from "../../validator/ledger/genesis.ts";
-import { within } from "../machine-speed.ts";
+import { seedSigner } from "../../lib/keys/signer.ts";
+import { type Authority, type Issued, issue, makeAuthority } from "../../lib/testing/certificates.ts";
+import { within } from "../../lib/testing/machine-speed.ts";
+import { canonicalJson } from "../../protocol/ledger/genesis.ts";
+import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { bundleInto } from "../../tools/image/bundle.ts";
 
 export const banks = { payer: "QSWADEFFXXX", payee: "QSWDSESSXXX", attacker: "QSWBUS33XXX" } as const;
 

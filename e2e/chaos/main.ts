@@ -5,8 +5,8 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { stopwatch } from "../../lib/testing/machine-speed.ts";
 import { copyExperiments, tooLong } from "../experiments.ts";
-import { stopwatch } from "../machine-speed.ts";
 import { createScenarios } from "../scenarios.ts";
 import { checkSchemas } from "./schemas.ts";
 

@@ -4,7 +4,7 @@
  */
 import { globSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { archiveOf } from "../../image/archive.ts";
+import { archiveOf } from "../../tools/image/archive.ts";
 import type { Binary } from "../control-plane/build.ts";
 import { type ControlPlane, type Plane, startControlPlane } from "../control-plane/control-plane.ts";
 import { programs } from "../programs/build.ts";

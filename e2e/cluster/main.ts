@@ -5,8 +5,8 @@
  */
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { archiveOf } from "../../image/archive.ts";
-import { imageLayers } from "../../image/layers.ts";
+import { archiveOf } from "../../tools/image/archive.ts";
+import { imageLayers } from "../../tools/image/layers.ts";
 import { commands, perform } from "../control-plane/background.ts";
 import { buildBinary } from "../control-plane/build.ts";
 import { programs } from "../programs/build.ts";

@@ -4,15 +4,15 @@
  */
 import { delimiter, join } from "node:path";
 import { parseArgs } from "node:util";
-import { complete } from "../completed.ts";
+import { complete } from "../../lib/testing/completed.ts";
+import { patient } from "../../lib/testing/machine-speed.ts";
 import { startFleetProcess } from "../console/fleet-process.ts";
-import { patient } from "../machine-speed.ts";
 import { follow } from "../pages.ts";
 import { createScenarios } from "../scenarios.ts";
 import { copySources } from "./sources.ts";
 import { onQuickstart, turns } from "./turns.ts";
 
-/** The port that docs/local-fleet.md uses. */
+/** The port that docs/tutorial/devnet.md uses. */
 const portBase = 17_400;
 /** Time after which a run counts as hanging. */
 const turnSeconds = patient(120_000) / 1_000;

@@ -13,7 +13,7 @@ npm run simulate -- --seed 42 --everything`,
   explore: "npm run explore -- --scene repair --max-states 500 --walks 1",
   bench: `
 npm run bench -- --figure c --runs 1 --seconds 1 --warmup 0 --soak 1 \\
-  --json out.json --write docs/benchmarks.md --profile .bench/profiles
+  --json out.json --write docs/internals/benchmarks.md --profile .bench/profiles
 npm run bench -- --help
 ls out.json .bench/profiles/*.cpuprofile`,
   "bench:gateway": "npm run bench:gateway -- --pairs 1",
@@ -48,17 +48,18 @@ export const runOtherwise: Readonly<Record<string, string>> = {
   "npm run verify": "whatever runs all this",
   "npm start --file": "e2e/console/fleet-process.ts",
   "npm start --port-base": "e2e/console/fleet-process.ts",
-  "npx node checkpoint/main.ts --config": "checkpoint/main.test.ts",
-  "npx node checkpoint/main.ts --config --settled-height --chain-name --sign --sign": "checkpoint/main.test.ts",
+  "npx node validator/checkpoint/main.ts --config": "validator/checkpoint/main.test.ts",
+  "npx node validator/checkpoint/main.ts --config --settled-height --chain-name --sign --sign":
+    "validator/checkpoint/main.test.ts",
   "npx node e2e/cluster/main.ts": "e2e/kubernetes/main.ts starts the same cluster",
   "npx node validator/main.ts --config": "every swarm of this machine",
-  "swarm audit --auditor --genesis": "cli/audit-day.test.ts",
-  "swarm audit --keys --genesis -o": "cli/audit-day.test.ts",
-  "swarm audit --html": "cli/audit-chains.test.ts",
-  "swarm audit --zone": "cli/audit-chains.test.ts",
-  "swarm pause": "cli/rollout.test.ts",
-  "swarm promote": "cli/rollout.test.ts",
-  "swarm restart": "cli/order.test.ts",
-  "swarm resume": "cli/rollout.test.ts",
+  "swarm audit --auditor --genesis": "cli/audit/day.test.ts",
+  "swarm audit --keys --genesis -o": "cli/audit/day.test.ts",
+  "swarm audit --html": "cli/audit/chains.test.ts",
+  "swarm audit --zone": "cli/audit/chains.test.ts",
+  "swarm pause": "cli/swarms/rollout.test.ts",
+  "swarm promote": "cli/swarms/rollout.test.ts",
+  "swarm restart": "cli/swarms/order.test.ts",
+  "swarm resume": "cli/swarms/rollout.test.ts",
   "swarm wake": "e2e/operator/main.ts",
 };

@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { lockOf } from "../../machine/volumes.ts";
-import { within } from "../machine-speed.ts";
+import { lockOf } from "../../cli/client/volumes.ts";
+import { within } from "../../lib/testing/machine-speed.ts";
 
 export interface FleetProcess {
   /** The page's address. */

@@ -4,9 +4,9 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { startConsole } from "../../console/server.ts";
-import type { ConsoleEvent, ConsoleRollout, ConsoleShadow, ConsoleSnapshot } from "../../console/source.ts";
-import { describeRollout } from "../../machine/view/rollout-view.ts";
+import { startConsole } from "../../devnet/console/server.ts";
+import type { ConsoleEvent, ConsoleRollout, ConsoleShadow, ConsoleSnapshot } from "../../devnet/console/source.ts";
+import { describeRollout } from "../../devnet/view/rollout-view.ts";
 import { readStatus, type ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 

@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { identifyProcess, isAlive } from "../../machine/process-identity.ts";
+import { identifyProcess, isAlive } from "../../devnet/process-identity.ts";
 
 const prefix = "swarm-control-plane-";
 let made = 0;

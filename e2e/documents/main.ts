@@ -8,9 +8,9 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { startFleet } from "../../machine/fleet.ts";
+import { startFleet } from "../../devnet/fleet.ts";
+import { machineTime, within } from "../../lib/testing/machine-speed.ts";
 import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
-import { machineTime, within } from "../machine-speed.ts";
 import { installJudge, judge, judgeWritten } from "../schemas/judge.ts";
 import { mutate } from "../schemas/mutations.ts";
 import { taken } from "../schemas/packages.ts";

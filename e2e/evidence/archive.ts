@@ -4,14 +4,14 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { factsOf } from "../../audit/facts.ts";
-import { readRecords, verifyTrail } from "../../audit/verify.ts";
-import { openDirectoryStore } from "../../checkpoint/directory-store.ts";
-import { fileTrailsOf } from "../../checkpoint/testing/recorded.ts";
-import { openTrailFolder } from "../../cli/trails.ts";
-import { verifyEd25519 } from "../../validator/crypto/ed25519.ts";
+import { openTrailFolder } from "../../cli/audit/trails.ts";
+import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { factsOf } from "../../protocol/audit/facts.ts";
+import { readRecords, verifyTrail } from "../../protocol/audit/verify.ts";
+import { canonicalJson } from "../../protocol/ledger/genesis.ts";
+import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
+import { fileTrailsOf } from "../../validator/checkpoint/testing/recorded.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
-import { canonicalJson } from "../../validator/ledger/genesis.ts";
 
 const awayMinutes = 10;
 const submitMs = 500;

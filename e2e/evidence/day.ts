@@ -2,9 +2,9 @@
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileCheckpoint } from "../../checkpoint/testing/recorded.ts";
-import { plugin, pluginName } from "../../release/plugin.ts";
-import { complete } from "../completed.ts";
+import { complete } from "../../lib/testing/completed.ts";
+import { plugin, pluginName } from "../../tools/release/plugin.ts";
+import { fileCheckpoint } from "../../validator/checkpoint/testing/recorded.ts";
 
 const source = join(import.meta.dirname, "../../cli/main.ts");
 

@@ -1,15 +1,15 @@
 /** Writes a long audit trail to the disk, and manipulates it. */
 import { linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { decodeBundle, encodeBundle } from "../../audit/bundle.ts";
-import { encodeRecord } from "../../audit/record.ts";
-import { writeLongTrails } from "../../audit/testing/long.ts";
-import { growTrail } from "../../audit/testing/trails.ts";
-import { decodeHead, type TrailFile } from "../../audit/trail.ts";
-import { bundlePath } from "../../audit/tree.ts";
-import { readRecords } from "../../audit/verify.ts";
-import { openTrailFolder } from "../../cli/trails.ts";
+import { openTrailFolder } from "../../cli/audit/trails.ts";
+import { decodeBundle, encodeBundle } from "../../protocol/audit/bundle.ts";
+import { encodeRecord } from "../../protocol/audit/record.ts";
+import { growTrail } from "../../protocol/audit/testing/trails.ts";
+import { decodeHead, type TrailFile } from "../../protocol/audit/trail.ts";
+import { bundlePath } from "../../protocol/audit/tree.ts";
+import { readRecords } from "../../protocol/audit/verify.ts";
 import { fullPaths } from "../../validator/storage/trail-files.ts";
+import { writeLongTrails } from "../../validator/testing/long.ts";
 
 /** Manipulated files by path; undefined if deleted. */
 export type Touched = ReadonlyMap<string, Uint8Array | undefined>;

@@ -1,9 +1,9 @@
 /** Manipulates a long audit trail in every way, and checks that `swarm audit verify` names it within a minute. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { bundlePath, tilePath, tileWidth } from "../../audit/tree.ts";
-import { complete } from "../completed.ts";
-import { stopwatch } from "../machine-speed.ts";
+import { complete } from "../../lib/testing/completed.ts";
+import { stopwatch } from "../../lib/testing/machine-speed.ts";
+import { bundlePath, tilePath, tileWidth } from "../../protocol/audit/tree.ts";
 import type { Scenarios } from "../scenarios.ts";
 import { type Log, type Touched, writeLog } from "./log.ts";
 

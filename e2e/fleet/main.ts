@@ -8,12 +8,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
-import { type Fleet, startFleet } from "../../machine/fleet.ts";
+import { type Fleet, startFleet } from "../../devnet/fleet.ts";
+import { watchGaps } from "../../devnet/load/gaps.ts";
+import { type Load, startLoad, unsettled } from "../../devnet/load/load.ts";
+import { machineTime, within } from "../../lib/testing/machine-speed.ts";
 import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
-import { machineTime, within } from "../machine-speed.ts";
 import { createScenarios } from "../scenarios.ts";
-import { watchGaps } from "./gaps.ts";
-import { type Load, startLoad, unsettled } from "./load.ts";
 
 const portBase = 18_600;
 /** Few large messages: two cores cannot execute many blocks on seven validators. */

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
 import { text } from "node:stream/consumers";
-import type { Issued } from "../../proto/testing/certificates.ts";
+import type { Issued } from "../../lib/testing/certificates.ts";
 
 export interface Answer {
   readonly status: number;

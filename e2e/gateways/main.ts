@@ -9,8 +9,8 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { writeFile } from "../../gateway/testing/files.ts";
+import { elapse, within } from "../../lib/testing/machine-speed.ts";
 import { banks, type GatewayProcess, startSwarm } from "../attacks/swarm.ts";
-import { elapse, within } from "../machine-speed.ts";
 import { createScenarios } from "../scenarios.ts";
 import { openBank } from "./bank.ts";
 

@@ -7,13 +7,13 @@ import { cpSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { parse, parseAllDocuments, stringify } from "yaml";
+import { type Completed, complete } from "../../lib/testing/completed.ts";
 import { pods } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, type JsonRecord, numberAt, pathOf, textAt } from "../../operator/kube/objects.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { accountConfig, startOperatorProcess } from "../api/operator-process.ts";
 import { quickstart } from "../api/quickstart.ts";
 import { bodyOf, must, reached, type Suite } from "../api/suite.ts";
-import { type Completed, complete } from "../completed.ts";
 import { editing } from "./editing.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -93,13 +93,13 @@ export async function chart(suite: Suite, program: string): Promise<void> {
         "templates/monitoring.yaml",
       );
       const here = (file: string) =>
-        readFileSync(join(root, "monitoring", file), "utf8").replaceAll(
+        readFileSync(join(root, "tools/monitoring", file), "utf8").replaceAll(
           "/d/swarm-runbooks",
           everything.monitoring.runbooks,
         );
       const objects = parseAllDocuments(rendered).map((document) => document.toJS());
       const specs = parseAllDocuments(here("prometheus-operator.yaml")).map((document) => document.toJS().spec);
-      const dashboards = readdirSync(join(root, "monitoring/dashboards")).map((file) => [
+      const dashboards = readdirSync(join(root, "tools/monitoring/dashboards")).map((file) => [
         file,
         here(`dashboards/${file}`),
       ]);

@@ -19,7 +19,7 @@ export async function image({ scenario }: Suite): Promise<void> {
   try {
     let unpacked: Unpacked | undefined;
     await scenario("image: two builds give the same bytes", async () => {
-      const first = readBuild(await follow("install.md#the-image", { directory: root, env: process.env }));
+      const first = readBuild(await follow("operations/install.md#the-image", { directory: root, env: process.env }));
       const second = await build(join(directory, "b"), 0o077);
       must(first.digest === second.digest, `${first.digest} and ${second.digest}`);
       must(readFileSync(first.archive).equals(readFileSync(second.archive)), "the archives differ");
@@ -77,7 +77,7 @@ async function build(out: string, umask: number) {
     "-c",
     `umask ${umask.toString(8)}; exec "$0" "$@"`,
     process.execPath,
-    join(root, "image/main.ts"),
+    join(root, "tools/image/main.ts"),
     out,
   ];
   return readBuild((await promisify(execFile)("sh", command)).stdout);

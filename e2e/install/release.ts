@@ -1,12 +1,12 @@
-/** Makes and verifies a release in a clone, as docs/releases.md says, and runs the plugin by its name. */
+/** Makes and verifies a release in a clone, as docs/operations/releases.md says, and runs the plugin by its name. */
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { complete } from "../../lib/testing/completed.ts";
 import { must, type Suite } from "../api/suite.ts";
 import { installPackages } from "../cluster/packages.ts";
 import { copySources } from "../commands/sources.ts";
-import { complete } from "../completed.ts";
 import type { Tools } from "../control-plane/build.ts";
 import { follow, type Terminal } from "../pages.ts";
 
@@ -27,7 +27,7 @@ export async function release({ scenario, plane }: Suite, { kubectl, helm }: Too
     await scenario("release: one command makes and signs it, the same bytes each time", async () => {
       const made = join(clone, "dist/release");
       const make = async (directory: string) => {
-        await follow("releases.md#make-a-release", { directory: clone, env });
+        await follow("operations/releases.md#make-a-release", { directory: clone, env });
         cpSync(made, directory, { recursive: true });
         rmSync(made, { recursive: true });
       };
@@ -41,7 +41,7 @@ export async function release({ scenario, plane }: Suite, { kubectl, helm }: Too
 
     cpSync(join(home, "validator-swarm.pub"), join(files, "validator-swarm.pub"));
     await scenario("release: a bank checks it without a network; a changed byte is refused", async () => {
-      const said = await follow("releases.md#check-a-release", bank);
+      const said = await follow("operations/releases.md#check-a-release", bank);
       const [image = ""] = readdirSync(files).filter((name) => name.endsWith(".oci.tar"));
       for (const name of [image, "SHA256SUMS", "SHA256SUMS.minisig"]) {
         const file = join(files, name);
@@ -49,7 +49,7 @@ export async function release({ scenario, plane }: Suite, { kubectl, helm }: Too
         const after = Buffer.from(before);
         after.writeUInt8(after.readUInt8(after.length >> 1) ^ 1, after.length >> 1);
         writeFileSync(file, after);
-        const refusal = await follow("releases.md#check-a-release", bank).then(
+        const refusal = await follow("operations/releases.md#check-a-release", bank).then(
           () => undefined,
           (error: Error) => error.message,
         );
@@ -67,7 +67,7 @@ export async function release({ scenario, plane }: Suite, { kubectl, helm }: Too
     });
 
     await scenario("plugin: kubectl finds it by its name, completes it, and its machine code is in it", async () => {
-      await follow("install.md#the-plugin", bank);
+      await follow("operations/install.md#the-plugin", bank);
       const run = async (...args: readonly string[]) => {
         const { code, stdout, stderr } = await complete("kubectl", args, { env: { ...env, PATH: `${bin}:/usr/bin` } });
         return { code, text: stdout + stderr };

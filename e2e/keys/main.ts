@@ -1,5 +1,5 @@
 /**
- * `npm run e2e:keys`: keys on a PKCS #11 token of SoftHSM2. Runs the commands of docs/hardware-keys.md and every test
+ * `npm run e2e:keys`: keys on a PKCS #11 token of SoftHSM2. Runs the commands of docs/operations/hardware-keys.md and every test
  * that needs a token, and measures signatures per second. Installs missing packages as root on Debian or Ubuntu. Ends
  * with `N passed, N failed`.
  */
@@ -7,10 +7,10 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { createKeyring } from "../../keys/keyring.ts";
-import { createSoftHsm, softHsmModule, userPin } from "../../keys/testing/softhsm.ts";
+import { createKeyring } from "../../lib/keys/keyring.ts";
+import { createSoftHsm, softHsmModule, userPin } from "../../lib/keys/testing/softhsm.ts";
+import { complete } from "../../lib/testing/completed.ts";
 import { installPackages } from "../cluster/packages.ts";
-import { complete } from "../completed.ts";
 import { follow } from "../pages.ts";
 import { createScenarios } from "../scenarios.ts";
 
@@ -29,7 +29,10 @@ async function page(): Promise<string> {
   symlinkSync(join(root, "cli/main.ts"), join(directory, "swarm"));
   const PATH = [directory, process.env["PATH"]].join(delimiter);
   try {
-    await follow("hardware-keys.md#a-key-on-a-token", { directory, env: { ...process.env, ...device.env, PATH } });
+    await follow("operations/hardware-keys.md#a-key-on-a-token", {
+      directory,
+      env: { ...process.env, ...device.env, PATH },
+    });
     return "a token, a key, and its name in a key file";
   } finally {
     rmSync(directory, { recursive: true });

@@ -3,6 +3,7 @@
  * role.
  */
 import { connect } from "node:tls";
+import { within } from "../../lib/testing/machine-speed.ts";
 import {
   gatewayName,
   gatewaysLabel,
@@ -15,7 +16,6 @@ import { portAddress } from "../../operator/objects/pod.ts";
 import { restrictedContainer } from "../../operator/objects/security.ts";
 import { accountConfig } from "../api/operator-process.ts";
 import { must, reached, type Suite } from "../api/suite.ts";
-import { within } from "../machine-speed.ts";
 import { follow } from "../pages.ts";
 import { namespace, repository, swarm } from "./bank.ts";
 import { operatorNamespace } from "./install.ts";
@@ -72,7 +72,7 @@ const elsewhere = "elsewhere";
 /** Namespace of a bank that runs its own gateways, as agreed with the cluster's administrators. */
 const guests = "guests";
 const everybody = ["metrics", "clients", "health"];
-/** The labels that docs/operator.md tells a bank to give its own gateway. */
+/** The labels that docs/operations/operator.md tells a bank to give its own gateway. */
 const asGateway = { "app.kubernetes.io/name": "validator-swarm", "app.kubernetes.io/component": "gateway" };
 const callers: readonly Caller[] = [
   { name: "stranger", namespace, labels: {}, reaches: everybody },
@@ -169,11 +169,11 @@ export async function keys({ suite }: Scene): Promise<string> {
 }
 
 /**
- * Denies the swarm's namespace every connection that docs/operator.md does not open. Additional policies let this
+ * Denies the swarm's namespace every connection that docs/operations/operator.md does not open. Additional policies let this
  * machine call validators and receive traces, and let pods outside the swarm call anybody.
  */
 export async function closeNamespace(suite: Suite, host: string): Promise<void> {
-  await follow("operator.md#who-reaches-whom", terminalOf(suite));
+  await follow("operations/operator.md#who-reaches-whom", terminalOf(suite));
   const machine = { ipBlock: { cidr: `${host}/32` } };
   const component = "app.kubernetes.io/component";
   const specs = {

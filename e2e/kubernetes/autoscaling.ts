@@ -85,7 +85,7 @@ async function serveMetrics({ suite, cluster }: OwnScene, prometheus: number, po
   await plane.start("prometheus-adapter", [
     ...[`--bind-address=${host}`, `--secure-port=${port}`, `--cert-dir=${join(plane.directory, "adapter")}`],
     ...["lister", "authentication", "authorization"].map((use) => `--${use}-kubeconfig=${plane.kubeconfig}`),
-    `--config=${join(root, "monitoring/prometheus-adapter.yaml")}`,
+    `--config=${join(root, "tools/monitoring/prometheus-adapter.yaml")}`,
     ...[`--prometheus-url=http://127.0.0.1:${prometheus}`, "--metrics-relist-interval=5s"],
   ]);
   const service = { name: "prometheus-adapter", namespace: "kube-system", port };

@@ -48,7 +48,7 @@ export async function openBank({ kubectl }: Suite, terminal: Terminal): Promise<
     authority.issue({ subject: subject.split(",").reverse().join(","), validMs });
   const server = await issueServer();
 
-  const printed = (await follow("on-call.md#keys", terminal)).trim().split("\n");
+  const printed = (await follow("operations/on-call.md#keys", terminal)).trim().split("\n");
   const keys = new Map(printed.map((line) => line.split(" ") as [string, string]));
   spec.genesis.governance.keys = ["1", "2", "3"].map((name) => keys.get(`governance/${name}`));
   const clients = new Map<string, Issued>();

@@ -1,10 +1,10 @@
-/** Runs experiments of `chaos/` in a cluster with Chaos Mesh, as docs/chaos.md says. */
+/** Runs experiments of `chaos/` in a cluster with Chaos Mesh, as docs/operations/chaos.md says. */
 import { join } from "node:path";
+import { complete } from "../../lib/testing/completed.ts";
+import { stopwatch } from "../../lib/testing/machine-speed.ts";
 import { must } from "../api/suite.ts";
 import { installChaosMesh } from "../cluster/chaos-mesh.ts";
-import { complete } from "../completed.ts";
 import { copyExperiments, tooLong } from "../experiments.ts";
-import { stopwatch } from "../machine-speed.ts";
 import { namespace, swarm } from "./bank.ts";
 import type { Scene } from "./scene.ts";
 

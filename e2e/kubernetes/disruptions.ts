@@ -16,7 +16,7 @@ const seats = 8;
 const wholeMs = 240_000;
 
 export async function scale({ suite, followed }: Scene): Promise<string> {
-  const printed = await follow("on-call.md#more-or-fewer-seats", terminalOf(suite));
+  const printed = await follow("operations/on-call.md#more-or-fewer-seats", terminalOf(suite));
   await followed.reached(`${seats} seats`, wholeMs, isWhole(seats));
   return `one more ${printed.match(/ready after .*/g)?.join(", one less ")}`;
 }
@@ -34,7 +34,7 @@ export async function drain({ suite, followed }: Scene): Promise<string> {
   await followed.reached("the first is back", wholeMs, isWhole(seats));
 
   const started = performance.now();
-  await follow("on-call.md#empty-a-node", terminalOf(suite));
+  await follow("operations/on-call.md#empty-a-node", terminalOf(suite));
   const drained = Math.round(performance.now() - started);
   const whole = await followed.reached("every seat votes again", wholeMs, isWhole(seats));
   return `a node was empty after ${drained} ms, every seat back ${whole} ms later; ${first} could be evicted, ${second} beside it not`;

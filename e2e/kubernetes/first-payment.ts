@@ -1,5 +1,5 @@
 /**
- * Follows docs/install.md from its first line: from an empty cluster and a release's files to a settled payment, and
+ * Follows docs/operations/install.md from its first line: from an empty cluster and a release's files to a settled payment, and
  * back.
  */
 import { writeFileSync } from "node:fs";
@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { configMaps, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, pathOf } from "../../operator/kube/objects.ts";
 import packageJson from "../../package.json" with { type: "json" };
-import { folderArchive } from "../../release/folders.ts";
+import { folderArchive } from "../../tools/release/folders.ts";
 import { bodyOf, reached, type Suite } from "../api/suite.ts";
 import { follow, type Terminal } from "../pages.ts";
 import { openArgo } from "./argo-cd.ts";
@@ -21,10 +21,10 @@ export async function firstPayment(suite: Suite): Promise<string> {
   const { name, version } = packageJson;
   writeFileSync(join(directory, `${name}-${version}-manifests.tgz`), folderArchive("manifests"));
   const started = performance.now();
-  const said = await follow("install.md#a-first-payment", { directory, env });
+  const said = await follow("operations/install.md#a-first-payment", { directory, env });
   const seconds = ((performance.now() - started) / 1_000).toFixed(0);
   const judgements = await health(suite, { directory, env });
-  await follow("install.md#taking-it-away", { directory, env });
+  await follow("operations/install.md#taking-it-away", { directory, env });
   return [`${/^pacs\.002.*/m.exec(said)} after ${seconds} s`, ...judgements].join("\n        ");
 }
 
@@ -32,7 +32,7 @@ export async function firstPayment(suite: Suite): Promise<string> {
 async function health({ kubectl, send }: Suite, terminal: Terminal): Promise<readonly string[]> {
   await kubectl(["create", "namespace", "argocd"]);
   await kubectl(["create", "configmap", "argocd-cm", "-n", "argocd"]);
-  await follow("gitops.md#health", terminal);
+  await follow("operations/gitops.md#health", terminal);
   const { data } = bodyOf(await send("GET", pathOf(configMaps, "argocd", "argocd-cm")));
   const judge = openArgo(isRecord(data) ? data : {});
   const said: string[] = [];

@@ -16,7 +16,7 @@ export async function install(suite: Suite): Promise<string> {
   const { kubectl } = suite;
   for (const [kind, plural] of Object.entries(prometheusKinds))
     await kubectl(["apply", "-f", "-"], JSON.stringify(definition(kind, plural)));
-  await follow("on-call.md#install", terminalOf(suite));
+  await follow("operations/on-call.md#install", terminalOf(suite));
   return indented(await kubectl(["get", "pods", "-n", operatorNamespace, "-o", "wide"]));
 }
 
@@ -45,7 +45,7 @@ export async function apply(suite: Suite, followed: Swarm, { objects }: Bank): P
   const { kubectl } = suite;
   for (const object of objects) await kubectl(["apply", "-f", "-"], JSON.stringify(object));
   const started = performance.now();
-  await follow("on-call.md#a-swarm", terminalOf(suite));
+  await follow("operations/on-call.md#a-swarm", terminalOf(suite));
   await followed.reached("every seat votes", readyMs, isWhole(8));
   const ms = Math.round(performance.now() - started);
   return `${swarm} is ready after ${ms} ms\n        ${indented(await kubectl(["get", "vsw", "-n", namespace]))}`;

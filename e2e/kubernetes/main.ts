@@ -7,10 +7,10 @@
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { patient, stopwatch } from "../../lib/testing/machine-speed.ts";
 import { createSuite, must } from "../api/suite.ts";
 import { type AnyCluster, type Cluster, startCluster } from "../cluster/cluster.ts";
 import { buildBinary, type Tools } from "../control-plane/build.ts";
-import { patient, stopwatch } from "../machine-speed.ts";
 import { closeNamespace, keys, stranger } from "./access.ts";
 import { autoscaling } from "./autoscaling.ts";
 import { namespace, openBank } from "./bank.ts";
@@ -45,7 +45,7 @@ const scenarios: Readonly<Record<string, Scenario>> = {
   scale: { title: "kubectl scale, one seat more and back", run: scale },
   tracing: { title: "a payment's way is one trace, at a real receiver", own: tracing },
   autoscaling: { title: "autoscalers of gateways and seats, by what Prometheus knows", own: autoscaling },
-  runbooks: { title: "what on-call.md and every runbook say to look at", run: runbooks },
+  runbooks: { title: "what operations/on-call.md and every runbook say to look at", run: runbooks },
   governance: { title: "money for an account, another bank that pays, another key that governs", run: governance },
   replacement: { title: "a seat gets new keys", run: replacement },
   certificates: { title: "every certificate is replaced, and their authority", own: certificates },
@@ -54,7 +54,7 @@ const scenarios: Readonly<Record<string, Scenario>> = {
 /** Loses the payments since the checkpoint, so it comes last and without load. */
 const last = "more than F volumes are lost; a new swarm goes on from a checkpoint";
 /** Runs only when it is named. */
-const first = "install.md, from an empty cluster to a settled payment; only by its name";
+const first = "operations/install.md, from an empty cluster to a settled payment; only by its name";
 /** The last node is in the first one's region, so that one of them can be drained. */
 const regions = ["eu-west-1", "eu-north-1", "us-east-1", "ap-south-1", "eu-west-1"];
 const labels = { "bank.example/pool": "settlement" };

@@ -1,4 +1,4 @@
-/** The procedures of docs/on-call.md and the runbooks for severe incidents. Each resolves with its figures. */
+/** The procedures of docs/operations/on-call.md and the runbooks for severe incidents. Each resolves with its figures. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
@@ -20,19 +20,19 @@ const wholeMs = 240_000;
 const seconds = (since: number) => `${((performance.now() - since) / 1_000).toFixed(1)} s`;
 
 export async function runbooks({ suite }: Scene): Promise<string> {
-  const status = await follow("on-call.md#does-money-settle", terminalOf(suite));
-  const looked = await follow("runbooks.md", terminalOf(suite));
+  const status = await follow("operations/on-call.md#does-money-settle", terminalOf(suite));
+  const looked = await follow("operations/runbooks.md", terminalOf(suite));
   return `${status.split("\n")[1]}; the runbooks' commands print ${looked.split("\n").length} lines`;
 }
 
 export async function replacement({ suite, followed }: Scene): Promise<string> {
   const started = performance.now();
-  await follow("on-call.md#replace-a-seat", terminalOf(suite));
+  await follow("operations/on-call.md#replace-a-seat", terminalOf(suite));
   await followed.reached("every seat votes", wholeMs, isWhole(seats));
   return `a new identity votes and the old one is gone after ${seconds(started)}`;
 }
 
-/** The bank that docs/governance.md adds. */
+/** The bank that docs/operations/governance.md adds. */
 const newcomer = { bic: "QSWNNL2AXXX", subject: "CN=payments,O=Another Bank,C=NL" };
 
 /**
@@ -41,7 +41,7 @@ const newcomer = { bic: "QSWNNL2AXXX", subject: "CN=payments,O=Another Bank,C=NL
  */
 export async function governance({ suite, bank, gateways, ca }: Scene): Promise<string> {
   const started = performance.now();
-  await follow("governance.md", terminalOf(suite));
+  await follow("operations/governance.md", terminalOf(suite));
   const set = ["-n", namespace, `statefulset/${gateway}`];
   const served = ["get", ...set, "-o", "jsonpath={.spec.template.metadata.annotations}"];
   await reached("the gateways are to serve the new bank", wholeMs, async () =>
@@ -57,9 +57,9 @@ export async function governance({ suite, bank, gateways, ca }: Scene): Promise<
     await payments.stop();
   }
   const paid = seconds(started);
-  await follow("on-call.md#keys-that-govern", terminalOf(suite));
-  await follow("on-call.md#the-operators-key", terminalOf(suite));
-  await follow("on-call.md#a-banks-key", terminalOf(suite));
+  await follow("operations/on-call.md#keys-that-govern", terminalOf(suite));
+  await follow("operations/on-call.md#the-operators-key", terminalOf(suite));
+  await follow("operations/on-call.md#a-banks-key", terminalOf(suite));
   return `the new bank's payment is settled after ${paid}, three keys are replaced after ${seconds(started)}`;
 }
 
@@ -78,8 +78,8 @@ export async function certificates({ suite, bank }: Scene): Promise<string> {
   };
   const before = new Set(await shown());
   const started = performance.now();
-  await follow("on-call.md#certificates-towards-clients", terminal);
-  await follow("on-call.md#certificates", terminal);
+  await follow("operations/on-call.md#certificates-towards-clients", terminal);
+  await follow("operations/on-call.md#certificates", terminal);
   await reached("nobody shows an old certificate", wholeMs, async () =>
     (await shown()).every((each) => !before.has(each)),
   );
@@ -104,13 +104,13 @@ export async function disaster(
   pay: (gateways: readonly string[]) => Payments,
 ): Promise<string> {
   const started = performance.now();
-  await follow("on-call.md#back-up", terminalOf(suite));
+  await follow("operations/on-call.md#back-up", terminalOf(suite));
   const backedUp = seconds(started);
   // Three of eight seats have more than F power.
   const lost = (await validatorsOf(suite)).slice(0, 3).map(({ metadata }) => metadata.name);
   for (const kind of ["pvc", "pod"]) await suite.kubectl(["delete", kind, "-n", namespace, "--wait=false", ...lost]);
   const since = performance.now();
-  await follow("on-call.md#disaster-more-than-f-seats-are-lost-for-good", terminalOf(suite));
+  await follow("operations/on-call.md#disaster-more-than-f-seats-are-lost-for-good", terminalOf(suite));
   const back = seconds(since);
   const payments = pay(await gatewayAddresses(suite, cluster, gatewayName(`${swarm}-2`)));
   try {

@@ -6,8 +6,8 @@ import { randomUUID } from "node:crypto";
 import { Agent, request } from "node:https";
 import { setTimeout as delay } from "node:timers/promises";
 import { writeFile } from "../../gateway/testing/files.ts";
+import { machineTime } from "../../lib/testing/machine-speed.ts";
 import type { Issued } from "../../operator/certificates/authority.ts";
-import { machineTime } from "../machine-speed.ts";
 import { gatewayHost } from "./bank.ts";
 
 export interface PaymentsOptions {

@@ -2,8 +2,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Plugin } from "esbuild";
-import { archiveOf } from "../../image/archive.ts";
-import { imageLayers } from "../../image/layers.ts";
+import { archiveOf } from "../../tools/image/archive.ts";
+import { imageLayers } from "../../tools/image/layers.ts";
 import { must } from "../api/suite.ts";
 import type { AnyCluster } from "../cluster/cluster.ts";
 import { follow } from "../pages.ts";
@@ -33,20 +33,20 @@ async function loadImage({ plane, load }: AnyCluster, tag: string, plugins: Plug
 
 export async function upgrade({ suite, followed }: Scene): Promise<string> {
   const started = performance.now();
-  await follow("on-call.md#upgrade", terminalOf(suite));
+  await follow("operations/on-call.md#upgrade", terminalOf(suite));
   const there = Math.round(performance.now() - started);
   // kubectl has a separate watch, which may report the change first.
   await followed.reached("the rollout is promoted", 10_000, ({ rollout }) => rollout?.stage === "Promoted");
   must(followed.status()?.rollout?.updatedSeats === seats, "not every seat has moved");
 
   // Every seat has two volumes now, and the evidence is on that of the validator that votes.
-  await follow("runbooks.md#validatormisbehaves", terminalOf(suite));
+  await follow("operations/runbooks.md#validatormisbehaves", terminalOf(suite));
   const holder = followed.status()?.seats.find(({ name }) => name === `${swarm}-eu-west-0`)?.identity ?? "";
   const claim = ["get", "pvc", "-n", namespace, holder, "-o", "jsonpath={.spec.volumeName}"];
   const volume = ["get", "pv", await suite.kubectl(claim), "-o", "jsonpath={.spec.persistentVolumeReclaimPolicy}"];
   must((await suite.kubectl(volume)) === "Retain", `the volume of ${holder} is not kept`);
 
-  await follow("on-call.md#back-to-the-old-release", terminalOf(suite));
+  await follow("operations/on-call.md#back-to-the-old-release", terminalOf(suite));
   await followed.reached(
     "every seat is blue's again",
     rolloutMs,

@@ -1,6 +1,7 @@
 /** Follows the swarm's status, and measures pauses of its chain. */
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
+import { within } from "../../lib/testing/machine-speed.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { pods, secrets, validatorSwarms } from "../../operator/kube/kinds.ts";
@@ -8,10 +9,9 @@ import { startListWatch } from "../../operator/kube/list-watch.ts";
 import { arrayAt, pathOf, readObject, type StoredObject, textAt } from "../../operator/kube/objects.ts";
 import { seatLabel, tlsSecret } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
-import { SettlementService } from "../../proto/validator/v1/validator_pb.js";
+import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { allInstitutions } from "../../validator/rpc/settlement.ts";
 import { bodyOf, type Suite } from "../api/suite.ts";
-import { within } from "../machine-speed.ts";
 import { namespace, swarm } from "./bank.ts";
 
 export interface Swarm {

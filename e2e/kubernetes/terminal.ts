@@ -4,7 +4,7 @@
  */
 import { copyFileSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { folderArchive } from "../../release/folders.ts";
+import { folderArchive } from "../../tools/release/folders.ts";
 import type { Suite } from "../api/suite.ts";
 import type { Tools } from "../control-plane/build.ts";
 import type { Terminal } from "../pages.ts";
@@ -18,7 +18,7 @@ export function terminalOf({ plane }: Suite): Terminal {
     HOME: directory,
     KUBECONFIG: join(directory, "kubeconfig"),
   };
-  return { directory, env, names: "on-call.md#names" };
+  return { directory, env, names: "operations/on-call.md#names" };
 }
 
 /** Prepares the folder; call this once. */

@@ -1,7 +1,7 @@
 /** Normal changes of a swarm, which must cause no alert. */
-import type { Fleet } from "../../machine/fleet.ts";
+import type { Fleet } from "../../devnet/fleet.ts";
+import { within } from "../../lib/testing/machine-speed.ts";
 import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
-import { within } from "../machine-speed.ts";
 import { create } from "./objects.ts";
 
 const calmMs = 90_000;

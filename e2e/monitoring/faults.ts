@@ -1,10 +1,10 @@
 /** Faults of the swarm, each with the alerts that it has to cause. */
 import { execFileSync } from "node:child_process";
-import type { Fleet } from "../../machine/fleet.ts";
+import type { Fleet } from "../../devnet/fleet.ts";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import { create, remove } from "./objects.ts";
 
-/** Name of the ConfigMap that docs/embedded-world.md describes. */
+/** Name of the ConfigMap that docs/internals/devnet-cluster.md describes. */
 const links = "quickstart-links";
 
 export interface Fault {

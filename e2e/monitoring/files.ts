@@ -1,9 +1,9 @@
 /** Sends a bank's files one after the other, because the gateways' metrics need traffic. */
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
-import { submitFile } from "../../client/gateway-client.ts";
+import { submitFile } from "../../cli/client/gateway-client.ts";
+import type { Fleet } from "../../devnet/fleet.ts";
 import { writeFile } from "../../gateway/testing/files.ts";
-import type { Fleet } from "../../machine/fleet.ts";
 
 const everyMs = 500;
 

@@ -1,5 +1,5 @@
 /** Creates and deletes objects as a person does with kubectl. */
-import type { Fleet } from "../../machine/fleet.ts";
+import type { Fleet } from "../../devnet/fleet.ts";
 import type { ApiRequest } from "../../operator/kube/api-client.ts";
 import { apiVersionOf, type Kind, pathOf } from "../../operator/kube/objects.ts";
 

@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { z } from "zod";
-import { within } from "../machine-speed.ts";
+import { within } from "../../lib/testing/machine-speed.ts";
 
 export interface Pager {
   /** `host:port`, for `alertmanagers`. */

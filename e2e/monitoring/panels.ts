@@ -1,8 +1,8 @@
 /** Runs every query of every dashboard as Grafana does. */
 import { setTimeout as delay } from "node:timers/promises";
-import { dashboards } from "../../monitoring/documents.ts";
-import type { Panel } from "../../monitoring/panel.ts";
-import { machineTime } from "../machine-speed.ts";
+import { machineTime } from "../../lib/testing/machine-speed.ts";
+import { dashboards } from "../../tools/monitoring/documents.ts";
+import type { Panel } from "../../tools/monitoring/panel.ts";
 import type { Prometheus } from "./prometheus.ts";
 
 const patienceMs = 60_000;

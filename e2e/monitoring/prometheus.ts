@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { stringify } from "yaml";
 import { z } from "zod";
-import { machineTime } from "../machine-speed.ts";
+import { machineTime } from "../../lib/testing/machine-speed.ts";
 
 const startMs = 20_000;
 

@@ -2,9 +2,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { scrapeConfigs } from "../../monitoring/scraping.ts";
+import { scrapeConfigs } from "../../tools/monitoring/scraping.ts";
 
-const shipped = join(import.meta.dirname, "../../monitoring/prometheus/rules.yaml");
+const shipped = join(import.meta.dirname, "../../tools/monitoring/prometheus/rules.yaml");
 /** Seconds instead of minutes, but longer than a seat's restart on a busy machine. */
 const forSeconds: Readonly<Record<string, number>> = {
   SwarmNotSettling: 10,

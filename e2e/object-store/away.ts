@@ -4,17 +4,17 @@
  * STORE_AWAY_SECONDS sets the duration.
  */
 import { join } from "node:path";
-import { readAll, readTogether } from "../../audit/reader.ts";
-import { createStories } from "../../audit/stories.ts";
-import { verifyRecords } from "../../audit/verify.ts";
-import { openS3Store } from "../../checkpoint/s3-store.ts";
-import type { Witness } from "../../checkpoint/source.ts";
-import type { ObjectStore } from "../../checkpoint/store.ts";
-import { fileTrails } from "../../checkpoint/trails.ts";
-import { originOf } from "../../cli/trails.ts";
-import type { Fleet } from "../../machine/fleet.ts";
-import { verifyEd25519 } from "../../validator/crypto/ed25519.ts";
-import { elapse, machineTime } from "../machine-speed.ts";
+import { originOf } from "../../cli/audit/trails.ts";
+import type { Fleet } from "../../devnet/fleet.ts";
+import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { elapse, machineTime } from "../../lib/testing/machine-speed.ts";
+import { readAll, readTogether } from "../../protocol/audit/reader.ts";
+import { createStories } from "../../protocol/audit/stories.ts";
+import { verifyRecords } from "../../protocol/audit/verify.ts";
+import { openS3Store } from "../../validator/checkpoint/s3-store.ts";
+import type { Witness } from "../../validator/checkpoint/source.ts";
+import type { ObjectStore } from "../../validator/checkpoint/store.ts";
+import { fileTrails } from "../../validator/checkpoint/trails.ts";
 import { openPayer, startPaying } from "../rollouts/payments.ts";
 import { startSwarm } from "../rollouts/swarm.ts";
 import type { ObjectStoreServer } from "./server.ts";

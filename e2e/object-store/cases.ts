@@ -5,12 +5,12 @@ import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { DeleteObjectCommand, PutObjectCommand, PutObjectLegalHoldCommand } from "@aws-sdk/client-s3";
-import { prune } from "../../checkpoint/keep.ts";
-import { chunkKey, sha256Hex } from "../../checkpoint/manifest.ts";
-import { StoreError } from "../../checkpoint/result.ts";
-import { openS3Store } from "../../checkpoint/s3-store.ts";
-import { freshMs } from "../../checkpoint/store.ts";
-import { complete } from "../completed.ts";
+import { complete } from "../../lib/testing/completed.ts";
+import { chunkKey, sha256Hex } from "../../protocol/checkpoint/manifest.ts";
+import { StoreError } from "../../protocol/checkpoint/result.ts";
+import { prune } from "../../validator/checkpoint/keep.ts";
+import { openS3Store } from "../../validator/checkpoint/s3-store.ts";
+import { freshMs } from "../../validator/checkpoint/store.ts";
 import { locked, type Place } from "./place.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -147,7 +147,8 @@ async function standingStill({
     config,
     JSON.stringify({ chainId: "ab".repeat(32), destination: { s3 }, scratch: directory, timeout: 3_000 }),
   );
-  const list = () => complete(process.execPath, [join(root, "checkpoint/main.ts"), "list", "--config", config], {});
+  const list = () =>
+    complete(process.execPath, [join(root, "validator/checkpoint/main.ts"), "list", "--config", config], {});
   signal("SIGSTOP");
   const began = performance.now();
   const still = await list().finally(() => signal("SIGCONT"));

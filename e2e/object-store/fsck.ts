@@ -4,8 +4,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { note, trailOf } from "../../audit/testing/trails.ts";
-import { complete } from "../completed.ts";
+import { complete } from "../../lib/testing/completed.ts";
+import { note, trailOf } from "../../protocol/audit/testing/trails.ts";
 
 /** A separate Go module: the checker shares no packages with the other programs. */
 const checker = "github.com/transparency-dev/tessera/cmd/fsck@v1.0.4";

@@ -6,7 +6,7 @@ import {
   ListObjectVersionsCommand,
   S3Client,
 } from "@aws-sdk/client-s3";
-import type { S3Options } from "../../checkpoint/s3-bucket.ts";
+import type { S3Options } from "../../validator/checkpoint/s3-bucket.ts";
 import type { ObjectStoreServer } from "./server.ts";
 
 /** A store that the suite did not start may lack everything but an address and a key. */

@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { complete } from "../completed.ts";
+import { complete } from "../../lib/testing/completed.ts";
 import { type ObjectStoreServer, serve } from "./server.ts";
 
 /** Release 4.53. The sum is that of its sources, whose own go.mod pins everything else. */

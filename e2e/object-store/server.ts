@@ -6,7 +6,7 @@ import { closeSync, mkdirSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { CreateBucketCommand, S3Client } from "@aws-sdk/client-s3";
-import { machineTime } from "../machine-speed.ts";
+import { machineTime } from "../../lib/testing/machine-speed.ts";
 import { programs } from "../programs/build.ts";
 
 const region = "us-east-1";

@@ -5,14 +5,14 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "no
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parse, stringify } from "yaml";
-import { readIdentity } from "../../machine/leftovers.ts";
+import { readIdentity } from "../../devnet/leftovers.ts";
+import { machineTime, within } from "../../lib/testing/machine-speed.ts";
 import { type ApiClient, createApiClient } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { persistentVolumeClaims, pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { KubeConfig } from "../../operator/kube/kube-config.ts";
 import { type ListWatch, startListWatch } from "../../operator/kube/list-watch.ts";
 import { type Kind, type KubeObject, pathOf, type StoredObject } from "../../operator/kube/objects.ts";
-import { machineTime, within } from "../machine-speed.ts";
 
 export const swarm = "quickstart";
 export const namespace = "default";
@@ -72,7 +72,7 @@ export function createMachine(directory: string, portBase: number): Machine {
   let output = "";
 
   function launch(): ChildProcess {
-    const args = [join(root, "machine/start.ts"), "--no-sample", "--port-base", String(portBase), "--file", manifest];
+    const args = [join(root, "devnet/start.ts"), "--no-sample", "--port-base", String(portBase), "--file", manifest];
     const child = spawn(process.execPath, args, {
       env: { ...process.env, SWARM_DIR: directory },
       stdio: ["ignore", "pipe", "pipe"],

@@ -8,12 +8,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs, promisify } from "node:util";
+import { lastVotes, votesAfter } from "../../chaos/runner/votes.ts";
+import { elapse, machineTime, patient, within } from "../../lib/testing/machine-speed.ts";
 import { random as randomFrom } from "../../operator/plan/exploration/walks.ts";
-import { elapse, machineTime, patient, within } from "../machine-speed.ts";
 import { createScenarios } from "../scenarios.ts";
 import { createMachine, isSettled, type Running, readSwarm, type Seen, swarm } from "./machine.ts";
 import { convict, equivocate } from "./testing/thief.ts";
-import { lastVotes, votesAfter } from "./votes.ts";
 
 const portBase = 23_000;
 /** Time limit until the swarm has recovered, ms of `machineTime`. */

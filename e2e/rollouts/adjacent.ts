@@ -7,12 +7,12 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { type Fleet, startFleet } from "../../machine/fleet.ts";
+import { type Fleet, startFleet } from "../../devnet/fleet.ts";
+import { startLoad } from "../../devnet/load/load.ts";
+import { complete } from "../../lib/testing/completed.ts";
+import { within } from "../../lib/testing/machine-speed.ts";
 import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { readSeed } from "../../operator/apply/keys.ts";
-import { complete } from "../completed.ts";
-import { startLoad } from "../fleet/load.ts";
-import { within } from "../machine-speed.ts";
 import { type Bundle, buildBundle, laterRelease, type Release, release } from "./bundles.ts";
 
 /** Commit of the previous release; update it with each release. */
@@ -81,7 +81,7 @@ async function run({
   }
 }
 
-/** Follows docs/on-call.md: two of three people govern, and the operator governs only validators. */
+/** Follows docs/operations/on-call.md: two of three people govern, and the operator governs only validators. */
 async function takeMoneyFromOperator(fleet: Fleet, directory: string): Promise<void> {
   const operator = (await fleet.seeds()).get("") ?? "";
   const people = [1, 2, 3].map((fill) => Buffer.alloc(32, fill).toString("hex"));

@@ -1,11 +1,11 @@
 /** Rolls a new release out to seven seats under load with a green fleet, and rolls it back on request. */
 
-import type { Fleet } from "../../machine/fleet.ts";
+import { doubleVotes } from "../../chaos/runner/votes.ts";
+import type { Fleet } from "../../devnet/fleet.ts";
+import { watchGaps } from "../../devnet/load/gaps.ts";
+import { startLoad } from "../../devnet/load/load.ts";
+import { machineTime } from "../../lib/testing/machine-speed.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
-import { watchGaps } from "../fleet/gaps.ts";
-import { startLoad } from "../fleet/load.ts";
-import { machineTime } from "../machine-speed.ts";
-import { doubleVotes } from "../operator/votes.ts";
 import { buildBundle, nextRelease } from "./bundles.ts";
 import {
   allSettled,

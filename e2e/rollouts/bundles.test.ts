@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, expect, test } from "vitest";
-import { createImageStore } from "../../machine/kubelet/images.ts";
-import { kubeletLayout } from "../../machine/kubelet/layout.ts";
-import { patch } from "../../validator/simulator/mutants/patch.ts";
+import { createImageStore } from "../../devnet/kubelet/images.ts";
+import { kubeletLayout } from "../../devnet/kubelet/layout.ts";
+import { patch } from "../../lib/testing/patch.ts";
 import { buildBundle, faulty, laterRelease, nextRelease, type Release, release } from "./bundles.ts";
 
 const world = mkdtempSync(join(tmpdir(), "bundles-"));

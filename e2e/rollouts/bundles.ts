@@ -7,11 +7,11 @@ import { mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join, relative } from "node:path";
 import { promisify } from "node:util";
 import type { Plugin } from "esbuild";
-import { bundleInto, root } from "../../image/bundle.ts";
-import { hostEnvironment } from "../../machine/kubelet/environment.ts";
-import { digestOfBundle } from "../../machine/kubelet/images.ts";
-import { kubeletLayout } from "../../machine/kubelet/layout.ts";
-import { type Edit, patch } from "../../validator/simulator/mutants/patch.ts";
+import { hostEnvironment } from "../../devnet/kubelet/environment.ts";
+import { digestOfBundle } from "../../devnet/kubelet/images.ts";
+import { kubeletLayout } from "../../devnet/kubelet/layout.ts";
+import { type Edit, patch } from "../../lib/testing/patch.ts";
+import { bundleInto, root } from "../../tools/image/bundle.ts";
 
 const entry = "validator/main.ts";
 
@@ -31,10 +31,10 @@ export interface Bundle {
   readonly milliseconds: number;
 }
 
-const ledger = "validator/ledger/transfers.ts";
+const ledger = "protocol/ledger/transfers.ts";
 const execution = "validator/driver/execution/execution.ts";
 const nextEpoch = "validator/driver/next-epoch.ts";
-const status = "validator/driver/answers/status.ts";
+const status = "validator/driver/queries/status.ts";
 
 const judging = "  if (debtor >= count) return unknownDebtor;\n";
 const executing = "  async function executed(block: Block, result: ExecutedBlock): Promise<void> {\n";
@@ -79,10 +79,10 @@ export const laterRelease: Release = {
   name: "later",
   edits: [
     ...nextRelease.edits,
-    speaks("validator/codec/peer.ts"),
-    speaks("validator/codec/exchange.ts"),
+    speaks("protocol/codec/peer.ts"),
+    speaks("protocol/codec/exchange.ts"),
     {
-      file: "validator/ledger/rules.ts",
+      file: "protocol/ledger/rules.ts",
       search: "  [8, eighth],\n",
       replace: "  [8, eighth],\n  [9, { ...eighth, transferEach: transferAll }],\n",
     },

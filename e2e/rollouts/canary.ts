@@ -3,12 +3,12 @@
  * leader's proposal can arrive is aborted, with the numbers; later the `learned` policy is promoted to every seat.
  */
 
-import type { Fleet } from "../../machine/fleet.ts";
+import type { Fleet } from "../../devnet/fleet.ts";
+import { startLoad } from "../../devnet/load/load.ts";
+import { machineTime } from "../../lib/testing/machine-speed.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { configMaps, pods } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, pathOf, textAt } from "../../operator/kube/objects.ts";
-import { startLoad } from "../fleet/load.ts";
-import { machineTime } from "../machine-speed.ts";
 import { allSettled, condition, leastRate, must, type Place, reached, startSwarm, swarm } from "./swarm.ts";
 
 /** The far region; the others are near each other. */

@@ -5,9 +5,9 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Fleet } from "../../machine/fleet.ts";
+import type { Fleet } from "../../devnet/fleet.ts";
+import { startLoad } from "../../devnet/load/load.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
-import { startLoad } from "../fleet/load.ts";
 import { buildBundle, faulty, type Release } from "./bundles.ts";
 import { allSettled, condition, must, type Place, reached, startSwarm } from "./swarm.ts";
 

@@ -3,12 +3,12 @@
  * that accept payments. A good one replaces them once it is promoted, and is replaced again by a rollback.
  */
 
-import type { Fleet } from "../../machine/fleet.ts";
+import type { Fleet } from "../../devnet/fleet.ts";
+import { within } from "../../lib/testing/machine-speed.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { deployments, statefulSets } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
 import { gatewayName, greenGatewayName } from "../../operator/objects/names.ts";
-import { within } from "../machine-speed.ts";
 import { buildBundle, faulty, nextRelease } from "./bundles.ts";
 import { condition, must, type Place, reached, say, startSwarm, swarm } from "./swarm.ts";
 

@@ -6,13 +6,13 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { constants, setPriority } from "node:os";
 import { join } from "node:path";
-import { bundleInto } from "../../image/bundle.ts";
-import type { Fleet } from "../../machine/fleet.ts";
+import { doubleVotes } from "../../chaos/runner/votes.ts";
+import type { Fleet } from "../../devnet/fleet.ts";
+import { watchGaps } from "../../devnet/load/gaps.ts";
+import { startLoad } from "../../devnet/load/load.ts";
+import { machineTime, within } from "../../lib/testing/machine-speed.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
-import { watchGaps } from "../fleet/gaps.ts";
-import { startLoad } from "../fleet/load.ts";
-import { machineTime, within } from "../machine-speed.ts";
-import { doubleVotes } from "../operator/votes.ts";
+import { bundleInto } from "../../tools/image/bundle.ts";
 import { buildBundle, nextRelease } from "./bundles.ts";
 import {
   allSettled,

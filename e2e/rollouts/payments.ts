@@ -4,19 +4,19 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { ConnectError } from "@connectrpc/connect";
-import type { Fleet } from "../../machine/fleet.ts";
-import { SubmitResponse_Outcome as Outcome } from "../../proto/validator/v1/validator_pb.js";
+import type { Fleet } from "../../devnet/fleet.ts";
+import { type Ed25519Signer, ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { elapse, machineTime } from "../../lib/testing/machine-speed.ts";
 import {
   buildMessage,
   creditTransfer,
   messageKey,
   recordLength,
   writeRecord,
-} from "../../validator/codec/payment-message.ts";
-import { digest } from "../../validator/consensus/types.ts";
-import { type Ed25519Signer, ed25519Signer } from "../../validator/crypto/ed25519.ts";
-import { sha256 } from "../../validator/crypto/hash.ts";
-import { elapse, machineTime } from "../machine-speed.ts";
+} from "../../protocol/codec/payment-message.ts";
+import { digest } from "../../protocol/consensus/types.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
+import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 export const paymentsPerMessage = 400;
 const eur = 978;

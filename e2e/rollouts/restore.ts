@@ -10,7 +10,16 @@ import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { DeleteObjectCommand, ListObjectVersionsCommand, S3Client } from "@aws-sdk/client-s3";
 import { parse, stringify } from "yaml";
-import { openDirectoryStore } from "../../checkpoint/directory-store.ts";
+import { type Fleet, startFleet } from "../../devnet/fleet.ts";
+import type { EmbeddedWorld } from "../../devnet/world.ts";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { elapse, machineTime } from "../../lib/testing/machine-speed.ts";
+import { checkpointStatus, type SwarmCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
+import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
+import { configMaps, secrets, swarmCheckpoints } from "../../operator/kube/kinds.ts";
+import { type Kind, pathOf, textAt } from "../../operator/kube/objects.ts";
+import { genesisName, institutionKeys, operatorKeySecret } from "../../operator/objects/names.ts";
+import { trustGenesis, verifyOffline } from "../../operator/verification.ts";
 import {
   chunkKey,
   chunksOf,
@@ -19,21 +28,12 @@ import {
   largestManifest,
   type Manifest,
   sha256Hex,
-} from "../../checkpoint/manifest.ts";
-import { signRecovery } from "../../checkpoint/recovery.ts";
-import { openS3Store } from "../../checkpoint/s3-store.ts";
-import type { ObjectStore } from "../../checkpoint/store.ts";
-import { type Fleet, startFleet } from "../../machine/fleet.ts";
-import type { EmbeddedWorld } from "../../machine/world.ts";
-import { checkpointStatus, type SwarmCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
-import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
-import { configMaps, secrets, swarmCheckpoints } from "../../operator/kube/kinds.ts";
-import { type Kind, pathOf, textAt } from "../../operator/kube/objects.ts";
-import { genesisName, institutionKeys, operatorKeySecret } from "../../operator/objects/names.ts";
-import { trustGenesis, verifyOffline } from "../../operator/verification.ts";
-import { GetMessageResponse_State as State } from "../../proto/validator/v1/validator_pb.js";
-import { ed25519Signer } from "../../validator/crypto/ed25519.ts";
-import { elapse, machineTime } from "../machine-speed.ts";
+} from "../../protocol/checkpoint/manifest.ts";
+import { signRecovery } from "../../protocol/checkpoint/recovery.ts";
+import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
+import { openS3Store } from "../../validator/checkpoint/s3-store.ts";
+import type { ObjectStore } from "../../validator/checkpoint/store.ts";
 import { type ObjectStoreServer, startObjectStore } from "../object-store/server.ts";
 import { directoryOf, openPayer, paymentsPerMessage, settlementOf, startPaying, submit } from "./payments.ts";
 import { leastRate } from "./swarm.ts";
@@ -403,9 +403,12 @@ async function verifyWith(folder: string, config: object): Promise<string> {
     file,
     JSON.stringify({ destination: { directory: folder }, scratch: `${folder}.scratch`, result, ...config }),
   );
-  await promisify(execFile)(process.execPath, [join(root, "checkpoint/main.ts"), "verify", "--config", file]).catch(
-    () => {},
-  );
+  await promisify(execFile)(process.execPath, [
+    join(root, "validator/checkpoint/main.ts"),
+    "verify",
+    "--config",
+    file,
+  ]).catch(() => {});
   const outcome: unknown = JSON.parse(readFileSync(result, "utf8"));
   const failure = typeof outcome === "object" && outcome !== null && "failure" in outcome ? outcome.failure : undefined;
   return failure === undefined ? "verified" : textAt(failure, "reason");

@@ -2,12 +2,13 @@
  * Shadow execution of real processes under load: a learner with a good release finds every root equal. A learner whose
  * release rejects one payment in 10,000 is detected, with the height and both roots, and stops executing.
  */
-import { type ReportedFleet, startReportedFleet } from "../../operator/observe/testing/fleet.ts";
+
+import { watchGaps } from "../../devnet/load/gaps.ts";
+import { startLoad, unsettled } from "../../devnet/load/load.ts";
+import { machineTime, within } from "../../lib/testing/machine-speed.ts";
 import type { Report, Shadow } from "../../operator/plan/snapshot.ts";
 import type { Transaction } from "../../operator/plan/transactions.ts";
-import { watchGaps } from "../fleet/gaps.ts";
-import { startLoad, unsettled } from "../fleet/load.ts";
-import { machineTime, within } from "../machine-speed.ts";
+import { type ReportedFleet, startReportedFleet } from "../operator/testing/fleet.ts";
 import { buildBundle, faulty, nextRelease } from "./bundles.ts";
 import { commitBound, leastRate } from "./swarm.ts";
 

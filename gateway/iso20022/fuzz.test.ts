@@ -1,7 +1,7 @@
 /** Mutated files never crash the reader, and every refusal has a code. `FUZZ_FRAMES` sets the number of files. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { readDirectory } from "../directory.ts";
+import { readDirectory } from "../chain/directory.ts";
 import { writeFile } from "../testing/files.ts";
 import { testDirectory } from "../testing/swarm.ts";
 import { parseCreditTransfer } from "./parse.ts";

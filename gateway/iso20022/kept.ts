@@ -1,5 +1,5 @@
 /** The XML kept of a payment, in pieces joined once: a string grown by concatenation burdens the garbage collector. */
-import { maxPrivateContent } from "../../validator/codec/private-payload.ts";
+import { maxPrivateContent } from "../../protocol/codec/private-payload.ts";
 
 /** Most XML kept of one payment, in UTF-16 units: the limit of its private content. */
 export const MAX_DETAILS = maxPrivateContent;

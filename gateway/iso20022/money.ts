@@ -1,5 +1,5 @@
 /** Amounts of ISO 20022 as integers, never as floats. */
-import { type Currency, currencyOf } from "../../validator/ledger/currencies.ts";
+import { type Currency, currencyOf } from "../../protocol/ledger/currencies.ts";
 import { digitsOf } from "./schema/values.ts";
 
 /** An amount in units of 10⁻⁵, the finest that ISO 20022 allows. */

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { readDirectory } from "../directory.ts";
+import { readDirectory } from "../chain/directory.ts";
 import { type TestFile, writeFile } from "../testing/files.ts";
 import { testDirectory } from "../testing/swarm.ts";
 import { parseCreditTransfer } from "./parse.ts";
@@ -84,6 +84,6 @@ test("the same without the codes of a market is under nobody's rules", () => {
 });
 
 test("every profile is in the docs, with its source", () => {
-  const page = readFileSync(join(import.meta.dirname, "../../docs/gateway.md"), "utf8");
+  const page = readFileSync(join(import.meta.dirname, "../../docs/integration/gateway.md"), "utf8");
   for (const { name, source } of PROFILES) expect(page).toContain(`| ${name} | ${source} |`);
 });

@@ -1,5 +1,5 @@
 /**
- * Rules and namespaces that markets add to ISO 20022, as data; docs/gateway.md shows them. A payment is checked by the
+ * Rules and namespaces that markets add to ISO 20022, as data; docs/integration/gateway.md shows them. A payment is checked by the
  * rules of the scheme that it names; a payment that names none is checked by ISO 20022's rules alone.
  */
 import type { Transaction } from "./message.ts";

@@ -1,6 +1,6 @@
 /**
  * Reasons for refusing a file or a payment: the codes of ISO 20022's `ExternalStatusReason1Code` that this gateway
- * gives out, including those that the ledger's receipts map to. `docs/gateway.md` shows this table.
+ * gives out, including those that the ledger's receipts map to. `docs/integration/gateway.md` shows this table.
  */
 export const REASONS = {
   AB03: "settlement did not happen before the message expired",

@@ -1,6 +1,6 @@
 /** Each kind of invalid input gets its reason code, for the file or for the payment. */
 import { expect, test } from "vitest";
-import { readDirectory } from "../directory.ts";
+import { readDirectory } from "../chain/directory.ts";
 import { type TestFile, type TestPayment, uetrAt, writeFile } from "../testing/files.ts";
 import { testDirectory } from "../testing/swarm.ts";
 import { parseCreditTransfer } from "./parse.ts";

@@ -1,9 +1,9 @@
 /**
- * Validates a file before anything is signed (docs/gateway.md). A fault in the group header refuses the file; a fault
+ * Validates a file before anything is signed (docs/integration/gateway.md). A fault in the group header refuses the file; a fault
  * in a payment refuses that payment only.
  */
-import { atOnce } from "../../proto/turns.ts";
-import { type Currency, currencyOf } from "../../validator/ledger/currencies.ts";
+import { atOnce } from "../../lib/async/cooperative-scheduler.ts";
+import { type Currency, currencyOf } from "../../protocol/ledger/currencies.ts";
 import { daysOf, formatDate, parseDate, parseDateTime } from "./fields.ts";
 import type { CreditTransfer, GroupHeader, Transaction } from "./message.ts";
 import { parseDecimal, type Scaled, toMinorUnits } from "./money.ts";

@@ -8,9 +8,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pino } from "pino";
 import { afterEach, beforeEach } from "vitest";
-import { parseConfig } from "../config.ts";
 import { type Gateway, openGateway } from "../gateway.ts";
-import { createGatewayServer } from "../server.ts";
+import { createGatewayServer } from "../http/server.ts";
+import { parseConfig } from "../runtime/config.ts";
 import { BANKS, startSwarm, type TestSwarm } from "./swarm.ts";
 
 export const asSender = { "x-institution": "QSWADEFFXXX" };

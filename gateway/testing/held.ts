@@ -1,12 +1,12 @@
 /** What the test swarm was given, and what its chain says of it. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { type PaymentMessage, parseMessage, readRecord, rowLength } from "../../protocol/codec/payment-message.ts";
+import { messageOf } from "../../protocol/codec/sheet.ts";
 import {
   type GetPaymentResponseSchema,
   type SettledBlock,
   GetMessageResponse_State as State,
-} from "../../proto/validator/v1/validator_pb.js";
-import { type PaymentMessage, parseMessage, readRecord, rowLength } from "../../validator/codec/payment-message.ts";
-import { messageOf } from "../../validator/codec/sheet.ts";
+} from "../../protocol/proto/validator/v1/validator_pb.js";
 
 export interface Held {
   /** The message; a sheet is held row by row. */

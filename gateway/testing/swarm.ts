@@ -5,7 +5,18 @@ import type { AddressInfo } from "node:net";
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
-import { atOnce } from "../../proto/turns.ts";
+import { atOnce } from "../../lib/async/cooperative-scheduler.ts";
+import {
+  creditSheet,
+  messageHash,
+  ofMany,
+  parseMessage,
+  readRecord,
+  rowLength,
+} from "../../protocol/codec/payment-message.ts";
+import { decodePrivatePayload, encodePrivatePayload, matchesMessage } from "../../protocol/codec/private-payload.ts";
+import { rowName } from "../../protocol/codec/sheet.ts";
+import { receiptCode } from "../../protocol/ledger/receipts.ts";
 import {
   type GetAccountsResponseSchema,
   type GetDirectoryResponse,
@@ -18,18 +29,7 @@ import {
   SettlementService,
   GetMessageResponse_State as State,
   type SubmitResponseSchema,
-} from "../../proto/validator/v1/validator_pb.js";
-import {
-  creditSheet,
-  messageHash,
-  ofMany,
-  parseMessage,
-  readRecord,
-  rowLength,
-} from "../../validator/codec/payment-message.ts";
-import { decodePrivatePayload, encodePrivatePayload, matchesMessage } from "../../validator/codec/private-payload.ts";
-import { rowName } from "../../validator/codec/sheet.ts";
-import { receiptCode } from "../../validator/ledger/receipts.ts";
+} from "../../protocol/proto/validator/v1/validator_pb.js";
 import { executedIn, type Held, hex, paymentIn, read, receiverOf, remembered } from "./held.ts";
 
 export const BANKS = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;

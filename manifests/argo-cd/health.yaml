@@ -1,4 +1,4 @@
-# Health checks of swarms and checkpoints for Argo CD (docs/gitops.md). Merge them into Argo CD's own ConfigMap.
+# Health checks of swarms and checkpoints for Argo CD (docs/operations/gitops.md). Merge them into Argo CD's own ConfigMap.
 data:
   resource.customizations.health.validatorswarm.io_ValidatorSwarm: |
     local status = obj.status

@@ -3,7 +3,7 @@
  * nearest listed group above it; a group is listed only where all its fields are alike.
  */
 import { isDeepStrictEqual } from "node:util";
-import { parameterTable } from "../../validator/consensus/parameters.ts";
+import { parameterTable } from "../../protocol/consensus/parameters.ts";
 import type { ValidatorSwarmSpec } from "./spec/spec.ts";
 
 /**

@@ -1,7 +1,8 @@
 /** Reads keys: the operator's own, and institutions' public keys that a spec leaves out. */
-import { parseRecovery } from "../../checkpoint/recovery.ts";
-import { ed25519Signer } from "../../validator/crypto/ed25519.ts";
-import type { Recovery } from "../../validator/ledger/genesis.ts";
+
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { parseRecovery } from "../../protocol/checkpoint/recovery.ts";
+import type { Recovery } from "../../protocol/ledger/genesis.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import { secrets } from "../kube/kinds.ts";

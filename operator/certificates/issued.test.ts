@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { issue, makeAuthority } from "../../proto/testing/certificates.ts";
+import { issue, makeAuthority } from "../../lib/testing/certificates.ts";
 import { parseValidatorSwarm } from "../api/validator-swarm.ts";
 import { createWriter } from "../kube/apply.ts";
 import { systemClock } from "../kube/clock.ts";

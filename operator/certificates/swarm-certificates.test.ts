@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, createServer } from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { type ApiServer, createApiServer } from "../../machine/api-server/api-server.ts";
+import { type ApiServer, createApiServer } from "../../devnet/api-server/api-server.ts";
 import { parseValidatorSwarm } from "../api/validator-swarm.ts";
 import type { Answer } from "../kube/api-client.ts";
 import { createWriter } from "../kube/apply.ts";

@@ -1,5 +1,5 @@
 /** Collects a swarm's checkpoints and their runs from the API, without judging them. */
-import { decodeOutcome } from "../../checkpoint/outcome.ts";
+import { decodeOutcome } from "../../protocol/checkpoint/outcome.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus, type SwarmCheckpoint } from "../api/swarm-checkpoint.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { pods, swarmCheckpoints } from "../kube/kinds.ts";

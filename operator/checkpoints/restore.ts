@@ -2,7 +2,7 @@
  * Restores a chain for `spec.restoreFrom`: once the genesis exists, a separate run gives the state to every validator
  * that waits for it.
  */
-import { parseGenesis, type Recovery } from "../../validator/ledger/genesis.ts";
+import { parseGenesis, type Recovery } from "../../protocol/ledger/genesis.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus } from "../api/swarm-checkpoint.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { type Kept, kept } from "../apply/gateways.ts";

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Issued, issue, makeAuthority } from "../../proto/testing/certificates.ts";
+import { type Issued, issue, makeAuthority } from "../../lib/testing/certificates.ts";
 import { openCredentials } from "./credentials.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "credentials-"));

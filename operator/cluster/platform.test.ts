@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { parseConfig as parseGatewayConfig } from "../../gateway/config.ts";
+import { parseConfig as parseGatewayConfig } from "../../gateway/runtime/config.ts";
 import { parseConfig } from "../../validator/config.ts";
 import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { arrayAt, type KubeObject, type StoredObject, textAt } from "../kube/objects.ts";

@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createApiServer } from "../../machine/api-server/api-server.ts";
+import { createApiServer } from "../../devnet/api-server/api-server.ts";
 import { createApiClient } from "../kube/api-client.ts";
 import { systemClock } from "../kube/clock.ts";
 import { KubeConfig } from "../kube/kube-config.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import type { Block } from "../../validator/consensus/types.ts";
-import { type Finality, verifyFinality } from "../../validator/ledger/proof-finality.ts";
+import type { Block } from "../../protocol/consensus/types.ts";
+import { type Finality, verifyFinality } from "../../protocol/ledger/proof-finality.ts";
 import { compareChains, type Member } from "./compare.ts";
 import { blocksOf, type Holder, signedBoth, type Verdict } from "./judge.ts";
 import { anchor, type Branch, branch, forged, proofOf } from "./testing/branches.ts";

@@ -1,7 +1,7 @@
 /** Compares the proven final blocks of members with each other and with those of checkpoints. */
 
-import type { TrustAnchor } from "../../validator/ledger/proof.ts";
-import { type Finality, verifyFinality } from "../../validator/ledger/proof-finality.ts";
+import type { TrustAnchor } from "../../protocol/ledger/proof.ts";
+import { type Finality, verifyFinality } from "../../protocol/ledger/proof-finality.ts";
 import { fetchText } from "../observe/samples/source.ts";
 import { blocksOf, type Holder, judge, type Verdict } from "./judge.ts";
 

@@ -3,10 +3,10 @@
  * the next questions or the verdict. Two different final blocks at one height are a fork. Blocks name their parents, so
  * all blocks before equal ones are equal, and bisection finds the first that differ.
  */
-import { blockHash } from "../../validator/codec/block.ts";
-import { totals } from "../../validator/consensus/power.ts";
-import type { Digest, Header, Member } from "../../validator/consensus/types.ts";
-import type { Finality } from "../../validator/ledger/proof-finality.ts";
+import { blockHash } from "../../protocol/codec/block.ts";
+import { totals } from "../../protocol/consensus/power.ts";
+import type { Digest, Header, Member } from "../../protocol/consensus/types.ts";
+import type { Finality } from "../../protocol/ledger/proof-finality.ts";
 
 interface FinalBlock {
   readonly header: Header;

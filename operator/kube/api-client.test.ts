@@ -1,6 +1,6 @@
 import { createServer } from "node:net";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { startServerBeside } from "../../proto/testing/late-process.ts";
+import { startServerBeside } from "../../lib/testing/late-process.ts";
 import { type ApiRequest, createApiClient } from "./api-client.ts";
 import { systemClock } from "./clock.ts";
 import { KubeConfig } from "./kube-config.ts";

@@ -1,5 +1,5 @@
 /** Clock interface of this folder, which tests replace by a manual clock. */
-import { afterReading } from "../../proto/deadline.ts";
+import { afterReading } from "../../lib/async/deadline.ts";
 
 export interface Clock {
   /** Time in ms that never goes backwards. It may stand still while the machine is suspended. */

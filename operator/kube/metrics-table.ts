@@ -1,5 +1,5 @@
 /**
- * Table of all metrics of the operator. Both the prom-client objects and `docs/operator-metrics.md` are made from it.
+ * Table of all metrics of the operator. Both the prom-client objects and `docs/reference/operator-metrics.md` are made from it.
  */
 
 export interface MetricRow {
@@ -176,7 +176,7 @@ const openLabels: Readonly<Record<string, string>> = {
   stage: "a stage of `status`",
 };
 
-/** Returns the text of `docs/operator-metrics.md`. */
+/** Returns the text of `docs/reference/operator-metrics.md`. */
 export function operatorMetricsDocument(): string {
   const labelText = ({ labels }: MetricRow) =>
     Object.entries(labels)

@@ -1,9 +1,9 @@
 /** HTTP server for `/healthz`, `/readyz` and `/metrics`, which the kubelet and Prometheus read. */
 import { createServer, type RequestListener, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { inOrder } from "../../proto/pipelining.ts";
-import { affordable } from "../../proto/scrapes.ts";
-import { boundProbes } from "../../proto/server-connections.ts";
+import { inOrder } from "../../lib/net/pipelining.ts";
+import { affordable } from "../../lib/net/scrapes.ts";
+import { boundProbes } from "../../lib/net/server-connections.ts";
 import type { Metrics } from "./metrics.ts";
 
 /** Returns "" when all is well, else a sentence that says what is wrong. */

@@ -1,9 +1,9 @@
 /**
- * Builds the configuration file of one validator (validator/config.ts, docs/configuration.md), in a ConfigMap named
+ * Builds the configuration file of one validator (validator/config.ts, docs/reference/configuration.md), in a ConfigMap named
  * after its identity.
  */
 
-import { parameterTable } from "../../validator/consensus/parameters.ts";
+import { parameterTable } from "../../protocol/consensus/parameters.ts";
 import { parseStored } from "../api/object.ts";
 import { announcedBy } from "../api/rules/seat-names.ts";
 import { region as regionSchema } from "../api/spec/regions.ts";

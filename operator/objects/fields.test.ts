@@ -1,6 +1,6 @@
 /** Every field of a spec must influence a pod or another object, the plan, or the genesis. */
 import { expect, test } from "vitest";
-import { blsSigner } from "../../validator/crypto/bls.ts";
+import { blsSigner } from "../../protocol/crypto/bls.ts";
 import { kinds } from "../api/crd/definitions.ts";
 import { fieldsOf } from "../api/crd/reference.ts";
 import type { Structural } from "../api/crd/structural.ts";

@@ -34,7 +34,7 @@ import {
 import type { Platform } from "./platform.ts";
 import { restrictedContainer, restrictedPod } from "./security.ts";
 
-/** Variables that bound the freed memory that a validator keeps (docs/running-a-validator.md). */
+/** Variables that bound the freed memory that a validator keeps (docs/operations/running-a-validator.md). */
 const allocation = [
   { name: "MALLOC_ARENA_MAX", value: "2" },
   { name: "MALLOC_MMAP_THRESHOLD_", value: "1048576" },

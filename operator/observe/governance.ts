@@ -3,8 +3,8 @@
  * owners and the governance sequence come only from certified state.
  */
 import { sha256 } from "@noble/hashes/sha2.js";
-import { ed25519Signer } from "../../validator/crypto/ed25519.ts";
-import { seatsOf } from "../../validator/ledger/authority.ts";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { seatsOf } from "../../protocol/ledger/authority.ts";
 import {
   type ActionDocument,
   buildOperatorTransaction,
@@ -12,8 +12,8 @@ import {
   buildTransaction,
   delegateKey,
   ownerKey,
-} from "../../validator/ledger/governance.ts";
-import type { TrustedSet } from "../../validator/ledger/proof-report.ts";
+} from "../../protocol/ledger/governance.ts";
+import type { TrustedSet } from "../../protocol/ledger/proof-report.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
 import type { Report, TransactionOutcome } from "../plan/snapshot.ts";
 import type { MemberChange, Transaction, TransactionBody } from "../plan/transactions.ts";

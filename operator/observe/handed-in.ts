@@ -5,9 +5,9 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { verifyEd25519 } from "../../validator/crypto/ed25519.ts";
-import { isPast, unauthorized } from "../../validator/ledger/authority.ts";
-import { parseTransaction } from "../../validator/ledger/governance.ts";
+import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { isPast, unauthorized } from "../../protocol/ledger/authority.ts";
+import { parseTransaction } from "../../protocol/ledger/governance.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import type { Clock } from "../kube/clock.ts";
 import { keyOf, type StoredObject } from "../kube/objects.ts";

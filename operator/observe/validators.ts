@@ -1,5 +1,5 @@
 /** The operator's interface to validators: their reports, and what it sends them. */
-import type { Governance } from "../../validator/ledger/governance.ts";
+import type { Governance } from "../../protocol/ledger/governance.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import type { ObjectKey } from "../kube/objects.ts";
 import type { Watch } from "../plan/canary.ts";

@@ -1,5 +1,5 @@
 /** Translates between the API's types and the planner's: the spec, and the status in both directions. */
-import { parameterTable } from "../../validator/consensus/parameters.ts";
+import { parameterTable } from "../../protocol/consensus/parameters.ts";
 import { seatNamed, seatPrefix } from "../api/rules/seat-names.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";

@@ -3,8 +3,8 @@
  * Sets count only when the observer has verified them; epochs and votes that members merely state are counted by power,
  * so that F liars change nothing.
  */
-import { totals } from "../../validator/consensus/power.ts";
-import { power } from "../../validator/consensus/types.ts";
+import { totals } from "../../protocol/consensus/power.ts";
+import { power } from "../../protocol/consensus/types.ts";
 import type { Desired } from "./desired.ts";
 import type { Pod, Report, SetMember, Snapshot, ValidatorSet, Volume } from "./snapshot.ts";
 

@@ -37,7 +37,7 @@ export interface SeenCheckpoint {
   readonly status: SwarmCheckpointStatus | undefined;
 }
 
-/** The result that a run's pod reported at its end (checkpoint/outcome.ts). */
+/** The result that a run's pod reported at its end (protocol/checkpoint/outcome.ts). */
 export interface RunResult {
   readonly written?:
     | undefined

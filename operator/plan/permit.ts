@@ -3,7 +3,7 @@
  * a time, and only while the members that certainly vote without it are still a quorum and regions keep their coverage.
  * The permit is written to the API before the act, and cleared when recovery or failure is observed.
  */
-import { coversResidency } from "../../validator/consensus/power.ts";
+import { coversResidency } from "../../protocol/consensus/power.ts";
 import type { Action } from "./actions.ts";
 import { goesBack } from "./blue-green/memory.ts";
 import { type Chain, convictedIn, freshReports, reportFreshness } from "./chain.ts";

@@ -3,9 +3,9 @@
  * power inside a region and never between regions. An impossible request is refused with the numbers and the nearest
  * request that is possible.
  */
-import { coversResidency, totals } from "../../validator/consensus/power.ts";
-import type { FaultModel } from "../../validator/consensus/types.ts";
-import { power } from "../../validator/consensus/types.ts";
+import { coversResidency, totals } from "../../protocol/consensus/power.ts";
+import type { FaultModel } from "../../protocol/consensus/types.ts";
+import { power } from "../../protocol/consensus/types.ts";
 import type { Place } from "./actions.ts";
 import { type Desired, seatName, seatsOf, splitPower } from "./desired.ts";
 import type { Node } from "./snapshot.ts";

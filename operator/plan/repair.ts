@@ -134,7 +134,7 @@ function cutOff({ seats }: Facts, { current, quorum }: Chain): Decision | undefi
   return wait(
     "Repair",
     admissionNeeded,
-    "No validator is left here that could ask the chain to admit a new one. Another institution has to hand in the admission: docs/governance.md says how.",
+    "No validator is left here that could ask the chain to admit a new one. Another institution has to hand in the admission: docs/operations/governance.md says how.",
   );
 }
 

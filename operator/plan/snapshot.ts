@@ -134,7 +134,7 @@ export interface ValidatorSet {
   readonly epoch: number;
   readonly members: readonly SetMember[];
   readonly learners: readonly SetLearner[];
-  /** Governed parameters in force (docs/parameters.md). */
+  /** Governed parameters in force (docs/reference/parameters.md). */
   readonly parameters: Readonly<Record<string, number | string>>;
   /** Least power that must sign from each region before a block settles. */
   readonly requiredRegions: Readonly<Record<string, number>>;
@@ -149,7 +149,7 @@ export interface ValidatorSet {
     | undefined;
 }
 
-/** Both sets, proven by handovers from the trust anchor (docs/formats.md, Trust in a later set). */
+/** Both sets, proven by handovers from the trust anchor (docs/reference/formats.md, Trust in a later set). */
 export interface CertifiedSets {
   readonly current: ValidatorSet;
   /** The next epoch's set, once a finalized closing block has decided it. */

@@ -3,8 +3,8 @@
  * proven, and a transaction takes effect as soon as it is submitted.
  */
 import { createHash } from "node:crypto";
-import { blsSigner } from "../../validator/crypto/bls.ts";
-import { ed25519Signer } from "../../validator/crypto/ed25519.ts";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { blsSigner } from "../../protocol/crypto/bls.ts";
 import type { ObjectKey } from "../kube/objects.ts";
 import type { OperatorKey, Validators, ValidatorTarget } from "../observe/validators.ts";
 import type { PublicKeys, Report, SetMember, ValidatorSet } from "../plan/snapshot.ts";

@@ -5,7 +5,7 @@ export interface Suite {
   /** Arguments for `npm`. */
   readonly npm: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** Duration on the reference machine (e2e/machine-speed.ts) without other load. */
+  /** Duration on the reference machine (lib/testing/machine-speed.ts) without other load. */
   readonly minutes: number;
   /** The suite only computes and measures no time: it runs beside the others, at the lowest priority. */
   readonly computes?: true;

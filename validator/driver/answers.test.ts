@@ -1,11 +1,11 @@
 /** A single peer's answer is believed only with its proof. */
 import { expect, test } from "vitest";
-import { encodeBlock, sealBlock } from "../codec/block.ts";
-import { decodeBlocks, encodeBlocks, type FetchBlocksReply } from "../codec/exchange.ts";
-import { decodeGossip } from "../codec/peer.ts";
-import { type Block, height, seatIndex, view } from "../consensus/types.ts";
-import { memberKeys } from "../crypto/bls.ts";
-import { assemble } from "../crypto/certificates.ts";
+import { encodeBlock, sealBlock } from "../../protocol/codec/block.ts";
+import { decodeBlocks, encodeBlocks, type FetchBlocksReply } from "../../protocol/codec/exchange.ts";
+import { decodeGossip } from "../../protocol/codec/peer.ts";
+import { type Block, height, seatIndex, view } from "../../protocol/consensus/types.ts";
+import { memberKeys } from "../../protocol/crypto/bls.ts";
+import { assemble } from "../../protocol/crypto/certificates.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Store } from "../storage/types.ts";
 import { accept, answering, everyone, expectSameRoots } from "./testing/settling.ts";

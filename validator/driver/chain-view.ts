@@ -1,9 +1,9 @@
 /** The part of the executed state that the driver reads between two blocks. */
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { totals } from "../consensus/power.ts";
-import { currencyByNumber } from "../ledger/currencies.ts";
-import type { SettlementLedger } from "../ledger/execute.ts";
-import { dayOf } from "../ledger/transfers.ts";
+import { totals } from "../../protocol/consensus/power.ts";
+import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
+import type { SettlementLedger } from "../../protocol/ledger/execute.ts";
+import { dayOf } from "../../protocol/ledger/transfers.ts";
 import type { AccountStates, Directory, DirectoryInstitution } from "./services.ts";
 
 export interface ChainView {

@@ -1,12 +1,12 @@
 /** Hands each final block to the log, to the rooms that wait for it, and to execution. */
-import type { Block, Certificate } from "../consensus/types.ts";
-import type { Proofs } from "./answers/proofs.ts";
-import type { Status } from "./answers/status.ts";
+import type { Block, Certificate } from "../../protocol/consensus/types.ts";
 import type { Checkpoints } from "./execution/checkpoints.ts";
 import type { Executor } from "./execution/executor.ts";
 import type { Shadow } from "./execution/shadow.ts";
-import type { Intake } from "./intake/intake.ts";
+import type { Intake } from "./mempool/intake.ts";
 import type { Common } from "./options.ts";
+import type { Proofs } from "./queries/proofs.ts";
+import type { Status } from "./queries/status.ts";
 
 export interface CommitsOptions extends Pick<Common, "store" | "state" | "observe">, Pick<Intake, "ordered"> {
   readonly checkpoints: Checkpoints;

@@ -1,7 +1,7 @@
 /** The one input queue of the pure core: takes an input, performs its effects in order, then takes the next. */
-import type { State } from "../consensus/state.ts";
-import { step } from "../consensus/step.ts";
-import type { Effect, Input } from "../consensus/types.ts";
+import type { State } from "../../protocol/consensus/state.ts";
+import { step } from "../../protocol/consensus/step.ts";
+import type { Effect, Input } from "../../protocol/consensus/types.ts";
 import type { Clock } from "./ports.ts";
 import type { Observer } from "./services.ts";
 import { createTimers, type Timers } from "./timers.ts";

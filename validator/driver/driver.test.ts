@@ -1,24 +1,24 @@
 import { describe, expect, test } from "vitest";
-import { buildBatch } from "../codec/batch.ts";
+import { buildBatch } from "../../protocol/codec/batch.ts";
 import {
   decodeBlocks,
   decodeCheckpointPart,
   encodeBatchPush,
   encodeBlocks,
   encodeCheckpointPart,
-} from "../codec/exchange.ts";
-import { checkMessage, messageKey } from "../codec/payment-message.ts";
-import type { Certificate } from "../consensus/types.ts";
-import { height } from "../consensus/types.ts";
-import { memberKeys } from "../crypto/bls.ts";
-import { verifyCertificate as verify } from "../crypto/certificates.ts";
-import { setOf } from "../ledger/handover.ts";
-import { exportedKeyBytes } from "../ledger/keys-check.ts";
-import { verifyProof } from "../ledger/proof.ts";
-import { decodeHandover } from "../ledger/proof-bytes.ts";
-import { receiptCode } from "../ledger/receipts.ts";
-import { keysPart } from "./answers/serving.ts";
+} from "../../protocol/codec/exchange.ts";
+import { checkMessage, messageKey } from "../../protocol/codec/payment-message.ts";
+import type { Certificate } from "../../protocol/consensus/types.ts";
+import { height } from "../../protocol/consensus/types.ts";
+import { memberKeys } from "../../protocol/crypto/bls.ts";
+import { verifyCertificate as verify } from "../../protocol/crypto/certificates.ts";
+import { setOf } from "../../protocol/ledger/handover.ts";
+import { exportedKeyBytes } from "../../protocol/ledger/keys-check.ts";
+import { verifyProof } from "../../protocol/ledger/proof.ts";
+import { decodeHandover } from "../../protocol/ledger/proof-bytes.ts";
+import { receiptCode } from "../../protocol/ledger/receipts.ts";
 import type { Reply } from "./ports.ts";
+import { keysPart } from "./queries/serving.ts";
 import type { MessageState, PaymentState, ProofResult } from "./services.ts";
 import { anchorOf } from "./testing/anchor.ts";
 import { accept, allSettled, answering, everyone, expectSameRoots, settle, submitted } from "./testing/settling.ts";

@@ -2,10 +2,9 @@
  * Runs one validator: feeds the core, performs its effects, and owns every timer and queue. It makes no decision about
  * the protocol. Clock, network and disk are ports, so that the simulator runs the same code.
  */
-import { createTurns } from "../../proto/turns.ts";
-import { toHex } from "../codec/bytes.ts";
+import { createTurns } from "../../lib/async/cooperative-scheduler.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
 import { createGate } from "../signing/gate.ts";
-import { type Answers, createAnswers } from "./answers/answers.ts";
 import { type CatchUp, createCatchUp } from "./catch-up/catch-up.ts";
 import { recoverCore } from "./catch-up/recovery.ts";
 import { createCommits } from "./commits.ts";
@@ -13,15 +12,16 @@ import { type CoreLoop, createCoreLoop } from "./core-loop.ts";
 import { createEffects } from "./effects.ts";
 import { createExecution, type Execution } from "./execution/execution.ts";
 import { createGuardedClock } from "./guarded-clock.ts";
-import { withHeld } from "./intake/batches.ts";
-import { createIntake, type Intake } from "./intake/intake.ts";
 import { defaultLimits } from "./limits.ts";
+import { withHeld } from "./mempool/batches.ts";
+import { createIntake, type Intake } from "./mempool/intake.ts";
 import { beginNextEpoch } from "./next-epoch.ts";
 import { createNoting } from "./noting.ts";
 import type { Common, DriverOptions } from "./options.ts";
 import { createPeers, type Peers } from "./peers.ts";
 import type { PeerName } from "./ports.ts";
 import { openPosition } from "./position.ts";
+import { type Answers, createAnswers } from "./queries/answers.ts";
 import type { ValidatorServices } from "./services.ts";
 import { createSigning } from "./signing/signing.ts";
 

@@ -1,12 +1,12 @@
 /** Dispatches the core's effects to the rooms that perform them. */
-import type { Effect } from "../consensus/types.ts";
-import type { Answers } from "./answers/answers.ts";
+import type { Effect } from "../../protocol/consensus/types.ts";
 import type { CatchUp } from "./catch-up/catch-up.ts";
 import type { Commits } from "./commits.ts";
 import type { CoreLoop } from "./core-loop.ts";
 import type { Execution } from "./execution/execution.ts";
-import type { Intake } from "./intake/intake.ts";
+import type { Intake } from "./mempool/intake.ts";
 import type { Common } from "./options.ts";
+import type { Answers } from "./queries/answers.ts";
 import type { Signing } from "./signing/signing.ts";
 
 export interface EffectsOptions

@@ -1,8 +1,8 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
-import { decodeGossip, encodeGossip } from "../codec/peer.ts";
-import { blsSigner } from "../crypto/bls.ts";
-import { ed25519Signer } from "../crypto/ed25519.ts";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { decodeGossip, encodeGossip } from "../../protocol/codec/peer.ts";
+import { blsSigner } from "../../protocol/crypto/bls.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Network, PeerAddress } from "./ports.ts";
 import { accept, everyone, expectSameRoots, settle, submitted } from "./testing/settling.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { buildBatch } from "../codec/batch.ts";
-import { encodeBatchPush } from "../codec/exchange.ts";
-import { checkMessage, messageHash, messageKey } from "../codec/payment-message.ts";
-import { outcomesOf } from "../ledger/rows.ts";
+import { buildBatch } from "../../protocol/codec/batch.ts";
+import { encodeBatchPush } from "../../protocol/codec/exchange.ts";
+import { checkMessage, messageHash, messageKey } from "../../protocol/codec/payment-message.ts";
+import { outcomesOf } from "../../protocol/ledger/rows.ts";
 import type { MessageState } from "./services.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
 

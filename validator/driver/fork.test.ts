@@ -4,14 +4,14 @@
  * finalize the view for one side while the other side continues a different chain.
  */
 import { expect, test } from "vitest";
-import { encodeBlock, sealBlock } from "../codec/block.ts";
-import { decodeBlocks, decodeFetchBlocks, encodeBlocks, encodeFetchBlocks } from "../codec/exchange.ts";
-import { decodeGossip, encodeGossip, type Gossip } from "../codec/peer.ts";
-import type { Ballot, Certificate, Digest, Proposal, Vote } from "../consensus/types.ts";
-import { height, seatIndex, zeroDigest } from "../consensus/types.ts";
-import { memberKeys } from "../crypto/bls.ts";
-import { assemble } from "../crypto/certificates.ts";
-import { signProposal } from "../crypto/proposals.ts";
+import { encodeBlock, sealBlock } from "../../protocol/codec/block.ts";
+import { decodeBlocks, decodeFetchBlocks, encodeBlocks, encodeFetchBlocks } from "../../protocol/codec/exchange.ts";
+import { decodeGossip, encodeGossip, type Gossip } from "../../protocol/codec/peer.ts";
+import type { Ballot, Certificate, Digest, Proposal, Vote } from "../../protocol/consensus/types.ts";
+import { height, seatIndex, zeroDigest } from "../../protocol/consensus/types.ts";
+import { memberKeys } from "../../protocol/crypto/bls.ts";
+import { assemble } from "../../protocol/crypto/certificates.ts";
+import { signProposal } from "../../protocol/crypto/proposals.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Network } from "./ports.ts";
 import { createSwarm } from "./testing/swarm.ts";

@@ -3,7 +3,7 @@
  * back: if every member's clock stood a day ahead for a moment, payments would count as expired for a day. So a jump
  * counts only once it has lasted. Until then the time goes on from before it, by the monotonic clock.
  */
-import type { Time } from "../consensus/types.ts";
+import type { Time } from "../../protocol/consensus/types.ts";
 import type { Clock } from "./ports.ts";
 import type { Observer } from "./services.ts";
 

@@ -1,5 +1,5 @@
-import { maxBatchPrivateBytes } from "../codec/batch.ts";
-import { maxPayload } from "../consensus/state.ts";
+import { maxBatchPrivateBytes } from "../../protocol/codec/batch.ts";
+import { maxPayload } from "../../protocol/consensus/state.ts";
 
 /**
  * Returns how many batches in no final block a member accepts from one other member. All members' batches together fit

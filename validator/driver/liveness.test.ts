@@ -1,6 +1,6 @@
 /** Payments go on whatever one member, a clock or a cut does. Where they can't, clients and probes are told. */
 import { expect, test } from "vitest";
-import { decodeGossip } from "../codec/peer.ts";
+import { decodeGossip } from "../../protocol/codec/peer.ts";
 import { indexFilling } from "../simulator/strategies/index-filling.ts";
 import { regionErasing } from "../simulator/strategies/region-erasing.ts";
 import { swarmWithLiar } from "./testing/lying.ts";

@@ -1,7 +1,7 @@
 /** Maps between the seats of an epoch's consensus and the peers of the network. */
-import { type Totals, totals } from "../consensus/power.ts";
-import type { EpochConfig, Member, SeatIndex } from "../consensus/types.ts";
-import { seatIndex } from "../consensus/types.ts";
+import { type Totals, totals } from "../../protocol/consensus/power.ts";
+import type { EpochConfig, Member, SeatIndex } from "../../protocol/consensus/types.ts";
+import { seatIndex } from "../../protocol/consensus/types.ts";
 import type { PeerName } from "./ports.ts";
 
 interface Seat {

@@ -1,13 +1,13 @@
 /** Moves to the next epoch: replaces the core and the members, and tells every room that counts by seats. */
-import { startEpoch } from "../consensus/step.ts";
-import type { Block, ExecutedState } from "../consensus/types.ts";
-import type { Answers } from "./answers/answers.ts";
+import { startEpoch } from "../../protocol/consensus/step.ts";
+import type { Block, ExecutedState } from "../../protocol/consensus/types.ts";
 import { carryOver, hasRecord, recoverCore } from "./catch-up/recovery.ts";
 import type { Execution } from "./execution/execution.ts";
-import { withHeld } from "./intake/batches.ts";
-import type { Intake } from "./intake/intake.ts";
+import { withHeld } from "./mempool/batches.ts";
+import type { Intake } from "./mempool/intake.ts";
 import type { Common } from "./options.ts";
 import type { Peers } from "./peers.ts";
+import type { Answers } from "./queries/answers.ts";
 import type { Signing } from "./signing/signing.ts";
 
 export interface NextEpochOptions

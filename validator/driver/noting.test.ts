@@ -1,14 +1,14 @@
 /** What an auditor finds in a trail: the payments of a batch, and every message that a vote relied on. */
 import { expect, test } from "vitest";
-import { factsOf } from "../../audit/facts.ts";
-import { type AuditRecord, actOf } from "../../audit/record.ts";
-import { readRecords } from "../../audit/verify.ts";
-import { buildBatch } from "../codec/batch.ts";
-import { toHex } from "../codec/bytes.ts";
-import { strideOf } from "../codec/payment-message.ts";
-import { decodeGossip } from "../codec/peer.ts";
-import { samplePayments, sampleSheet } from "../codec/testing/samples.ts";
-import { type Certificate, epoch, seatIndex, view, zeroDigest } from "../consensus/types.ts";
+import { factsOf } from "../../protocol/audit/facts.ts";
+import { type AuditRecord, actOf } from "../../protocol/audit/record.ts";
+import { readRecords } from "../../protocol/audit/verify.ts";
+import { buildBatch } from "../../protocol/codec/batch.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
+import { strideOf } from "../../protocol/codec/payment-message.ts";
+import { decodeGossip } from "../../protocol/codec/peer.ts";
+import { samplePayments, sampleSheet } from "../../protocol/codec/testing/samples.ts";
+import { type Certificate, epoch, seatIndex, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createNoting, type NotingOptions } from "./noting.ts";
 import { createSwarm } from "./testing/swarm.ts";
 

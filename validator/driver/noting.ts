@@ -1,18 +1,18 @@
 /**
- * Writes this validator's audit trail (docs/audit.md): every consensus message sent or received, the payments of its
+ * Writes this validator's audit trail (docs/operations/audit.md): every consensus message sent or received, the payments of its
  * own batches, and governance changes. A message is noted before it is acted on, so the note is durable with the vote
  * that relies on it. No peer can fill the trail: of each member and view it has the first messages unless they are
  * large, and others only if the core heeds them; the rest are counted.
  */
-import type { AuditRecord } from "../../audit/record.ts";
-import { actRecord } from "../../audit/record.ts";
-import type { Batch } from "../codec/batch.ts";
-import { copyWords, toHex, viewOf } from "../codec/bytes.ts";
-import { messageHeaderLength, strideOf } from "../codec/payment-message.ts";
-import { encodeGossip, type Gossip } from "../codec/peer.ts";
-import { earlyViews, lateViews, type State } from "../consensus/state.ts";
-import type { Block, Certificate } from "../consensus/types.ts";
-import type { ExecutedBlock } from "../ledger/types.ts";
+import type { AuditRecord } from "../../protocol/audit/record.ts";
+import { actRecord } from "../../protocol/audit/record.ts";
+import type { Batch } from "../../protocol/codec/batch.ts";
+import { copyWords, toHex, viewOf } from "../../protocol/codec/bytes.ts";
+import { messageHeaderLength, strideOf } from "../../protocol/codec/payment-message.ts";
+import { encodeGossip, type Gossip } from "../../protocol/codec/peer.ts";
+import { earlyViews, lateViews, type State } from "../../protocol/consensus/state.ts";
+import type { Block, Certificate } from "../../protocol/consensus/types.ts";
+import type { ExecutedBlock } from "../../protocol/ledger/types.ts";
 import type { Gate } from "../signing/gate.ts";
 import type { Store } from "../storage/types.ts";
 import type { Membership } from "./membership.ts";

@@ -1,8 +1,8 @@
 /** The driver's options, and what its rooms have in common. */
-import type { InTurns } from "../../proto/turns.ts";
-import type { State } from "../consensus/state.ts";
-import type { Parameters, SeatIndex } from "../consensus/types.ts";
-import type { Signers } from "../crypto/certificates.ts";
+import type { InTurns } from "../../lib/async/cooperative-scheduler.ts";
+import type { State } from "../../protocol/consensus/state.ts";
+import type { Parameters, SeatIndex } from "../../protocol/consensus/types.ts";
+import type { Signers } from "../../protocol/crypto/certificates.ts";
 import type { createGate, Gate } from "../signing/gate.ts";
 import type { StorageFault, Store } from "../storage/types.ts";
 import type { CoreLoop } from "./core-loop.ts";
@@ -19,14 +19,14 @@ export interface DriverOptions {
   readonly store: Store;
   readonly chain: Chain;
   readonly signers: Signers;
-  /** Creates the gate that every signature must pass (docs/signing.md); absent: the real one. */
+  /** Creates the gate that every signature must pass (docs/internals/double-sign-protection.md); absent: the real one. */
   readonly createGate?: typeof createGate;
   /** The network's name of an ed25519 public key (hexadecimal). */
   readonly peerName: (peerKey: string) => PeerName;
   /** Returns the addresses to dial for the seat or learner of this name; empty if that one dials this process. */
   readonly addressesOf: (id: string) => readonly string[];
   readonly limits?: Partial<Limits>;
-  /** Local parameters (docs/parameters.md) that override the chain's on this validator. */
+  /** Local parameters (docs/reference/parameters.md) that override the chain's on this validator. */
   readonly parameters?: Partial<Parameters>;
   /** Protocol version to try beside the one in force while this process has no vote. */
   readonly rehearseProtocol?: number | undefined;

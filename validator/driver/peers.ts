@@ -1,10 +1,10 @@
 /** Dials members and learners, and reports their connections to the other rooms. */
-import type { SeatIndex } from "../consensus/types.ts";
-import type { Learner } from "../ledger/chain-state.ts";
-import type { Status } from "./answers/status.ts";
+import type { SeatIndex } from "../../protocol/consensus/types.ts";
+import type { Learner } from "../../protocol/ledger/chain-state.ts";
 import type { Membership } from "./membership.ts";
 import type { Common } from "./options.ts";
 import type { Network, PeerAddress, PeerName } from "./ports.ts";
+import type { Status } from "./queries/status.ts";
 
 export interface PeersOptions extends Pick<Common, "membership" | "peerName" | "addressesOf" | "observe" | "feed"> {
   readonly network: Pick<Network, "setPeers" | "onPeer" | "onRoundTrip">;

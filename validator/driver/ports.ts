@@ -2,7 +2,7 @@
  * The driver's interfaces to the outside world. `network/`, `storage/` and the system clock implement them; the
  * simulator has the only other implementation.
  */
-import type { Time } from "../consensus/types.ts";
+import type { Time } from "../../protocol/consensus/types.ts";
 
 export interface Clock {
   now(): Time;
@@ -17,7 +17,7 @@ export interface Clock {
 /** A libp2p peer id in text form; members' ids derive from their `peerKey`. */
 export type PeerName = string;
 
-/** A request-response protocol between members. Payloads are the messages of `proto/validator/v1/peer.proto`. */
+/** A request-response protocol between members. Payloads are the messages of `protocol/proto/validator/v1/peer.proto`. */
 export type StreamProtocol = "batch" | "fetch-batches" | "fetch-blocks" | "fetch-checkpoint" | "fetch-signed";
 
 export interface PeerAddress {

@@ -1,7 +1,7 @@
 /** This validator's position on the chain: the executed ledger and the current epoch. All rooms read it. */
-import { type Block, digest } from "../consensus/types.ts";
-import { type MemberKeys, memberKeys } from "../crypto/bls.ts";
-import type { SettlementLedger } from "../ledger/execute.ts";
+import { type Block, digest } from "../../protocol/consensus/types.ts";
+import { type MemberKeys, memberKeys } from "../../protocol/crypto/bls.ts";
+import type { SettlementLedger } from "../../protocol/ledger/execute.ts";
 import { type ChainView, chainViewOf } from "./chain-view.ts";
 import { ledgerFromCheckpoint, ledgerFromGenesis } from "./execution/ledger-port.ts";
 import { type Membership, membershipOf } from "./membership.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { parseBatch } from "../codec/batch.ts";
-import { leastNotice } from "../ledger/govern.ts";
-import type { RuleBook } from "../ledger/rules.ts";
-import { rulesOfOne, rulesOfTwo } from "../ledger/testing/chain.ts";
+import { parseBatch } from "../../protocol/codec/batch.ts";
+import { leastNotice } from "../../protocol/ledger/govern.ts";
+import type { RuleBook } from "../../protocol/ledger/rules.ts";
+import { rulesOfOne, rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
 import { accept, allSettled, expectSameRoots, settle } from "./testing/settling.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
 

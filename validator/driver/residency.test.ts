@@ -1,10 +1,10 @@
 /** Private payloads while the members of their zone change: two members may disagree about who is in it. */
 import { expect, test } from "vitest";
-import { toHex } from "../codec/bytes.ts";
-import { decodeBatches, decodeBatchPush, encodeBatches, encodeBatchPush } from "../codec/exchange.ts";
-import { messageHash, messageKey } from "../codec/payment-message.ts";
-import { decodeGossip } from "../codec/peer.ts";
-import { zeroDigest } from "../consensus/types.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
+import { decodeBatches, decodeBatchPush, encodeBatches, encodeBatchPush } from "../../protocol/codec/exchange.ts";
+import { messageHash, messageKey } from "../../protocol/codec/payment-message.ts";
+import { decodeGossip } from "../../protocol/codec/peer.ts";
+import { zeroDigest } from "../../protocol/consensus/types.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Network, StreamProtocol } from "./ports.ts";
 import { accept, allSettled, everyone, expectSameRoots } from "./testing/settling.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { decodeFetchBlocks, encodeBatchPush, encodeFetchBlocks } from "../codec/exchange.ts";
-import type { Digest } from "../consensus/types.ts";
+import { decodeFetchBlocks, encodeBatchPush, encodeFetchBlocks } from "../../protocol/codec/exchange.ts";
+import type { Digest } from "../../protocol/consensus/types.ts";
 import { accept, everyone } from "./testing/settling.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
 

@@ -4,7 +4,7 @@
  */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
-import { decodeCheckpointPart, encodeCheckpointPart } from "../codec/exchange.ts";
+import { decodeCheckpointPart, encodeCheckpointPart } from "../../protocol/codec/exchange.ts";
 import { handoversIn } from "./catch-up/handover-transfer.ts";
 import type { Network } from "./ports.ts";
 import { accept } from "./testing/settling.ts";

@@ -12,14 +12,14 @@ import type {
   NullifyReason,
   Observation,
   VoteKind,
-} from "../consensus/types.ts";
-import type { FinalityProof } from "../ledger/proof-finality.ts";
-import type { CertifiedComponents } from "../ledger/proof-report.ts";
-import type { MessageOutcome } from "../ledger/types.ts";
+} from "../../protocol/consensus/types.ts";
+import type { FinalityProof } from "../../protocol/ledger/proof-finality.ts";
+import type { CertifiedComponents } from "../../protocol/ledger/proof-report.ts";
+import type { MessageOutcome } from "../../protocol/ledger/types.ts";
 import type { Against, Statement } from "../signing/record.ts";
 import type { Rehearsed } from "./execution/rehearsal.ts";
 import type { ShadowState } from "./execution/shadow.ts";
-import type { Overloaded, SubmitResult } from "./intake/submit-result.ts";
+import type { Overloaded, SubmitResult } from "./mempool/submit-result.ts";
 import type { PeerName } from "./ports.ts";
 import type { GovernanceResult } from "./signing/governance.ts";
 
@@ -217,7 +217,7 @@ export interface GovernanceOutcome {
 
 /**
  * Everything that this validator can prove of the chain, each part in the bytes that the proof's verifier reads
- * (docs/formats.md, Chain report).
+ * (docs/reference/formats.md, Chain report).
  */
 export interface ChainReport {
   /** The newest header that a finalization of its own block made final; undefined if there was none since the start. */
@@ -281,7 +281,7 @@ export class NotKept extends RangeError {
 /** A running validator as its RPC services see it. */
 export interface ValidatorServices {
   /**
-   * Takes a signed payment message (`docs/formats.md`). The callee keeps the arrays. `traceparent` (W3C, "" if not
+   * Takes a signed payment message (`docs/reference/formats.md`). The callee keeps the arrays. `traceparent` (W3C, "" if not
    * traced) comes back in `batch-sealed`, for spans.
    */
   submit(message: Uint8Array, privatePayload: Uint8Array | undefined, traceparent: string): Promise<SubmitResult>;

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { buildBatch } from "../codec/batch.ts";
-import { encodeBatchPush } from "../codec/exchange.ts";
-import { checkMessage, messageHash, messageKey, ofMany, readRecord } from "../codec/payment-message.ts";
-import { decodePrivatePayload } from "../codec/private-payload.ts";
-import { readRow, rowName } from "../codec/sheet.ts";
-import { receiptCode } from "../ledger/receipts.ts";
-import { sheet } from "../ledger/testing/chain.ts";
+import { buildBatch } from "../../protocol/codec/batch.ts";
+import { encodeBatchPush } from "../../protocol/codec/exchange.ts";
+import { checkMessage, messageHash, messageKey, ofMany, readRecord } from "../../protocol/codec/payment-message.ts";
+import { decodePrivatePayload } from "../../protocol/codec/private-payload.ts";
+import { readRow, rowName } from "../../protocol/codec/sheet.ts";
+import { receiptCode } from "../../protocol/ledger/receipts.ts";
+import { sheet } from "../../protocol/ledger/testing/chain.ts";
 import type { SubmitResult } from "./services.ts";
 import type { MessageOptions } from "./testing/messages.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";

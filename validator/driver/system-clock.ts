@@ -1,6 +1,6 @@
 /** Implements the `Clock` port with the machine's own clocks. */
 import { uptime } from "node:os";
-import { afterReading } from "../../proto/deadline.ts";
+import { afterReading } from "../../lib/async/deadline.ts";
 import type { Clock } from "./ports.ts";
 
 export function createSystemClock(): Clock {

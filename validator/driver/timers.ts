@@ -1,5 +1,5 @@
 /** The core's timers on the clock port. Setting a timer again replaces it. */
-import type { Timer, View } from "../consensus/types.ts";
+import type { Timer, View } from "../../protocol/consensus/types.ts";
 import type { Clock } from "./ports.ts";
 
 export interface Timers {

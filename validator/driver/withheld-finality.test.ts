@@ -4,9 +4,9 @@
  * whole.
  */
 import { expect, test } from "vitest";
-import type { Gossip } from "../codec/peer.ts";
-import { leader } from "../consensus/leader.ts";
-import { type VoteKind, view, zeroDigest } from "../consensus/types.ts";
+import type { Gossip } from "../../protocol/codec/peer.ts";
+import { leader } from "../../protocol/consensus/leader.ts";
+import { type VoteKind, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createArena } from "../simulator/mutants/arena.ts";
 import { createPuppet } from "../simulator/mutants/puppet.ts";
 

@@ -2,7 +2,7 @@ import dns from "node:dns";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { sha256 } from "../crypto/hash.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { Reply } from "../driver/ports.ts";
 import { createFrameReader } from "./frames.ts";
 import type { RunningNetwork as Host } from "./host.ts";

@@ -2,7 +2,7 @@
 import { generateKeyPairFromSeed } from "@libp2p/crypto/keys";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { multiaddr } from "@multiformats/multiaddr";
-import { deadline } from "../../proto/deadline.ts";
+import { deadline } from "../../lib/async/deadline.ts";
 import type { Network, PeerName } from "../driver/ports.ts";
 import { createAdmission } from "./admission.ts";
 import { createAuthors } from "./authors.ts";

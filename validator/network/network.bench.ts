@@ -7,7 +7,7 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { loadavg } from "node:os";
 import { performance } from "node:perf_hooks";
-import { sha256 } from "../crypto/hash.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { PeerAddress } from "../driver/ports.ts";
 import { createNetwork } from "./host.ts";
 

@@ -4,7 +4,7 @@ import { type Identify, identify } from "@libp2p/identify";
 import type { PrivateKey } from "@libp2p/interface";
 import { tcp } from "@libp2p/tcp";
 import { createLibp2p, type Libp2p } from "libp2p";
-import { lookup } from "../../proto/lookup.ts";
+import { lookup } from "../../lib/net/lookup.ts";
 import type { PeerName } from "../driver/ports.ts";
 import type { Authors } from "./authors.ts";
 import { gossipService } from "./gossip.ts";

@@ -2,8 +2,8 @@
  * Seals gossip with a key of its sender: key id 8 ‖ counter 8 ‖ ciphertext ‖ tag 16. A process draws its key at boot
  * and sends it to allowed peers over their authenticated streams; see `docs/decisions/network-sender-keys.md`.
  */
-import { createSealer, keyLength, open, overhead, type Sealer } from "../crypto/aead.ts";
-import { randomBytes, sha256 } from "../crypto/hash.ts";
+import { createSealer, keyLength, open, overhead, type Sealer } from "../../protocol/crypto/aead.ts";
+import { randomBytes, sha256 } from "../../protocol/crypto/hash.ts";
 import type { PeerName } from "../driver/ports.ts";
 
 const keyIdLength = 8;

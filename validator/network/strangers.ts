@@ -6,7 +6,7 @@ import type { PrivateKey } from "@libp2p/interface";
 import { tcp } from "@libp2p/tcp";
 import { multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p } from "libp2p";
-import { deadline } from "../../proto/deadline.ts";
+import { deadline } from "../../lib/async/deadline.ts";
 import type { Network } from "../driver/ports.ts";
 import type { NetworkLimits } from "./limits.ts";
 import { muxer } from "./muxing.ts";

@@ -4,7 +4,7 @@
  */
 import { performance } from "node:perf_hooks";
 import type { Stream } from "@libp2p/interface";
-import { afterReading } from "../../proto/deadline.ts";
+import { afterReading } from "../../lib/async/deadline.ts";
 import type { Reply, RequestFailure, StreamProtocol } from "../driver/ports.ts";
 import type { Frame, FrameKind } from "./frames.ts";
 import { createLane, type Lane } from "./lane.ts";

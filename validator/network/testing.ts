@@ -6,7 +6,7 @@ import { tcp } from "@libp2p/tcp";
 import { yamux } from "@libp2p/yamux";
 import { multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p, type Libp2p } from "libp2p";
-import { sha256 } from "../crypto/hash.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { PeerAddress, PeerEvent, PeerName } from "../driver/ports.ts";
 import { createNetwork, type NetworkOptions, type RunningNetwork } from "./host.ts";
 import type { NetworkLimits } from "./limits.ts";

@@ -99,8 +99,8 @@ test("whoever submits a governance transaction to a full pool is told to try aga
   expect([error.code, error.metadata.get("retry-after-ms")]).toEqual([Code.ResourceExhausted, "1000"]);
 });
 
-test("a transaction can be handed in with curl, at the address that docs/governance.md names", async () => {
-  const page = readFileSync(join(import.meta.dirname, "../../docs/governance.md"), "utf8");
+test("a transaction can be handed in with curl, at the address that docs/operations/governance.md names", async () => {
+  const page = readFileSync(join(import.meta.dirname, "../../docs/operations/governance.md"), "utf8");
   const [path = ""] = /\/validator\.v1\.\w+\/\w+/.exec(page) ?? [];
   const server = await serve(scriptedHost(scriptedServices().services));
   open.push(server);

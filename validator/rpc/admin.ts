@@ -1,8 +1,8 @@
-/** The admin service for operators and tools (proto/validator/v1/validator.proto). */
+/** The admin service for operators and tools (protocol/proto/validator/v1/validator.proto). */
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
-import { AdminService } from "../../proto/validator/v1/validator_pb.js";
-import { challengeLength } from "../crypto/challenge.ts";
-import { ruleBook } from "../ledger/rules.ts";
+import { challengeLength } from "../../protocol/crypto/challenge.ts";
+import { ruleBook } from "../../protocol/ledger/rules.ts";
+import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { callerKey, mayOperate } from "./caller.ts";
 import type { Calls } from "./calls.ts";
 import { chainReportMessage, statusMessage } from "./convert.ts";

@@ -1,8 +1,8 @@
 /** Notes administrators' calls in the audit trail: who called, what, and the result. */
 import type { HandlerContext } from "@connectrpc/connect";
-import type { Act } from "../../audit/record.ts";
-import { toHex } from "../codec/bytes.ts";
-import { sha256 } from "../crypto/hash.ts";
+import type { Act } from "../../protocol/audit/record.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
 import { callerKey } from "./caller.ts";
 
 type Facts = (request: object) => Omit<Act, "act"> | undefined;

@@ -2,11 +2,11 @@
 import { constants } from "node:http2";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter } from "@connectrpc/connect";
-import { createPatience } from "../../proto/patience.ts";
-import { AdminService, type CheckpointPartSchema } from "../../proto/validator/v1/validator_pb.js";
-import { encodeBlock } from "../codec/block.ts";
-import { encodeCertificate } from "../codec/certificate.ts";
-import { height as toHeight } from "../consensus/types.ts";
+import { createPatience } from "../../lib/async/transfer-deadline.ts";
+import { encodeBlock } from "../../protocol/codec/block.ts";
+import { encodeCertificate } from "../../protocol/codec/certificate.ts";
+import { height as toHeight } from "../../protocol/consensus/types.ts";
+import { AdminService, type CheckpointPartSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { BackupPart } from "../driver/services.ts";
 import { callerKey, mayOperate } from "./caller.ts";
 import type { Calls } from "./calls.ts";

@@ -1,5 +1,5 @@
 /** Bounds the memory that requests hold from their first byte to their answer, in total and for each caller. */
-import { createShares } from "../../proto/shares.ts";
+import { createShares } from "../../lib/async/quota.ts";
 
 /** The memory of one request. */
 export interface Lease {

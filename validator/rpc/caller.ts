@@ -1,4 +1,4 @@
-/** Identifies callers and their rights by the client certificate and chain state (docs/trust.md). */
+/** Identifies callers and their rights by the client certificate and chain state (docs/operations/trust.md). */
 import { X509Certificate } from "node:crypto";
 import type { Http2Session } from "node:http2";
 import type { TLSSocket } from "node:tls";

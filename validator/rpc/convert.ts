@@ -1,5 +1,9 @@
 /** Converts the driver's values to protobuf messages. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { encodeHeader } from "../../protocol/codec/block.ts";
+import { encodeCertificate } from "../../protocol/codec/certificate.ts";
+import type { Digest } from "../../protocol/consensus/types.ts";
+import type { MessageOutcome } from "../../protocol/ledger/types.ts";
 import {
   type GetAccountsResponseSchema,
   type GetChainReportResponseSchema,
@@ -9,10 +13,7 @@ import {
   type GetStatusResponseSchema,
   type MessageOutcomeSchema,
   GetMessageResponse_State as State,
-} from "../../proto/validator/v1/validator_pb.js";
-import { encodeHeader } from "../codec/block.ts";
-import { encodeCertificate } from "../codec/certificate.ts";
-import type { Digest } from "../consensus/types.ts";
+} from "../../protocol/proto/validator/v1/validator_pb.js";
 import type {
   AccountStates,
   ChainReport,
@@ -21,7 +22,6 @@ import type {
   PaymentState,
   ValidatorStatus,
 } from "../driver/services.ts";
-import type { MessageOutcome } from "../ledger/types.ts";
 
 export function bytesOf(digest: Digest): Uint8Array {
   return Buffer.from(digest, "hex");

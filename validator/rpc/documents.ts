@@ -6,9 +6,9 @@ import { metricsDocument } from "./metrics-table.ts";
 /** Returns each page's path from the repository's root, and its text. */
 export function rpcDocuments(): readonly { readonly path: string; readonly content: string }[] {
   return [
-    { path: "docs/metrics.md", content: metricsDocument() },
-    { path: "docs/log-events.md", content: logEventsDocument() },
-    { path: "docs/configuration.md", content: configurationDocument() },
+    { path: "docs/reference/metrics.md", content: metricsDocument() },
+    { path: "docs/reference/log-events.md", content: logEventsDocument() },
+    { path: "docs/reference/configuration.md", content: configurationDocument() },
   ];
 }
 

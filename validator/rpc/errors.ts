@@ -1,6 +1,6 @@
 /** The errors that callers see. Retry advice is in `google.rpc.RetryInfo` and in the header `retry-after-ms`. */
 import { Code, ConnectError } from "@connectrpc/connect";
-import { RetryInfoSchema } from "../../proto/google/rpc/error_details_pb.js";
+import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
 
 /** Tells the caller to retry: RESOURCE_EXHAUSTED at a bound, UNAVAILABLE if this validator cannot serve now. */
 export function retryLater(

@@ -2,10 +2,10 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { monitorEventLoopDelay } from "node:perf_hooks";
-import { inOrder } from "../../proto/pipelining.ts";
-import { affordable, rationed } from "../../proto/scrapes.ts";
-import { boundProbes } from "../../proto/server-connections.ts";
-import { finalityDocument } from "../ledger/proof-finality.ts";
+import { inOrder } from "../../lib/net/pipelining.ts";
+import { affordable, rationed } from "../../lib/net/scrapes.ts";
+import { boundProbes } from "../../lib/net/server-connections.ts";
+import { finalityDocument } from "../../protocol/ledger/proof-finality.ts";
 import { type Host, withoutChain } from "./host.ts";
 import type { Metrics } from "./metrics.ts";
 import { createLine } from "./places.ts";

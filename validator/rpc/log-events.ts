@@ -1,5 +1,5 @@
 /**
- * Every line that a validator can log, in one table from which `docs/log-events.md` is generated. Only the fields named
+ * Every line that a validator can log, in one table from which `docs/reference/log-events.md` is generated. Only the fields named
  * here are written: numbers, booleans or short words of our own. So no payload, key or customer's name can reach a log
  * through them.
  */
@@ -199,7 +199,7 @@ export const logEvents = {
 
 export type LogEventName = keyof typeof logEvents;
 
-/** Returns the page `docs/log-events.md`. */
+/** Returns the page `docs/reference/log-events.md`. */
 export function logEventsDocument(): string {
   const rows = Object.entries<LogEventRow>(logEvents).map(
     ([name, row]) =>

@@ -1,6 +1,6 @@
 /** Outcomes of other members' views, as this validator can tell them. */
 import { describe, expect, test } from "vitest";
-import { seatIndex, type VoteKind, view as viewOf, zeroDigest } from "../consensus/types.ts";
+import { seatIndex, type VoteKind, view as viewOf, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { DriverEvent } from "../driver/services.ts";
 import { createMemberViews, judgedAfter } from "./member-views.ts";
 

@@ -1,5 +1,5 @@
 /**
- * Every metric of a validator, in one table from which the prom-client objects (`metrics.ts`) and `docs/metrics.md` are
+ * Every metric of a validator, in one table from which the prom-client objects (`metrics.ts`) and `docs/reference/metrics.md` are
  * made. Default process metrics (`process_*`, `nodejs_*`) come from prom-client.
  */
 
@@ -385,7 +385,7 @@ export const metricTable = {
 
 export type MetricName = keyof typeof metricTable;
 
-/** Returns the page `docs/metrics.md`. */
+/** Returns the page `docs/reference/metrics.md`. */
 export function metricsDocument(): string {
   const rows = Object.entries<MetricRow>(metricTable).map(
     ([name, row]) => `| \`${name}\` | ${row.type} | ${labelText(row)} | ${row.unit} | ${row.owner} | ${row.help} |`,

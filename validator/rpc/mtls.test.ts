@@ -5,13 +5,13 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import * as x509 from "@peculiar/x509";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Authority, type Issued, issue, makeAuthority, revoke } from "../../proto/testing/certificates.ts";
+import { type Authority, type Issued, issue, makeAuthority, revoke } from "../../lib/testing/certificates.ts";
 import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
   type WatchSettlementsRequest,
   WatchSettlementsRequestSchema,
-} from "../../proto/validator/v1/validator_pb.js";
+} from "../../protocol/proto/validator/v1/validator_pb.js";
 import { subjectOf } from "./caller.ts";
 import { allInstitutions } from "./settlement.ts";
 import {

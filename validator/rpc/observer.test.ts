@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { afterEach, describe, expect, test } from "vitest";
-import { digest, epoch, height, seatIndex, view, zeroDigest } from "../consensus/types.ts";
+import { digest, epoch, height, seatIndex, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { DriverEvent } from "../driver/services.ts";
 import { rpcDocuments } from "./documents.ts";
 import { type HealthServer, startHealthServer } from "./health.ts";

@@ -1,5 +1,5 @@
 /** Passes every event of the driver to the metrics, the log and the settlement statistics. */
-import type { VoteKind } from "../consensus/types.ts";
+import type { VoteKind } from "../../protocol/consensus/types.ts";
 import type { DriverEvent, Observer } from "../driver/services.ts";
 import { describe } from "../signing/record.ts";
 import type { Recovered, Store } from "../storage/types.ts";

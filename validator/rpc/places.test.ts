@@ -5,7 +5,7 @@ import { buffer } from "node:stream/consumers";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
 import { afterEach, expect, test, vi } from "vitest";
-import { GetPrivateRequestSchema } from "../../proto/validator/v1/validator_pb.js";
+import { GetPrivateRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { BackupPart } from "../driver/services.ts";
 import { startHealthServer } from "./health.ts";
 import { createMetrics } from "./metrics.ts";

@@ -5,7 +5,7 @@
 import type { EventEmitter } from "node:events";
 import type { ServerHttp2Stream } from "node:http2";
 import { Code, createContextKey, type HandlerContext } from "@connectrpc/connect";
-import { createShares } from "../../proto/shares.ts";
+import { createShares } from "../../lib/async/quota.ts";
 import { type Caller, callerKey } from "./caller.ts";
 import { callerGone, retryLater } from "./errors.ts";
 
@@ -50,7 +50,7 @@ export interface Line<Who> {
   readonly enter: (who: Who, call: EventEmitter) => Promise<() => void>;
 }
 
-/** Creates `most` places, of which one party may have `ofOne` while there is no other (`proto/shares.ts`). */
+/** Creates `most` places, of which one party may have `ofOne` while there is no other (`lib/async/quota.ts`). */
 export function createLine<Who>(most: number, ofOne: number): Line<Who> {
   const shares = createShares<Who>(most, ofOne);
   const waiting = new Set<{ readonly who: Who; readonly go: () => void }>();

@@ -19,8 +19,8 @@ import {
 } from "@connectrpc/connect";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import { universalRequestFromNodeRequest, universalResponseToNodeResponse } from "@connectrpc/connect-node";
-import { revokedBy, trustedBy } from "../../proto/revocation.ts";
-import { boundConnections } from "../../proto/server-connections.ts";
+import { revokedBy, trustedBy } from "../../lib/net/revocation.ts";
+import { boundConnections } from "../../lib/net/server-connections.ts";
 import { isLoopback } from "../config.ts";
 import { createBudget, type Lease } from "./budget.ts";
 import { type Caller, callerKey, callerOf, certificateOf } from "./caller.ts";

@@ -1,11 +1,11 @@
 import { connect } from "node:http2";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { afterEach, describe, expect, test } from "vitest";
-import { RetryInfoSchema } from "../../proto/google/rpc/error_details_pb.js";
+import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
 import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
-} from "../../proto/validator/v1/validator_pb.js";
+} from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Metrics } from "./metrics.ts";
 import { allInstitutions, largestMessage } from "./settlement.ts";
 import {

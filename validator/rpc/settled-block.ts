@@ -4,12 +4,12 @@
  */
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
-import { MessageOutcomeSchema, SettledBlockSchema } from "../../proto/validator/v1/validator_pb.js";
-import { copyWords, viewOf } from "../codec/bytes.ts";
-import { ofMany } from "../codec/payment-message.ts";
+import { copyWords, viewOf } from "../../protocol/codec/bytes.ts";
+import { ofMany } from "../../protocol/codec/payment-message.ts";
+import { isOpen, outcomeOffset, outcomesOf, rowOutcomeLength, saysNothing } from "../../protocol/ledger/rows.ts";
+import type { MessageOutcome } from "../../protocol/ledger/types.ts";
+import { MessageOutcomeSchema, SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { SettledBlock } from "../driver/services.ts";
-import { isOpen, outcomeOffset, outcomesOf, rowOutcomeLength, saysNothing } from "../ledger/rows.ts";
-import type { MessageOutcome } from "../ledger/types.ts";
 import { bytesOf, outcomeMessage } from "./convert.ts";
 
 /**

@@ -1,12 +1,6 @@
-/** The settlement service for gateways and institutions (proto/validator/v1/validator.proto). */
+/** The settlement service for gateways and institutions (protocol/proto/validator/v1/validator.proto). */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
-import {
-  SubmitResponse_Outcome as Outcome,
-  SettlementService,
-  GetMessageResponse_State as State,
-  type SubmitResponseSchema,
-} from "../../proto/validator/v1/validator_pb.js";
 import {
   creditSheet,
   maxMessagePayments,
@@ -15,9 +9,16 @@ import {
   type PaymentMessage,
   parseMessage,
   recordLength,
-} from "../codec/payment-message.ts";
-import { institutionsOf } from "../codec/sheet.ts";
-import { height as toHeight } from "../consensus/types.ts";
+} from "../../protocol/codec/payment-message.ts";
+import { institutionsOf } from "../../protocol/codec/sheet.ts";
+import { height as toHeight } from "../../protocol/consensus/types.ts";
+import { outcomeOfRow } from "../../protocol/ledger/rows.ts";
+import {
+  SubmitResponse_Outcome as Outcome,
+  SettlementService,
+  GetMessageResponse_State as State,
+  type SubmitResponseSchema,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
 import {
   type MessageState,
   NotKept,
@@ -26,7 +27,6 @@ import {
   type SubmitResult,
   type ValidatorServices,
 } from "../driver/services.ts";
-import { outcomeOfRow } from "../ledger/rows.ts";
 import { callerKey, mayActFor, mayOperate } from "./caller.ts";
 import type { Calls } from "./calls.ts";
 import { accountsMessage, directoryMessage, messageStateMessage, paymentStateMessage } from "./convert.ts";
@@ -49,7 +49,7 @@ export interface SettlementOptions {
   readonly gateways: readonly string[];
 }
 
-/** Largest payment message in bytes (`docs/formats.md`). */
+/** Largest payment message in bytes (`docs/reference/formats.md`). */
 export const largestMessage = messageHeaderLength + maxMessagePayments * recordLength;
 /** Largest answer with private payloads in bytes, unless a single one is larger. */
 const mostPrivate = 4 << 20;

@@ -1,10 +1,10 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, createClient } from "@connectrpc/connect";
 import { expect, onTestFinished, test } from "vitest";
-import { createSession } from "../../proto/session.ts";
-import { SettlementService, SubmitRequestSchema } from "../../proto/validator/v1/validator_pb.js";
-import { validatorTransport } from "../../proto/validator-transport.ts";
-import { messageHeaderLength } from "../codec/payment-message.ts";
+import { createSession } from "../../lib/net/session.ts";
+import { validatorTransport } from "../../lib/net/validator-transport.ts";
+import { messageHeaderLength } from "../../protocol/codec/payment-message.ts";
+import { SettlementService, SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { createMetrics } from "./metrics.ts";
 import { shedSubmission } from "./shedding.ts";
 import {

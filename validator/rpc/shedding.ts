@@ -3,8 +3,8 @@
  * most files, and to keep, join and decode them all would take a tenth of the time in which payments could settle.
  */
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
-import { SubmitRequestSchema } from "../../proto/validator/v1/validator_pb.js";
-import { creditSheet, type MessageHeader, parseHeader } from "../codec/payment-message.ts";
+import { creditSheet, type MessageHeader, parseHeader } from "../../protocol/codec/payment-message.ts";
+import { SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type Caller, mayActFor, mayOperate } from "./caller.ts";
 import { queueFull } from "./errors.ts";
 import type { SettlementOptions } from "./settlement.ts";

@@ -4,7 +4,7 @@ import { ROOT_CONTEXT, trace } from "@opentelemetry/api";
 import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-node";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { digest } from "../consensus/types.ts";
+import { digest } from "../../protocol/consensus/types.ts";
 import {
   createTracing,
   formatTraceparent,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { epoch, height, view, zeroDigest } from "../consensus/types.ts";
+import { epoch, height, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { openStore } from "../storage/store.ts";
 import { bytesFrom, opened, seeded, testBlock, testCertificate } from "../storage/testing.ts";

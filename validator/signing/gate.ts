@@ -1,8 +1,8 @@
 /**
  * The last gate before every signature. It holds the seat's keys and the record of what they signed, and signs no vote
- * or proposal that the record does not allow, whatever the core asks for (docs/signing.md).
+ * or proposal that the record does not allow, whatever the core asks for (docs/internals/double-sign-protection.md).
  */
-import { atOnce } from "../../proto/turns.ts";
+import { atOnce } from "../../lib/async/cooperative-scheduler.ts";
 import type {
   Ballot,
   Block,
@@ -13,10 +13,10 @@ import type {
   SeatIndex,
   Verified,
   Vote,
-} from "../consensus/types.ts";
-import type { BlsSigner, MemberKeys } from "../crypto/bls.ts";
-import type { Signers } from "../crypto/certificates.ts";
-import { signProposal, verifyProposal } from "../crypto/proposals.ts";
+} from "../../protocol/consensus/types.ts";
+import type { BlsSigner, MemberKeys } from "../../protocol/crypto/bls.ts";
+import type { Signers } from "../../protocol/crypto/certificates.ts";
+import { signProposal, verifyProposal } from "../../protocol/crypto/proposals.ts";
 import {
   type Against,
   type Floor,

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { epoch, view, zeroDigest } from "../consensus/types.ts";
+import { epoch, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { finalized, isOver, judge, lacks, mostViews, recordOf, type Statement, signed } from "./record.ts";
 import {
   a,

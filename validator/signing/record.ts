@@ -1,9 +1,9 @@
 /**
- * Records what one key has signed, and decides what it may still sign by the rules of docs/signing.md, whatever the
+ * Records what one key has signed, and decides what it may still sign by the rules of docs/internals/double-sign-protection.md, whatever the
  * core asks for. It knows epochs, views and digests, but no blocks, timers or peers.
  */
-import type { Digest, Epoch, View, VoteKind } from "../consensus/types.ts";
-import { epoch as toEpoch, view as toView, zeroDigest } from "../consensus/types.ts";
+import type { Digest, Epoch, View, VoteKind } from "../../protocol/consensus/types.ts";
+import { epoch as toEpoch, view as toView, zeroDigest } from "../../protocol/consensus/types.ts";
 
 /** A statement that a key signs: a ballot, or the proposal of a block. */
 export interface Statement {

@@ -1,7 +1,7 @@
 /** Simulated banks that submit payments, often repeatedly, and remember what was submitted and acknowledged. */
-import { toHex } from "../codec/bytes.ts";
-import { messageHash, messageHeaderLength, rowLength } from "../codec/payment-message.ts";
-import { rowName } from "../codec/sheet.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
+import { messageHash, messageHeaderLength, rowLength } from "../../protocol/codec/payment-message.ts";
+import { rowName } from "../../protocol/codec/sheet.ts";
 import { type MessageOptions, usualLife } from "../driver/testing/messages.ts";
 import { living, type Swarm } from "../driver/testing/swarm.ts";
 import type { SubmittedMessage } from "./history.ts";

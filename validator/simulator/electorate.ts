@@ -1,6 +1,6 @@
 /** The power by which an epoch counts votes, computed by the checkers independently of the members. */
-import { totals } from "../consensus/power.ts";
-import { type FaultModel, power } from "../consensus/types.ts";
+import { totals } from "../../protocol/consensus/power.ts";
+import { type FaultModel, power } from "../../protocol/consensus/types.ts";
 
 export interface Electorate {
   /** Power by seat. */

@@ -2,7 +2,7 @@
  * The history of a world for the checkers: facts in order, about correct members and what reached them. Only genuine
  * evidence is recorded: a vote that its signer never signed is no fact.
  */
-import type { Ballot, Block, Digest, SeatIndex } from "../consensus/types.ts";
+import type { Ballot, Block, Digest, SeatIndex } from "../../protocol/consensus/types.ts";
 import type { Electorate } from "./electorate.ts";
 
 export interface SettledMessage {
@@ -102,7 +102,7 @@ export interface History {
   readonly facts: readonly Fact[];
 }
 
-/** A broken rule. `rule` is its name in docs/simulator.md. */
+/** A broken rule. `rule` is its name in docs/internals/simulator.md. */
 export interface Violation {
   readonly rule: string;
   readonly detail: string;

@@ -4,11 +4,11 @@
  * member.
  */
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { blsSigner } from "../crypto/bls.ts";
-import { ed25519Signer } from "../crypto/ed25519.ts";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { blsSigner } from "../../protocol/crypto/bls.ts";
+import { type ActionDocument, buildSeatTransaction } from "../../protocol/ledger/governance.ts";
 import type { ValidatorServices } from "../driver/services.ts";
 import { evidenceAgainst } from "../driver/testing/requests.ts";
-import { type ActionDocument, buildSeatTransaction } from "../ledger/governance.ts";
 import type { HostileWorld } from "./world.ts";
 
 const owner = ed25519Signer(new Uint8Array(32).fill(0xee));

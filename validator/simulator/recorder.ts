@@ -1,12 +1,12 @@
 /** Records a world's history at the ports of its members. */
-import { toHex } from "../codec/bytes.ts";
-import { decodeBlocks, decodeCheckpointPart } from "../codec/exchange.ts";
-import { decodeGossip } from "../codec/peer.ts";
-import type { Ballot, Block, Certificate, Digest, SeatIndex, Vote } from "../consensus/types.ts";
-import type { Signers } from "../crypto/certificates.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
+import { decodeBlocks, decodeCheckpointPart } from "../../protocol/codec/exchange.ts";
+import { decodeGossip } from "../../protocol/codec/peer.ts";
+import type { Ballot, Block, Certificate, Digest, SeatIndex, Vote } from "../../protocol/consensus/types.ts";
+import type { Signers } from "../../protocol/crypto/certificates.ts";
+import { offenderOf } from "../../protocol/ledger/standing.ts";
 import type { Network, PeerName } from "../driver/ports.ts";
 import type { DriverEvent } from "../driver/services.ts";
-import { offenderOf } from "../ledger/standing.ts";
 import { type Electorate, electorateOf, hasQuorum } from "./electorate.ts";
 import type { Fact } from "./history.ts";
 import type { SimNetworkPort } from "./ports/sim-network.ts";

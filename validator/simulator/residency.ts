@@ -2,7 +2,7 @@
  * The residency zone of a world, whose private payloads only its members hold. Governance changes its members, so two
  * members may disagree about who is in it while only one has executed the change.
  */
-import { coversResidency } from "../consensus/power.ts";
+import { coversResidency } from "../../protocol/consensus/power.ts";
 import type { Swarm } from "../driver/testing/swarm.ts";
 import type { Scenario } from "./scenario.ts";
 import { payloadWithholding } from "./strategies/payload-withholding.ts";

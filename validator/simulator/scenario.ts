@@ -2,7 +2,7 @@
  * The scenario of a seed, drawn before anything runs: the validator set, the faulty members and their strategies,
  * clocks, disks, parameters.
  */
-import type { FaultModel } from "../consensus/types.ts";
+import type { FaultModel } from "../../protocol/consensus/types.ts";
 import { faultPower } from "./electorate.ts";
 import { generator, type SimClockOptions } from "./ports/sim-clock.ts";
 import { drawZone } from "./residency.ts";

@@ -1,8 +1,9 @@
 /** Checks the audit trails of a hostile world: each must be complete, and the chain must vouch for it. */
-import { type AnchoredHead, createChainShown, headsIn } from "../../audit/chain.ts";
-import { type TrailFiles, verifyTrail } from "../../audit/verify.ts";
-import { createVouching } from "../../audit/vouched.ts";
-import { verifyEd25519 } from "../crypto/ed25519.ts";
+
+import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { type AnchoredHead, createChainShown, headsIn } from "../../protocol/audit/chain.ts";
+import { type TrailFiles, verifyTrail } from "../../protocol/audit/verify.ts";
+import { createVouching } from "../../protocol/audit/vouched.ts";
 import { anchorOf } from "../driver/testing/anchor.ts";
 import type { Swarm } from "../driver/testing/swarm.ts";
 import type { Violation } from "./history.ts";

@@ -1,9 +1,9 @@
 /** Records what correct members execute, settle and keep, according to their own services. */
-import { toHex } from "../codec/bytes.ts";
-import { decodeBatchPush } from "../codec/exchange.ts";
-import type { Digest } from "../consensus/types.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
+import { decodeBatchPush } from "../../protocol/codec/exchange.ts";
+import type { Digest } from "../../protocol/consensus/types.ts";
+import { outcomesOf } from "../../protocol/ledger/rows.ts";
 import { living, type Swarm } from "../driver/testing/swarm.ts";
-import { outcomesOf } from "../ledger/rows.ts";
 import type { Recorder } from "./recorder.ts";
 import { isInZone } from "./residency.ts";
 import { privatesIn, type Written } from "./written.ts";

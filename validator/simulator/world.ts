@@ -1,5 +1,5 @@
 /** Builds the world of a scenario: drivers on simulated ports, shells around the faulty ones, all recorded. */
-import { seatIndex } from "../consensus/types.ts";
+import { seatIndex } from "../../protocol/consensus/types.ts";
 import type { MessageOptions } from "../driver/testing/messages.ts";
 import { createSwarm, isDiskFailure, living, type Swarm } from "../driver/testing/swarm.ts";
 import { describe } from "../signing/record.ts";

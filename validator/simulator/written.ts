@@ -2,10 +2,10 @@
  * Follows which votes and proposals are on each node's disk, and records those that a correct member sends before. Reads
  * in the batches there which messages have private payloads.
  */
-import { parseBatch } from "../codec/batch.ts";
-import { toHex } from "../codec/bytes.ts";
-import { hasPrivatePayload } from "../codec/private-payload.ts";
-import type { Block, Digest, Statement } from "../consensus/types.ts";
+import { parseBatch } from "../../protocol/codec/batch.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
+import { hasPrivatePayload } from "../../protocol/codec/private-payload.ts";
+import type { Block, Digest, Statement } from "../../protocol/consensus/types.ts";
 import { describe } from "../signing/record.ts";
 import type { Entry, Store } from "../storage/types.ts";
 import type { Fact } from "./history.ts";

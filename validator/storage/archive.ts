@@ -1,6 +1,6 @@
 /** Copies final blocks from the log to the history, and then drops them from the log. */
-import { type Digest, height as toHeight } from "../consensus/types.ts";
-import { decidedMessages, decodeOutcome } from "../ledger/outcome.ts";
+import { type Digest, height as toHeight } from "../../protocol/consensus/types.ts";
+import { decidedMessages, decodeOutcome } from "../../protocol/ledger/outcome.ts";
 import type { Contents, Needed, SettledRow } from "./contents.ts";
 import type { History } from "./history.ts";
 import type { Part } from "./history-run.ts";

@@ -2,8 +2,8 @@
  * Entries handed to the log that are not durable yet. They can be read at once, and become part of the contents when
  * they are on the disk.
  */
-import type { Block, Digest, Height } from "../consensus/types.ts";
-import { height, zeroDigest } from "../consensus/types.ts";
+import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
+import { height, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { Contents } from "./contents.ts";
 import type { Record } from "./framing.ts";
 import type { Location } from "./log.ts";

@@ -1,7 +1,7 @@
 /**
  * The boot marker: how often the log was opened, and which segments it must have. It is rewritten beside the log at
  * every opening, new segment and pruning. So the next start notices a log that was removed, lost a segment or was
- * restored from an old copy (consensus.md: a record older than its boot marker never signs again).
+ * restored from an old copy (internals/consensus.md: a record older than its boot marker never signs again).
  */
 import { crc32 } from "node:zlib";
 import type { Disk } from "./disk.ts";

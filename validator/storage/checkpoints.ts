@@ -1,8 +1,8 @@
 /** Checkpoint files. Each holds one whole state and is written beside the log and replaced atomically. */
 import { crc32 } from "node:zlib";
-import { encodeCertificate } from "../codec/certificate.ts";
-import type { Height } from "../consensus/types.ts";
-import { digest, height } from "../consensus/types.ts";
+import { encodeCertificate } from "../../protocol/codec/certificate.ts";
+import type { Height } from "../../protocol/consensus/types.ts";
+import { digest, height } from "../../protocol/consensus/types.ts";
 import { replaceFile } from "./boot-marker.ts";
 import type { Disk, DiskFile } from "./disk.ts";
 import { readBlock, readCertificate, writeBlock } from "./record.ts";

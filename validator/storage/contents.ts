@@ -3,8 +3,8 @@
  * small entries that recovery needs. The scan at start and every commit add records in the same order, with the same
  * result. The size is bounded by what the log retains.
  */
-import type { Block, Digest, Height } from "../consensus/types.ts";
-import { height, zeroDigest } from "../consensus/types.ts";
+import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
+import { height, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { Location } from "./log.ts";
 import { Places } from "./places.ts";
 import type { Decoded } from "./record.ts";

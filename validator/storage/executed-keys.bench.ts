@@ -7,7 +7,7 @@ import { randomBytes, randomFillSync } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { columnOf } from "../ledger/key-column.ts";
+import { columnOf } from "../../protocol/ledger/key-column.ts";
 import { openExecutedKeys } from "./executed-keys.ts";
 import { createNodeDisk } from "./node-disk.ts";
 

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { atOnce } from "../../proto/turns.ts";
-import { viewOf } from "../codec/bytes.ts";
-import { openLedger } from "../ledger/execute.ts";
-import { decodeSnapshot } from "../ledger/snapshot.ts";
-import { batchOf, message, type TestChain, testChain } from "../ledger/testing/chain.ts";
+import { atOnce } from "../../lib/async/cooperative-scheduler.ts";
+import { viewOf } from "../../protocol/codec/bytes.ts";
+import { openLedger } from "../../protocol/ledger/execute.ts";
+import { decodeSnapshot } from "../../protocol/ledger/snapshot.ts";
+import { batchOf, message, type TestChain, testChain } from "../../protocol/ledger/testing/chain.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import type { Disk, DiskFile } from "./disk.ts";
 import type { DurableExecutedKeys } from "./executed-keys.ts";

@@ -5,8 +5,8 @@
  * checkpoint. The store is not durable by itself: a checkpoint's manifest names the files with everything up to its
  * height, and a restart continues from there.
  */
-import { viewOf } from "../codec/bytes.ts";
-import type { ExecutedKeys, KeyLocation } from "../ledger/types.ts";
+import { viewOf } from "../../protocol/codec/bytes.ts";
+import type { ExecutedKeys, KeyLocation } from "../../protocol/ledger/types.ts";
 import type { Disk } from "./disk.ts";
 import { exportKeys } from "./key-export.ts";
 import { openKeyFiles } from "./key-files.ts";

@@ -1,5 +1,5 @@
 /**
- * Encodes and reads the bytes of the log (docs/storage.md). A segment is a header and groups. A group is what one
+ * Encodes and reads the bytes of the log (docs/internals/storage.md). A segment is a header and groups. A group is what one
  * commit made durable: a header, records, a trailer. Group N + 1 is written only after group N was synced, so only the
  * last group of the newest segment can be torn. A power cut loses whole sectors, which then read as zeros, or the end
  * of a file. The writer records how many sectors of a group are zero in its content, which tells a torn group from a

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { epoch, seatIndex, zeroDigest } from "../consensus/types.ts";
-import { initialChainState } from "../ledger/chain-state.ts";
-import { bridge } from "../ledger/handover.ts";
-import { decodeHandover, encodeHandover, type Handover } from "../ledger/proof-bytes.ts";
-import { encodeSet } from "../ledger/state-root.ts";
-import { testGenesis } from "../ledger/testing/chain.ts";
+import { epoch, seatIndex, zeroDigest } from "../../protocol/consensus/types.ts";
+import { initialChainState } from "../../protocol/ledger/chain-state.ts";
+import { bridge } from "../../protocol/ledger/handover.ts";
+import { decodeHandover, encodeHandover, type Handover } from "../../protocol/ledger/proof-bytes.ts";
+import { encodeSet } from "../../protocol/ledger/state-root.ts";
+import { testGenesis } from "../../protocol/ledger/testing/chain.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { type Handovers, openHandovers } from "./handovers.ts";
 import { testBlock, testCertificate } from "./testing.ts";

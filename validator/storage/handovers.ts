@@ -3,8 +3,8 @@
  * anchors need them.
  */
 import { crc32 } from "node:zlib";
-import { bridge, setOf } from "../ledger/handover.ts";
-import { decodeHandover } from "../ledger/proof-bytes.ts";
+import { bridge, setOf } from "../../protocol/ledger/handover.ts";
+import { decodeHandover } from "../../protocol/ledger/proof-bytes.ts";
 import { replaceFile } from "./boot-marker.ts";
 import type { Disk } from "./disk.ts";
 import { StorageFaultError } from "./types.ts";

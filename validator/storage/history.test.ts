@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { height, zeroDigest } from "../consensus/types.ts";
+import { height, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
 import { openHistory } from "./history.ts";
 import { openStore } from "./store.ts";

@@ -2,7 +2,7 @@
  * Keeps the newest checkpoints on the volume, each with the files of executed keys that it names. Nothing of a
  * checkpoint is removed while somebody reads it, and the boot marker demands the newest one at the next start.
  */
-import type { Height } from "../consensus/types.ts";
+import type { Height } from "../../protocol/consensus/types.ts";
 import { checkpointPath, listCheckpoints, readCheckpoint, readPart, writeCheckpoint } from "./checkpoints.ts";
 import type { Disk } from "./disk.ts";
 import type { DurableExecutedKeys } from "./executed-keys.ts";

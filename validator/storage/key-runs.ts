@@ -2,7 +2,7 @@
  * Keeps the executed keys on disk in runs of bounded size. Each run has one filter in memory and files that are merged
  * into one in the background. The newest run is open and takes the tables from memory.
  */
-import type { KeyLocation } from "../ledger/types.ts";
+import type { KeyLocation } from "../../protocol/ledger/types.ts";
 import type { Disk } from "./disk.ts";
 import { restoreSegment } from "./key-export.ts";
 import type { KeyFiles } from "./key-files.ts";

@@ -3,7 +3,7 @@
  * verifies one page. The first hash of every page is kept in memory (one byte for 36 keys).
  */
 import { crc32 } from "node:zlib";
-import type { KeyLocation } from "../ledger/types.ts";
+import type { KeyLocation } from "../../protocol/ledger/types.ts";
 import type { Disk, DiskFile } from "./disk.ts";
 import type { HashSeed, KeyFilter, KeyTable } from "./key-table.ts";
 import {

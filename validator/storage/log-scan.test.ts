@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { epoch, view } from "../consensus/types.ts";
+import { epoch, view } from "../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
 import { openStore } from "./store.ts";
 import { bytesFrom, digestOf, opened, seeded } from "./testing.ts";

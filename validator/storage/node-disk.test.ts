@@ -3,7 +3,7 @@ import { mkdtempSync, renameSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { epoch, view, zeroDigest } from "../consensus/types.ts";
+import { epoch, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { openIdentity } from "./identity.ts";
 import { createNodeDisk } from "./node-disk.ts";
 import { openStore } from "./store.ts";

@@ -1,8 +1,14 @@
-/** Encodes the payload of each kind of log record (docs/storage.md), with blocks and certificates canonical. */
-import { decodeBlock, encodeBlock, headerLength } from "../codec/block.ts";
-import { decodeCertificate, encodeCertificate, regionKindOf, voteKindCode, voteKindOf } from "../codec/certificate.ts";
-import type { Ballot, Block, Certificate, Digest, Height } from "../consensus/types.ts";
-import { digest, epoch, height, view, zeroDigest } from "../consensus/types.ts";
+/** Encodes the payload of each kind of log record (docs/internals/storage.md), with blocks and certificates canonical. */
+import { decodeBlock, encodeBlock, headerLength } from "../../protocol/codec/block.ts";
+import {
+  decodeCertificate,
+  encodeCertificate,
+  regionKindOf,
+  voteKindCode,
+  voteKindOf,
+} from "../../protocol/codec/certificate.ts";
+import type { Ballot, Block, Certificate, Digest, Height } from "../../protocol/consensus/types.ts";
+import { digest, epoch, height, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { Record } from "./framing.ts";
 import type { Entry } from "./types.ts";
 

@@ -2,7 +2,7 @@
  * Keeps the entries that a restart needs whole: the newest final block, the blocks above it, what this member signed,
  * and certificates. Takes entries in the order of the log, and drops those that a newer final block makes useless.
  */
-import type { Ballot, Block, Certificate, Digest, Height } from "../consensus/types.ts";
+import type { Ballot, Block, Certificate, Digest, Height } from "../../protocol/consensus/types.ts";
 import { isKept } from "../signing/record.ts";
 import type { Entry, Recovered } from "./types.ts";
 

@@ -2,8 +2,8 @@
  * Messages and batches that members order again and again take no room for ever, and nothing from who had them first.
  */
 import { expect, test } from "vitest";
-import type { Digest } from "../consensus/types.ts";
-import { height, zeroDigest } from "../consensus/types.ts";
+import type { Digest } from "../../protocol/consensus/types.ts";
+import { height, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { openStore } from "./store.ts";
 import { bytesFrom, digestOf, opened, seeded, testBlock, testCertificate, testOutcome } from "./testing.ts";

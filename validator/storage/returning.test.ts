@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { sealBlock } from "../codec/block.ts";
-import { height, zeroDigest } from "../consensus/types.ts";
+import { sealBlock } from "../../protocol/codec/block.ts";
+import { height, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { openStore } from "./store.ts";
 import { bytesFrom, opened, seeded, testBlock, testCertificate } from "./testing.ts";

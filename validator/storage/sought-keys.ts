@@ -3,8 +3,8 @@
  * in them, so a lookup by itself waits for memory several times. A loop that does nothing but read has a dozen reads
  * under way, and leaves what the lookups need in the processor's cache.
  */
-import { viewOf } from "../codec/bytes.ts";
-import type { KeyColumn } from "../ledger/types.ts";
+import { viewOf } from "../../protocol/codec/bytes.ts";
+import type { KeyColumn } from "../../protocol/ledger/types.ts";
 import {
   type HashSeed,
   hashAgain,

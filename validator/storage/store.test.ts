@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { sealBlock } from "../codec/block.ts";
-import type { Block, Digest } from "../consensus/types.ts";
-import { epoch, height, view, zeroDigest } from "../consensus/types.ts";
+import { sealBlock } from "../../protocol/codec/block.ts";
+import type { Block, Digest } from "../../protocol/consensus/types.ts";
+import { epoch, height, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { SimDisk } from "../simulator/ports/sim-disk.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { openStore } from "./store.ts";

@@ -1,7 +1,7 @@
 /** Opens and manages a validator's volume: log, contents in memory, checkpoints, executed keys, vault. */
 import { randomBytes } from "node:crypto";
-import { encodeCertificate } from "../codec/certificate.ts";
-import type { Block, Digest, Height } from "../consensus/types.ts";
+import { encodeCertificate } from "../../protocol/codec/certificate.ts";
+import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
 import { archive, dropSettled } from "./archive.ts";
 import { createArriving } from "./arriving.ts";
 import type { Contents } from "./contents.ts";

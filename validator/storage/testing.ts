@@ -1,9 +1,9 @@
 /** Well-formed blocks, certificates and batches for the tests of storage. Signatures are not checked here. */
 import { createHash } from "node:crypto";
-import { sealBlock } from "../codec/block.ts";
-import type { Block, Certificate, Digest, VoteKind } from "../consensus/types.ts";
-import { digest, epoch, height, seatIndex, view, zeroDigest } from "../consensus/types.ts";
-import { encodeOutcome } from "../ledger/outcome.ts";
+import { sealBlock } from "../../protocol/codec/block.ts";
+import type { Block, Certificate, Digest, VoteKind } from "../../protocol/consensus/types.ts";
+import { digest, epoch, height, seatIndex, view, zeroDigest } from "../../protocol/consensus/types.ts";
+import { encodeOutcome } from "../../protocol/ledger/outcome.ts";
 import type { StoreOpening } from "./store.ts";
 import type { Store } from "./types.ts";
 

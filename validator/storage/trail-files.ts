@@ -1,6 +1,6 @@
 /** Writes the files of an audit trail, each once, and removes them when the trail drops them. */
-import type { TrailFile } from "../../audit/trail.ts";
-import { bundlePath, tilePath, tileWidth } from "../../audit/tree.ts";
+import type { TrailFile } from "../../protocol/audit/trail.ts";
+import { bundlePath, tilePath, tileWidth } from "../../protocol/audit/tree.ts";
 import type { Disk } from "./disk.ts";
 
 /** Permissions of files with seal keys. */

@@ -1,10 +1,10 @@
 /** Opens the audit trail of a volume: the newest one goes on, or another begins. */
 import { constants, createPublicKey, publicEncrypt } from "node:crypto";
-import { decodeBundle } from "../../audit/bundle.ts";
-import { verifierKey } from "../../audit/checkpoint.ts";
-import { keyLength, nameOfKey } from "../../audit/seal.ts";
-import { decodeHead, encodeHead, type Head, newTrail } from "../../audit/trail.ts";
-import { bundlePath } from "../../audit/tree.ts";
+import { decodeBundle } from "../../protocol/audit/bundle.ts";
+import { verifierKey } from "../../protocol/audit/checkpoint.ts";
+import { keyLength, nameOfKey } from "../../protocol/audit/seal.ts";
+import { decodeHead, encodeHead, type Head, newTrail } from "../../protocol/audit/trail.ts";
+import { bundlePath } from "../../protocol/audit/tree.ts";
 import { readFile, replaceFile } from "./boot-marker.ts";
 import type { Disk } from "./disk.ts";
 import { type AuditTrail, createTrail, type Past, type TrailOptions } from "./trail.ts";

@@ -1,7 +1,7 @@
 /** Gives an archive what it lacks of a volume's audit trails, and remembers how much it has. */
-import { sizeIn } from "../../audit/checkpoint.ts";
-import type { TrailFile } from "../../audit/trail.ts";
-import { bundlePath, tilePath, tileWidth } from "../../audit/tree.ts";
+import { sizeIn } from "../../protocol/audit/checkpoint.ts";
+import type { TrailFile } from "../../protocol/audit/trail.ts";
+import { bundlePath, tilePath, tileWidth } from "../../protocol/audit/tree.ts";
 import { readFile, replaceFile } from "./boot-marker.ts";
 import type { Disk } from "./disk.ts";
 import { fullPaths, trailsIn } from "./trail-files.ts";

@@ -1,9 +1,9 @@
 import { constants, generateKeyPairSync, type KeyObject, privateDecrypt } from "node:crypto";
 import { describe, expect, test } from "vitest";
-import { type AuditRecord, actOf } from "../../audit/record.ts";
-import { verifyTrail } from "../../audit/verify.ts";
-import { epoch, view, zeroDigest } from "../consensus/types.ts";
-import { ed25519Signer, verifyEd25519 } from "../crypto/ed25519.ts";
+import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { type AuditRecord, actOf } from "../../protocol/audit/record.ts";
+import { verifyTrail } from "../../protocol/audit/verify.ts";
+import { epoch, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
 import { openStore } from "./store.ts";
 import { bytesFrom, opened, seeded } from "./testing.ts";

@@ -1,15 +1,15 @@
 /**
- * Keeps the audit trail on the volume (docs/audit.md). Notes become durable in the same commits as the validator's own
+ * Keeps the audit trail on the volume (docs/operations/audit.md). Notes become durable in the same commits as the validator's own
  * log, so no vote waits for a second sync. The trail's files are written from them afterwards, off the voting path.
  * After a crash the log has whatever the files lack.
  */
-import { countEntries, encodeBundle } from "../../audit/bundle.ts";
-import { type NoteSigner, verifierKey } from "../../audit/checkpoint.ts";
-import { type Act, type AuditRecord, actRecord, encodeRecord, timeOf } from "../../audit/record.ts";
-import { append, encodeHead, type Head, publish, sizeOf, type TrailFile } from "../../audit/trail.ts";
-import { tileWidth } from "../../audit/tree.ts";
-import { toHex } from "../codec/bytes.ts";
-import { digest, type TrailHead } from "../consensus/types.ts";
+import { countEntries, encodeBundle } from "../../protocol/audit/bundle.ts";
+import { type NoteSigner, verifierKey } from "../../protocol/audit/checkpoint.ts";
+import { type Act, type AuditRecord, actRecord, encodeRecord, timeOf } from "../../protocol/audit/record.ts";
+import { append, encodeHead, type Head, publish, sizeOf, type TrailFile } from "../../protocol/audit/trail.ts";
+import { tileWidth } from "../../protocol/audit/tree.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
+import { digest, type TrailHead } from "../../protocol/consensus/types.ts";
 import { replaceFile } from "./boot-marker.ts";
 import type { Disk } from "./disk.ts";
 import {

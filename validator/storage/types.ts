@@ -1,5 +1,5 @@
 /** The driver's interface to its volume: append-only logs with checksums, read again at the next start. */
-import type { Ballot, Block, Certificate, Digest, Height, Proposal } from "../consensus/types.ts";
+import type { Ballot, Block, Certificate, Digest, Height, Proposal } from "../../protocol/consensus/types.ts";
 import type { DurableExecutedKeys } from "./executed-keys.ts";
 import type { History } from "./history.ts";
 import type { StagedKeys } from "./staged-keys.ts";

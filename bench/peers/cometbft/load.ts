@@ -1,8 +1,8 @@
 /** Sends transactions to CometBFT over WebSockets and follows them to their blocks. */
 import { randomFillSync } from "node:crypto";
 import { z } from "zod";
-import { buildMessage, creditTransfer, messageKey, recordLength } from "../../../validator/codec/payment-message.ts";
-import { zeroDigest } from "../../../validator/consensus/types.ts";
+import { buildMessage, creditTransfer, messageKey, recordLength } from "../../../protocol/codec/payment-message.ts";
+import { zeroDigest } from "../../../protocol/consensus/types.ts";
 import { type Engine, type Flight, takeOff } from "../../load/engine.ts";
 import type { PreparedMessage } from "../../load/messages.ts";
 import type { CometTarget } from "../../load/protocol.ts";

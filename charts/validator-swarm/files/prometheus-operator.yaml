@@ -1,1 +1,1 @@
-../../../monitoring/prometheus-operator.yaml
+../../../tools/monitoring/prometheus-operator.yaml

@@ -1,4 +1,4 @@
-{{- /* The files of monitoring/, with links to the runbooks' address. */}}
+{{- /* The files of tools/monitoring/, with links to the runbooks' address. */}}
 {{- with .Values.monitoring }}
 {{- if .enabled }}
 {{- $page := "/d/swarm-runbooks" }}

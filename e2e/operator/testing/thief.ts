@@ -2,13 +2,13 @@
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { createClient } from "@connectrpc/connect";
+import { createSession } from "../../../lib/net/session.ts";
+import { validatorTransport } from "../../../lib/net/validator-transport.ts";
 import type { StoredObject } from "../../../operator/kube/objects.ts";
 import { portAddress } from "../../../operator/objects/pod.ts";
-import { createSession } from "../../../proto/session.ts";
-import { AdminService } from "../../../proto/validator/v1/validator_pb.js";
-import { validatorTransport } from "../../../proto/validator-transport.ts";
-import { digest } from "../../../validator/consensus/types.ts";
-import { blsSigner } from "../../../validator/crypto/bls.ts";
+import { digest } from "../../../protocol/consensus/types.ts";
+import { blsSigner } from "../../../protocol/crypto/bls.ts";
+import { AdminService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { equivocationOf } from "../../../validator/driver/testing/requests.ts";
 import { createNodeDisk } from "../../../validator/storage/node-disk.ts";
 import { loadSecret } from "../../../validator/storage/vault.ts";

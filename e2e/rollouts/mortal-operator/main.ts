@@ -6,9 +6,9 @@
 import { readFileSync, writeSync } from "node:fs";
 import { flushCompileCache } from "node:module";
 import { parse } from "yaml";
-import { createAddresses } from "../../../machine/addresses.ts";
-import { startMachineOperator } from "../../../machine/operator.ts";
-import { openPortBook } from "../../../machine/port-book.ts";
+import { createAddresses } from "../../../devnet/addresses.ts";
+import { startMachineOperator } from "../../../devnet/operator.ts";
+import { openPortBook } from "../../../devnet/port-book.ts";
 import { type ApiClient, type ApiClientOptions, createApiClient } from "../../../operator/kube/api-client.ts";
 import { systemClock } from "../../../operator/kube/clock.ts";
 import { validatorSwarms } from "../../../operator/kube/kinds.ts";

@@ -139,7 +139,7 @@ export const monitoring = z
       .optional()
       .meta({
         description:
-          "Prometheus server that scrapes the validators (monitoring/prometheus-operator.yaml). The operator judges canaries and promotions by its samples. If unset, the operator asks the validators themselves.",
+          "Prometheus server that scrapes the validators (tools/monitoring/prometheus-operator.yaml). The operator judges canaries and promotions by its samples. If unset, the operator asks the validators themselves.",
       }),
     tracing: z
       .strictObject({

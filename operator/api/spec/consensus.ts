@@ -1,9 +1,9 @@
 /**
- * Parameters of the protocol, with the names, bounds and defaults of the validator's own table (docs/parameters.md).
+ * Parameters of the protocol, with the names, bounds and defaults of the validator's own table (docs/reference/parameters.md).
  */
 import { z } from "zod";
-import { defaultParameters, parameterTable } from "../../../validator/consensus/parameters.ts";
-import type { Parameters } from "../../../validator/consensus/types.ts";
+import { defaultParameters, parameterTable } from "../../../protocol/consensus/parameters.ts";
+import type { Parameters } from "../../../protocol/consensus/types.ts";
 import { anyText, mapOf } from "./fields.ts";
 
 type NumericName = { [Name in keyof Parameters]: Parameters[Name] extends number ? Name : never }[keyof Parameters];

@@ -1,6 +1,6 @@
 /** The start of a chain: institutions, accounts and governance. */
 import { z } from "zod";
-import { currencies } from "../../../validator/ledger/currencies.ts";
+import { currencies } from "../../../protocol/ledger/currencies.ts";
 import { amount, amountsFit, misfits } from "./amounts.ts";
 import { anyText, bic, type CrdMeta, hex, listMap, residencyZone, seconds, setOf, text } from "./fields.ts";
 

@@ -42,7 +42,7 @@ export const spec = z.strictObject({
     description:
       "Seats that other institutions run. They count towards quorums, but the operator does not manage them.",
   }),
-  consensus: consensus.meta({ description: "Parameters of the protocol (docs/parameters.md)." }),
+  consensus: consensus.meta({ description: "Parameters of the protocol (docs/reference/parameters.md)." }),
   rollout: rollout.meta({ description: "How a new image or configuration reaches the seats." }),
   canary: canary.optional().meta({ description: "Trial of settings or an image on a few seats. Default: none." }),
   checkpoints: checkpoints.optional().meta({
@@ -67,7 +67,7 @@ export const spec = z.strictObject({
   monitoring: monitoring.meta({ description: "Logs, metrics and traces." }),
   audit: audit.optional().meta({
     description:
-      "Audit trails of the validators (docs/audit.md). Default: 2 GB on each volume, without an auditor's key.",
+      "Audit trails of the validators (docs/operations/audit.md). Default: 2 GB on each volume, without an auditor's key.",
   }),
   tls: tls.meta({ description: "Certificates between operator, gateways and validators." }),
   security: security.meta({ description: "Users, groups and network policy of the pods." }),

@@ -1,15 +1,15 @@
 /** Chains of one genesis whose members sign anything: real headers, keys and certificates. */
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { sealBlock } from "../../../validator/codec/block.ts";
-import type { Block } from "../../../validator/consensus/types.ts";
-import { digest, height, seatIndex, view } from "../../../validator/consensus/types.ts";
-import { type BlsSigner, blsSigner, memberKeys } from "../../../validator/crypto/bls.ts";
-import { assemble } from "../../../validator/crypto/certificates.ts";
-import { sha256 } from "../../../validator/crypto/hash.ts";
-import type { TrustAnchor } from "../../../validator/ledger/proof.ts";
-import { type FinalityDocument, finalityDocument } from "../../../validator/ledger/proof-finality.ts";
-import { testGenesis } from "../../../validator/ledger/testing/chain.ts";
+import { sealBlock } from "../../../protocol/codec/block.ts";
+import type { Block } from "../../../protocol/consensus/types.ts";
+import { digest, height, seatIndex, view } from "../../../protocol/consensus/types.ts";
+import { type BlsSigner, blsSigner, memberKeys } from "../../../protocol/crypto/bls.ts";
+import { assemble } from "../../../protocol/crypto/certificates.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
+import type { TrustAnchor } from "../../../protocol/ledger/proof.ts";
+import { type FinalityDocument, finalityDocument } from "../../../protocol/ledger/proof-finality.ts";
+import { testGenesis } from "../../../protocol/ledger/testing/chain.ts";
 import { trustGenesis } from "../../verification.ts";
 
 const hashOf = (text: string) => sha256(new TextEncoder().encode(text));

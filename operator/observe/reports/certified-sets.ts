@@ -1,8 +1,8 @@
 /** Converts a proven validator set for the planner. */
-import type { CoverageState } from "../../../validator/consensus/types.ts";
-import type { Governance } from "../../../validator/ledger/governance.ts";
-import type { TrustedSet } from "../../../validator/ledger/proof-report.ts";
-import { protocolOf } from "../../../validator/ledger/protocol.ts";
+import type { CoverageState } from "../../../protocol/consensus/types.ts";
+import type { Governance } from "../../../protocol/ledger/governance.ts";
+import type { TrustedSet } from "../../../protocol/ledger/proof-report.ts";
+import { protocolOf } from "../../../protocol/ledger/protocol.ts";
 import type { CertifiedSets } from "../../plan/snapshot.ts";
 import type { Knowledge } from "./knowledge.ts";
 

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { type ReportedFleet, startReportedFleet } from "../../../e2e/operator/testing/fleet.ts";
 import { maxLearnerLag } from "../../plan/membership.ts";
 import type { Report, ValidatorSet } from "../../plan/snapshot.ts";
 import type { MemberChange, Transaction, TransactionBody } from "../../plan/transactions.ts";
-import { type ReportedFleet, startReportedFleet } from "../testing/fleet.ts";
 
 const limit = 120_000;
 const regions = ["eu-west", "us-east", "ap-south", "eu-north"];

@@ -1,7 +1,6 @@
 import { createServer } from "node:http2";
 import { createServer as createTcpServer, type Server } from "node:net";
 import { afterEach, beforeAll, expect, test } from "vitest";
-import type { Report } from "../../plan/snapshot.ts";
 import {
   type Behaviour,
   ended,
@@ -11,7 +10,8 @@ import {
   type Simulated,
   serveBehaviour,
   simulate,
-} from "../testing/simulated.ts";
+} from "../../../e2e/operator/testing/simulated.ts";
+import type { Report } from "../../plan/snapshot.ts";
 import { createReporters, type Reporters } from "./reporters.ts";
 
 let chain: Simulated;

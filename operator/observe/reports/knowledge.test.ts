@@ -1,9 +1,12 @@
 import { clone, create } from "@bufbuild/protobuf";
 import fc from "fast-check";
 import { beforeAll, describe, expect, test } from "vitest";
-import { type GetChainReportResponse, GetChainReportResponseSchema } from "../../../proto/validator/v1/validator_pb.js";
-import { decodeHeader } from "../../../validator/codec/block.ts";
-import { type Simulated, simulate } from "../testing/simulated.ts";
+import { type Simulated, simulate } from "../../../e2e/operator/testing/simulated.ts";
+import { decodeHeader } from "../../../protocol/codec/block.ts";
+import {
+  type GetChainReportResponse,
+  GetChainReportResponseSchema,
+} from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { certifiedSets } from "./certified-sets.ts";
 import { type Knowledge, openKnowledge } from "./knowledge.ts";
 

@@ -2,13 +2,13 @@
  * Proven knowledge of one chain from its genesis on: validator sets by epoch, final headers, governance, outcomes. Each
  * part comes from some validator but counts only for its proof, so the source does not matter.
  */
-import type { GetChainReportResponse } from "../../../proto/validator/v1/validator_pb.js";
-import { blockHash } from "../../../validator/codec/block.ts";
-import type { CoverageState, Digest, EpochConfig, Header } from "../../../validator/consensus/types.ts";
-import { type MemberKeys, parseMemberKeys, verifyPossession } from "../../../validator/crypto/bls.ts";
-import { verifyCertificate } from "../../../validator/crypto/certificates.ts";
-import { parseGenesis } from "../../../validator/ledger/genesis.ts";
-import type { Governance } from "../../../validator/ledger/governance.ts";
+
+import { blockHash } from "../../../protocol/codec/block.ts";
+import type { CoverageState, Digest, EpochConfig, Header } from "../../../protocol/consensus/types.ts";
+import { type MemberKeys, parseMemberKeys, verifyPossession } from "../../../protocol/crypto/bls.ts";
+import { verifyCertificate } from "../../../protocol/crypto/certificates.ts";
+import { parseGenesis } from "../../../protocol/ledger/genesis.ts";
+import type { Governance } from "../../../protocol/ledger/governance.ts";
 import {
   genesisSet,
   provenCoverage,
@@ -18,7 +18,8 @@ import {
   readFinalHeader,
   type TrustedSet,
   trustNext,
-} from "../../../validator/ledger/proof-report.ts";
+} from "../../../protocol/ledger/proof-report.ts";
+import type { GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { Claim, Shadow, TransactionOutcome } from "../../plan/snapshot.ts";
 import { readShadow } from "./shadow.ts";
 import { hex, sentence } from "./words.ts";

@@ -3,8 +3,8 @@
  * once it has dropped a connection, so that a hostile server could end the process.
  */
 import { type ClientHttp2Session, connect, type SecureClientSessionOptions } from "node:http2";
-import { lookup } from "../../../proto/lookup.ts";
-import type { Session as SessionManager } from "../../../proto/session.ts";
+import { lookup } from "../../../lib/net/lookup.ts";
+import type { Session as SessionManager } from "../../../lib/net/session.ts";
 import type { Clock } from "../../kube/clock.ts";
 
 /** A session manager for Connect's transport that has exactly one session; once that has ended, every request fails. */

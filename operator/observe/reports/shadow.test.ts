@@ -1,8 +1,8 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { GetChainReportResponseSchema } from "../../../proto/validator/v1/validator_pb.js";
-import type { Header } from "../../../validator/consensus/types.ts";
-import { digest, height } from "../../../validator/consensus/types.ts";
+import type { Header } from "../../../protocol/consensus/types.ts";
+import { digest, height } from "../../../protocol/consensus/types.ts";
+import { GetChainReportResponseSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { Examined } from "./knowledge.ts";
 import { readShadow, withKnownShadow } from "./shadow.ts";
 

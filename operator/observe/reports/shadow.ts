@@ -1,6 +1,7 @@
 /** Checks a learner's statements about its own execution against a header that a quorum signed. */
-import type { GetChainReportResponse } from "../../../proto/validator/v1/validator_pb.js";
-import type { Header } from "../../../validator/consensus/types.ts";
+
+import type { Header } from "../../../protocol/consensus/types.ts";
+import type { GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { Claim, Shadow } from "../../plan/snapshot.ts";
 import type { Examined } from "./knowledge.ts";
 import { hex, sentence, whole } from "./words.ts";

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "vitest";
-import { type Authority, type Issued, issue, makeAuthority } from "../../../proto/testing/certificates.ts";
+import { type Authority, type Issued, issue, makeAuthority } from "../../../lib/testing/certificates.ts";
 import {
   configFrom,
   scriptedHost,

@@ -1,7 +1,8 @@
 /** Reads a validator's own statements as plain values within limits; anything beyond them is ignored. */
-import type { GetIdentityResponse, GetStatusResponse } from "../../../proto/validator/v1/validator_pb.js";
-import { verifyPossession } from "../../../validator/crypto/bls.ts";
-import { verifyChallenge } from "../../../validator/crypto/challenge.ts";
+
+import { verifyPossession } from "../../../protocol/crypto/bls.ts";
+import { verifyChallenge } from "../../../protocol/crypto/challenge.ts";
+import type { GetIdentityResponse, GetStatusResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { Claim, PublicKeys, Report } from "../../plan/snapshot.ts";
 
 /** A validator's unproven statements about itself. */

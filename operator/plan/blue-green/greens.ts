@@ -145,7 +145,7 @@ export const hasCrashed = ({ lastEnd }: Pick<Pod, "lastEnd">): boolean =>
   lastEnd !== undefined && (lastEnd.reason === "OOMKilled" || !survivable.includes(lastEnd.exitCode));
 /**
  * Exit codes that do not speak against a release: success; `moved`, of a newcomer that took a checkpoint of a later
- * epoch and continues from there once restarted (docs/configuration.md); SIGKILL; SIGTERM; and the kubelet's code for
+ * epoch and continues from there once restarted (docs/reference/configuration.md); SIGKILL; SIGTERM; and the kubelet's code for
  * an unknown end.
  */
 const survivable: readonly number[] = [0, 7, 137, 143, 255];

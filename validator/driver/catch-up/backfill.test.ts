@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { encodeBlock } from "../../codec/block.ts";
-import { toHex } from "../../codec/bytes.ts";
-import { decodeBatches, decodeBlocks, encodeBatches, encodeBlocks } from "../../codec/exchange.ts";
-import { messageHash, messageKey } from "../../codec/payment-message.ts";
-import { height as toHeight } from "../../consensus/types.ts";
-import { decodeOutcome, encodeOutcome } from "../../ledger/outcome.ts";
-import { verifyProof } from "../../ledger/proof.ts";
+import { encodeBlock } from "../../../protocol/codec/block.ts";
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import { decodeBatches, decodeBlocks, encodeBatches, encodeBlocks } from "../../../protocol/codec/exchange.ts";
+import { messageHash, messageKey } from "../../../protocol/codec/payment-message.ts";
+import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import { decodeOutcome, encodeOutcome } from "../../../protocol/ledger/outcome.ts";
+import { verifyProof } from "../../../protocol/ledger/proof.ts";
 import type { PaymentState, ProofResult } from "../services.ts";
 import { anchorOf } from "../testing/anchor.ts";
 import { answering, everyone, expectSameRoots } from "../testing/settling.ts";

@@ -3,19 +3,24 @@
  * come from peers in the background, newest first, as far back as the executed keys reach. After a restart the backfill
  * goes on where it was.
  */
-import { checkBatchInSteps } from "../../codec/batch.ts";
-import { decodeBatches, decodeBlocks, encodeFetchBatches, encodeFetchBlocks } from "../../codec/exchange.ts";
-import { powerOf } from "../../consensus/power.ts";
-import type { Block, Certificate, Digest, Height } from "../../consensus/types.ts";
-import { height as toHeight } from "../../consensus/types.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import { decidedMessages, decodeOutcome } from "../../ledger/outcome.ts";
+import { checkBatchInSteps } from "../../../protocol/codec/batch.ts";
+import {
+  decodeBatches,
+  decodeBlocks,
+  encodeFetchBatches,
+  encodeFetchBlocks,
+} from "../../../protocol/codec/exchange.ts";
+import { powerOf } from "../../../protocol/consensus/power.ts";
+import type { Block, Certificate, Digest, Height } from "../../../protocol/consensus/types.ts";
+import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
+import { decidedMessages, decodeOutcome } from "../../../protocol/ledger/outcome.ts";
 import { type PastBlock, StorageFaultError } from "../../storage/types.ts";
 import type { ChainView } from "../chain-view.ts";
 import { leafOf } from "../execution/eras.ts";
 import { reachOf } from "../execution/settlement.ts";
-import { matchPrivates } from "../intake/receiving.ts";
 import type { Limits } from "../limits.ts";
+import { matchPrivates } from "../mempool/receiving.ts";
 import type { Common } from "../options.ts";
 import type { Network, PeerName } from "../ports.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";

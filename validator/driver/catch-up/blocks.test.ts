@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { encodeBlock } from "../../codec/block.ts";
-import { encodeBlocks } from "../../codec/exchange.ts";
-import { testConfig } from "../../consensus/testing/cluster.ts";
-import { type EpochConfig, height, type Input, seatIndex } from "../../consensus/types.ts";
+import { encodeBlock } from "../../../protocol/codec/block.ts";
+import { encodeBlocks } from "../../../protocol/codec/exchange.ts";
+import { testConfig } from "../../../protocol/consensus/testing/cluster.ts";
+import { type EpochConfig, height, type Input, seatIndex } from "../../../protocol/consensus/types.ts";
 import { createSimClock, createSimWorld } from "../../simulator/ports/sim-clock.ts";
 import { testBlock } from "../../storage/testing.ts";
 import { membershipOf } from "../membership.ts";

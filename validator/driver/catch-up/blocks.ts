@@ -3,10 +3,18 @@
  * behind, or a checkpoint when peers no longer keep such old blocks. Blocks are taken only if they lead to a certified
  * one. The chain's height and the oldest block kept anywhere are believed only from members with more than F power.
  */
-import { decodeBlocks, encodeFetchBlocks, type FetchBlocksReply } from "../../codec/exchange.ts";
-import type { Block, Certificate, Digest, Effect, Height, SeatIndex, Verified } from "../../consensus/types.ts";
-import { height as toHeight, zeroDigest } from "../../consensus/types.ts";
-import { verifyFinalization } from "../../crypto/certificates.ts";
+import { decodeBlocks, encodeFetchBlocks, type FetchBlocksReply } from "../../../protocol/codec/exchange.ts";
+import type {
+  Block,
+  Certificate,
+  Digest,
+  Effect,
+  Height,
+  SeatIndex,
+  Verified,
+} from "../../../protocol/consensus/types.ts";
+import { height as toHeight, zeroDigest } from "../../../protocol/consensus/types.ts";
+import { verifyFinalization } from "../../../protocol/crypto/certificates.ts";
 import type { Limits } from "../limits.ts";
 import type { Membership } from "../membership.ts";
 import type { Common } from "../options.ts";

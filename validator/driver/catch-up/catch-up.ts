@@ -5,11 +5,11 @@
  * checkpoint in place of ledger and core, and then the blocks from before that checkpoint. No single member is
  * believed: only hashes, certificates, or more members than may all lie.
  */
-import type { SettlementLedger } from "../../ledger/execute.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
 import type { Commits } from "../commits.ts";
 import type { Execution } from "../execution/execution.ts";
 import { baseHeight } from "../execution/ledger-port.ts";
-import type { Intake } from "../intake/intake.ts";
+import type { Intake } from "../mempool/intake.ts";
 import type { Common } from "../options.ts";
 import type { Peers } from "../peers.ts";
 import type { Signing } from "../signing/signing.ts";

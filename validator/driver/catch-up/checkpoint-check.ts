@@ -2,11 +2,11 @@
  * Verifies a checkpoint, wherever it comes from, against the validator set of its epoch, to which the handovers lead.
  * Nothing of it is used before that.
  */
-import type { Block, Certificate, Height, Verified } from "../../consensus/types.ts";
-import type { MemberKeys } from "../../crypto/bls.ts";
-import { verifyFinalization } from "../../crypto/certificates.ts";
-import type { SettlementLedger } from "../../ledger/execute.ts";
-import { checkKeys, type KeysCheckOptions } from "../../ledger/keys-check.ts";
+import type { Block, Certificate, Height, Verified } from "../../../protocol/consensus/types.ts";
+import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
+import { verifyFinalization } from "../../../protocol/crypto/certificates.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
+import { checkKeys, type KeysCheckOptions } from "../../../protocol/ledger/keys-check.ts";
 import type { StagedKeys } from "../../storage/staged-keys.ts";
 import type { Checkpoint, Store } from "../../storage/types.ts";
 import { type Chain, ledgerFromCheckpoint } from "../execution/ledger-port.ts";

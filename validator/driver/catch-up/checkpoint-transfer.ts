@@ -1,16 +1,21 @@
 /** Fetches a peer's checkpoint in parts. Nothing of it is used before `checkpoint-check.ts` has verified it. */
-import { decodeBlocks, decodeCheckpointPart, encodeFetchBlocks, encodeFetchCheckpoint } from "../../codec/exchange.ts";
-import type { Block, Certificate, Height, Verified } from "../../consensus/types.ts";
-import { height as toHeight } from "../../consensus/types.ts";
-import type { MemberKeys } from "../../crypto/bls.ts";
-import { verifyFinalization } from "../../crypto/certificates.ts";
-import type { SettlementLedger } from "../../ledger/execute.ts";
+import {
+  decodeBlocks,
+  decodeCheckpointPart,
+  encodeFetchBlocks,
+  encodeFetchCheckpoint,
+} from "../../../protocol/codec/exchange.ts";
+import type { Block, Certificate, Height, Verified } from "../../../protocol/consensus/types.ts";
+import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
+import { verifyFinalization } from "../../../protocol/crypto/certificates.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
 import type { Checkpoint } from "../../storage/types.ts";
-import { keysPart, statePart } from "../answers/serving.ts";
 import { saveEra } from "../execution/eras.ts";
 import type { Limits } from "../limits.ts";
 import type { Common } from "../options.ts";
 import type { Network, PeerName } from "../ports.ts";
+import { keysPart, statePart } from "../queries/serving.ts";
 import {
   type CheckpointFault,
   type CheckpointPart,

@@ -2,10 +2,10 @@
  * Collects members' claims about their chains. One member may lie, so no single claim is acted on: a height counts once
  * members with more than F power name it or a higher one, because one of them is correct.
  */
-import type { FetchBlocksReply } from "../../codec/exchange.ts";
-import { reachedTogether } from "../../consensus/power.ts";
-import type { Height } from "../../consensus/types.ts";
-import { height as toHeight } from "../../consensus/types.ts";
+import type { FetchBlocksReply } from "../../../protocol/codec/exchange.ts";
+import { reachedTogether } from "../../../protocol/consensus/power.ts";
+import type { Height } from "../../../protocol/consensus/types.ts";
+import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { Membership } from "../membership.ts";
 import type { PeerName } from "../ports.ts";
 

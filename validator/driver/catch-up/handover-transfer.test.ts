@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { memberKeys } from "../../crypto/bls.ts";
-import { createProofs, type ProofsOptions } from "../answers/proofs.ts";
+import { memberKeys } from "../../../protocol/crypto/bls.ts";
+import { createProofs, type ProofsOptions } from "../queries/proofs.ts";
 import { accept, everyone } from "../testing/settling.ts";
 import { createSwarm } from "../testing/swarm.ts";
 import { encodeHandovers, followTo } from "./handover-transfer.ts";

@@ -1,11 +1,11 @@
 /** Follows a peer's handovers from this member's epoch to a later one. Each is believed only for its proof. */
-import { bytesEqual, reader, writer } from "../../codec/bytes.ts";
-import type { FetchCheckpointReply } from "../../codec/exchange.ts";
-import type { EpochConfig } from "../../consensus/types.ts";
-import { type MemberKeys, memberKeys, parseMemberKeys, verifyPossession } from "../../crypto/bls.ts";
-import { verifyCertificate } from "../../crypto/certificates.ts";
-import { bridge, handOver } from "../../ledger/handover.ts";
-import { decodeHandover, encodeHandover } from "../../ledger/proof-bytes.ts";
+import { bytesEqual, reader, writer } from "../../../protocol/codec/bytes.ts";
+import type { FetchCheckpointReply } from "../../../protocol/codec/exchange.ts";
+import type { EpochConfig } from "../../../protocol/consensus/types.ts";
+import { type MemberKeys, memberKeys, parseMemberKeys, verifyPossession } from "../../../protocol/crypto/bls.ts";
+import { verifyCertificate } from "../../../protocol/crypto/certificates.ts";
+import { bridge, handOver } from "../../../protocol/ledger/handover.ts";
+import { decodeHandover, encodeHandover } from "../../../protocol/ledger/proof-bytes.ts";
 
 /** The handover to an epoch's set, as stored. */
 export interface StoredHandover {
@@ -20,7 +20,7 @@ export type Way =
   /** The reason is a fault that no honest member makes. */
   | { readonly kind: "dishonest"; readonly reason: string };
 
-/** The first byte of a checkpoint part with handovers. The others are in `answers/serving.ts`. */
+/** The first byte of a checkpoint part with handovers. The others are in `queries/serving.ts`. */
 export const handoversPart = 2;
 
 export function encodeHandovers(handovers: readonly Uint8Array[]): Uint8Array {

@@ -2,8 +2,8 @@
  * Checks a peer's claim about the outcome of a block from before this validator's checkpoint. Together with the block's
  * batches it must lead to the block's leaf in the certified history.
  */
-import type { Batch } from "../../codec/batch.ts";
-import { bytesEqual } from "../../codec/bytes.ts";
+import type { Batch } from "../../../protocol/codec/batch.ts";
+import { bytesEqual } from "../../../protocol/codec/bytes.ts";
 import {
   creditSheet,
   idOf,
@@ -11,21 +11,21 @@ import {
   readRecord,
   recordLeaves,
   strideOf,
-} from "../../codec/payment-message.ts";
-import type { Block, Digest } from "../../consensus/types.ts";
-import { zeroDigest } from "../../consensus/types.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import { historyLeaf } from "../../ledger/history.ts";
-import { type BlockOutcome, decodeOutcome, encodeOutcome, inOrder } from "../../ledger/outcome.ts";
+} from "../../../protocol/codec/payment-message.ts";
+import type { Block, Digest } from "../../../protocol/consensus/types.ts";
+import { zeroDigest } from "../../../protocol/consensus/types.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
+import { historyLeaf } from "../../../protocol/ledger/history.ts";
+import { type BlockOutcome, decodeOutcome, encodeOutcome, inOrder } from "../../../protocol/ledger/outcome.ts";
 import {
   keysDigest,
   type ReceiptSource,
   receiptLeaves,
   receiptSource,
   receiptsRoot,
-} from "../../ledger/receipt-tree.ts";
-import { rowOutcomes } from "../../ledger/rows.ts";
-import type { MessageOutcome } from "../../ledger/types.ts";
+} from "../../../protocol/ledger/receipt-tree.ts";
+import { rowOutcomes } from "../../../protocol/ledger/rows.ts";
+import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 
 /** Returns the outcome, rebuilt from what the leaf covers, or a sentence if the claim does not match the block. */
 export function checkOutcome(

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { startEpoch, step } from "../../consensus/step.ts";
-import { hashOf, testConfig, trust } from "../../consensus/testing/cluster.ts";
-import type { Ballot, Block, Certificate, Input } from "../../consensus/types.ts";
-import { height, seatIndex, view, zeroDigest } from "../../consensus/types.ts";
-import { blsSigner } from "../../crypto/bls.ts";
-import { memberSigners } from "../../crypto/certificates.ts";
-import { ed25519Signer } from "../../crypto/ed25519.ts";
+import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
+import { startEpoch, step } from "../../../protocol/consensus/step.ts";
+import { hashOf, testConfig, trust } from "../../../protocol/consensus/testing/cluster.ts";
+import type { Ballot, Block, Certificate, Input } from "../../../protocol/consensus/types.ts";
+import { height, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
+import { blsSigner } from "../../../protocol/crypto/bls.ts";
+import { memberSigners } from "../../../protocol/crypto/certificates.ts";
 import { createGate } from "../../signing/gate.ts";
 import { moveCore } from "./recovery.ts";
 

@@ -2,11 +2,11 @@
  * Restores this validator's state from its volume: replays the ledger, rebuilds the core from its durable record, and
  * finds the batches that are still to be ordered.
  */
-import { parseBatch } from "../../codec/batch.ts";
-import { creditSheet, messageHash, type PaymentMessage } from "../../codec/payment-message.ts";
-import { withoutCarriers } from "../../consensus/chain.ts";
-import { recover } from "../../consensus/recover.ts";
-import type { State } from "../../consensus/state.ts";
+import { parseBatch } from "../../../protocol/codec/batch.ts";
+import { creditSheet, messageHash, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
+import { withoutCarriers } from "../../../protocol/consensus/chain.ts";
+import { recover } from "../../../protocol/consensus/recover.ts";
+import type { State } from "../../../protocol/consensus/state.ts";
 import type {
   BatchReference,
   Block,
@@ -19,18 +19,18 @@ import type {
   Height,
   SeatIndex,
   Verified,
-} from "../../consensus/types.ts";
-import { height as toHeight } from "../../consensus/types.ts";
-import type { MemberKeys } from "../../crypto/bls.ts";
-import { verifyCertificate, verifyCertificates } from "../../crypto/certificates.ts";
-import type { SettlementLedger } from "../../ledger/execute.ts";
-import { messageHashKind, messageKeyKind } from "../../ledger/key-kinds.ts";
-import { areRowsOver } from "../../ledger/rows.ts";
-import type { ExecutedBlock } from "../../ledger/types.ts";
+} from "../../../protocol/consensus/types.ts";
+import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
+import { verifyCertificate, verifyCertificates } from "../../../protocol/crypto/certificates.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
+import { messageHashKind, messageKeyKind } from "../../../protocol/ledger/key-kinds.ts";
+import { areRowsOver } from "../../../protocol/ledger/rows.ts";
+import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Gate } from "../../signing/gate.ts";
 import type { Recovered, Store } from "../../storage/types.ts";
 import type { ChainView } from "../chain-view.ts";
-import { referenceOf } from "../intake/batches.ts";
+import { referenceOf } from "../mempool/batches.ts";
 
 /** Number of executed states given to the core: proposals under way may name roots this far back. */
 const executedKept = 128;

@@ -2,14 +2,15 @@
  * Receives the first state of a restored chain part by part. It is accepted if the genesis document names its root and
  * the old chain's governance set signed for it. Then it is stored as the checkpoint that the validator starts from.
  */
-import { digest, height as toHeight } from "../../consensus/types.ts";
-import { verifyBls, verifyPossession } from "../../crypto/bls.ts";
-import { verifyEd25519 } from "../../crypto/ed25519.ts";
-import { openLedger } from "../../ledger/execute.ts";
-import type { Recovery } from "../../ledger/genesis.ts";
-import { checkKeys } from "../../ledger/keys-check.ts";
-import { recoveryFault, restoredState } from "../../ledger/recovery.ts";
-import { decodeSnapshot, encodeSnapshot } from "../../ledger/snapshot.ts";
+
+import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
+import { digest, height as toHeight } from "../../../protocol/consensus/types.ts";
+import { verifyBls, verifyPossession } from "../../../protocol/crypto/bls.ts";
+import { openLedger } from "../../../protocol/ledger/execute.ts";
+import type { Recovery } from "../../../protocol/ledger/genesis.ts";
+import { checkKeys } from "../../../protocol/ledger/keys-check.ts";
+import { recoveryFault, restoredState } from "../../../protocol/ledger/recovery.ts";
+import { decodeSnapshot, encodeSnapshot } from "../../../protocol/ledger/snapshot.ts";
 import type { Store } from "../../storage/types.ts";
 import type { Chain } from "../execution/ledger-port.ts";
 import { mostStateBytes } from "./checkpoint-check.ts";

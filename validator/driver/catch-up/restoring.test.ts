@@ -1,17 +1,17 @@
 import { expect, test } from "vitest";
-import { encodeBlock } from "../../codec/block.ts";
+import { encodeBlock } from "../../../protocol/codec/block.ts";
 import {
   decodeBlocks,
   decodeCheckpointPart,
   decodeFetchCheckpoint,
   encodeBlocks,
   encodeCheckpointPart,
-} from "../../codec/exchange.ts";
-import { height } from "../../consensus/types.ts";
-import { exportedKeyBytes } from "../../ledger/keys-check.ts";
+} from "../../../protocol/codec/exchange.ts";
+import { height } from "../../../protocol/consensus/types.ts";
+import { exportedKeyBytes } from "../../../protocol/ledger/keys-check.ts";
 import type { SimNetworkPort } from "../../simulator/ports/sim-network.ts";
-import { keysPart, statePart } from "../answers/serving.ts";
 import type { Network } from "../ports.ts";
+import { keysPart, statePart } from "../queries/serving.ts";
 import { answering, everyone, expectSameRoots } from "../testing/settling.ts";
 import { createSwarm, type Swarm } from "../testing/swarm.ts";
 

@@ -1,18 +1,18 @@
 /** Moves this validator to a peer's checkpoint: replaces the ledger, moves the core up, resumes execution. */
-import { withoutCarriers } from "../../consensus/chain.ts";
-import type { State } from "../../consensus/state.ts";
-import type { Block, Certificate, Digest, Height } from "../../consensus/types.ts";
-import { height as toHeight } from "../../consensus/types.ts";
-import type { MemberKeys } from "../../crypto/bls.ts";
-import type { SettlementLedger } from "../../ledger/execute.ts";
+import { withoutCarriers } from "../../../protocol/consensus/chain.ts";
+import type { State } from "../../../protocol/consensus/state.ts";
+import type { Block, Certificate, Digest, Height } from "../../../protocol/consensus/types.ts";
+import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
 import type { StagedKeys } from "../../storage/staged-keys.ts";
 import type { Checkpoints } from "../execution/checkpoints.ts";
 import type { Executor } from "../execution/executor.ts";
 import type { Settlement } from "../execution/settlement.ts";
-import type { Batches } from "../intake/batches.ts";
-import type { Intake } from "../intake/intake.ts";
-import type { MessageIndex } from "../intake/message-index.ts";
-import type { Submissions } from "../intake/submissions.ts";
+import type { Batches } from "../mempool/batches.ts";
+import type { Intake } from "../mempool/intake.ts";
+import type { MessageIndex } from "../mempool/message-index.ts";
+import type { Submissions } from "../mempool/submissions.ts";
 import type { Common } from "../options.ts";
 import type { PeerName } from "../ports.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";

@@ -4,10 +4,14 @@
  * they are taken from anybody: from a member that mentions a later epoch, and from whoever answers at the seats'
  * addresses while too few members are connected to hear of one.
  */
-import { toHex } from "../../codec/bytes.ts";
-import { decodeCheckpointPart, encodeFetchCheckpoint, type FetchCheckpointReply } from "../../codec/exchange.ts";
-import { powerOf } from "../../consensus/power.ts";
-import { type Height, type SeatIndex, height as toHeight } from "../../consensus/types.ts";
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import {
+  decodeCheckpointPart,
+  encodeFetchCheckpoint,
+  type FetchCheckpointReply,
+} from "../../../protocol/codec/exchange.ts";
+import { powerOf } from "../../../protocol/consensus/power.ts";
+import { type Height, type SeatIndex, height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { Limits } from "../limits.ts";
 import { type Membership, membershipOf } from "../membership.ts";
 import type { Common } from "../options.ts";

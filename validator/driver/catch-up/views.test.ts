@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { toHex } from "../../codec/bytes.ts";
-import { encodeBlocks } from "../../codec/exchange.ts";
-import { startEpoch } from "../../consensus/step.ts";
-import { testConfig } from "../../consensus/testing/cluster.ts";
-import type { Certificate, Epoch } from "../../consensus/types.ts";
-import { height, seatIndex, view, zeroDigest } from "../../consensus/types.ts";
-import { blsSigner, memberKeys } from "../../crypto/bls.ts";
-import { assemble } from "../../crypto/certificates.ts";
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import { encodeBlocks } from "../../../protocol/codec/exchange.ts";
+import { startEpoch } from "../../../protocol/consensus/step.ts";
+import { testConfig } from "../../../protocol/consensus/testing/cluster.ts";
+import type { Certificate, Epoch } from "../../../protocol/consensus/types.ts";
+import { height, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
+import { blsSigner, memberKeys } from "../../../protocol/crypto/bls.ts";
+import { assemble } from "../../../protocol/crypto/certificates.ts";
 import { membershipOf } from "../membership.ts";
 import { createViews, type ViewsOptions } from "./views.ts";
 

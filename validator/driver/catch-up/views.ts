@@ -3,12 +3,12 @@
  * why the views between the block and its parent ended without one (rule 4). Answers hold up to a few thousand
  * certificates each.
  */
-import { decodeBlocks, encodeFetchBlocks, type ViewRange } from "../../codec/exchange.ts";
-import { isNews } from "../../consensus/certificates.ts";
-import type { State } from "../../consensus/state.ts";
-import type { Certificate, Effect, Verified } from "../../consensus/types.ts";
-import { height } from "../../consensus/types.ts";
-import { verifyCertificates } from "../../crypto/certificates.ts";
+import { decodeBlocks, encodeFetchBlocks, type ViewRange } from "../../../protocol/codec/exchange.ts";
+import { isNews } from "../../../protocol/consensus/certificates.ts";
+import type { State } from "../../../protocol/consensus/state.ts";
+import type { Certificate, Effect, Verified } from "../../../protocol/consensus/types.ts";
+import { height } from "../../../protocol/consensus/types.ts";
+import { verifyCertificates } from "../../../protocol/crypto/certificates.ts";
 import type { Limits } from "../limits.ts";
 import type { Common } from "../options.ts";
 import type { Network, PeerName } from "../ports.ts";

@@ -2,9 +2,9 @@
  * Saves checkpoints every `checkpointInterval` blocks, at the end of an epoch, and earlier when the log would fill the
  * volume: it can drop only blocks below a checkpoint. A checkpoint is proven once a final header names its root.
  */
-import type { Block, Certificate, Height } from "../../consensus/types.ts";
-import { height as toHeight } from "../../consensus/types.ts";
-import type { ExecutedBlock } from "../../ledger/types.ts";
+import type { Block, Certificate, Height } from "../../../protocol/consensus/types.ts";
+import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Checkpoint, Entry, Store } from "../../storage/types.ts";
 import type { Common } from "../options.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";

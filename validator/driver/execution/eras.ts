@@ -2,9 +2,9 @@
  * Keeps the leaves of closed eras of the ledger's history on the volume, as long as blocks are kept that need them for
  * proofs. The ledger itself remembers only the newest eras, and none that closed before a restart.
  */
-import type { Height } from "../../consensus/types.ts";
-import type { SettlementLedger } from "../../ledger/execute.ts";
-import { eraBlocks } from "../../ledger/history.ts";
+import type { Height } from "../../../protocol/consensus/types.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
+import { eraBlocks } from "../../../protocol/ledger/history.ts";
 import type { Store } from "../../storage/types.ts";
 
 /**

@@ -5,12 +5,12 @@
  * the volume, and the core's input `executed`. Only this room advances the ledger. It waits for batches and for the
  * volume, never for a vote, and signs nothing.
  */
-import type { Block, ExecutedState } from "../../consensus/types.ts";
-import type { ExecutedBlock } from "../../ledger/types.ts";
-import { createGoverned } from "../answers/chain-report.ts";
+import type { Block, ExecutedState } from "../../../protocol/consensus/types.ts";
+import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import { replay } from "../catch-up/recovery.ts";
-import type { Intake } from "../intake/intake.ts";
+import type { Intake } from "../mempool/intake.ts";
 import type { Common } from "../options.ts";
+import { createGoverned } from "../queries/chain-report.ts";
 import type { Signing } from "../signing/signing.ts";
 import { createCheckpoints } from "./checkpoints.ts";
 import { createExecutor } from "./executor.ts";

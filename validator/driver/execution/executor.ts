@@ -1,10 +1,10 @@
 /** Executes final blocks in order, off the voting path: other work gets a turn every few milliseconds. */
-import type { Block } from "../../consensus/types.ts";
-import type { ExecutedBlock } from "../../ledger/types.ts";
+import type { Block } from "../../../protocol/consensus/types.ts";
+import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { ChainView } from "../chain-view.ts";
-import { isAuthentic } from "../intake/authenticity.ts";
-import type { Batches, StoredBatch } from "../intake/batches.ts";
-import type { Fetching } from "../intake/fetching.ts";
+import { isAuthentic } from "../mempool/authenticity.ts";
+import type { Batches, StoredBatch } from "../mempool/batches.ts";
+import type { Fetching } from "../mempool/fetching.ts";
 import type { Common } from "../options.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";
 import { measured, measuredSteps } from "../signing/measure.ts";

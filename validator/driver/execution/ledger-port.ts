@@ -1,12 +1,13 @@
 /** Opens the ledger for the driver, from genesis or a checkpoint's parts, with `crypto/` to check signatures. */
-import type { Digest } from "../../consensus/types.ts";
-import { verifyBls, verifyPossession } from "../../crypto/bls.ts";
-import { verifyEd25519 } from "../../crypto/ed25519.ts";
-import { createLedger, openLedger, type SettlementLedger } from "../../ledger/execute.ts";
-import type { Genesis } from "../../ledger/genesis.ts";
-import type { RuleBook } from "../../ledger/rules.ts";
-import { decodeSnapshot, type SnapshotContent } from "../../ledger/snapshot.ts";
-import type { ExecutedKeys } from "../../ledger/types.ts";
+
+import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
+import type { Digest } from "../../../protocol/consensus/types.ts";
+import { verifyBls, verifyPossession } from "../../../protocol/crypto/bls.ts";
+import { createLedger, openLedger, type SettlementLedger } from "../../../protocol/ledger/execute.ts";
+import type { Genesis } from "../../../protocol/ledger/genesis.ts";
+import type { RuleBook } from "../../../protocol/ledger/rules.ts";
+import { decodeSnapshot, type SnapshotContent } from "../../../protocol/ledger/snapshot.ts";
+import type { ExecutedKeys } from "../../../protocol/ledger/types.ts";
 
 export interface Chain {
   readonly genesis: Genesis;

@@ -3,13 +3,13 @@
  * the executed state at heights that all processes share, and lives for `rehearsedBlocks` blocks. Forks of the same
  * blocks end in the same root wherever the rules are computed alike. Real execution goes first and is not affected.
  */
-import { atOnce } from "../../../proto/turns.ts";
-import type { Digest } from "../../consensus/types.ts";
-import type { SettlementLedger } from "../../ledger/execute.ts";
-import { createMemoryKeys } from "../../ledger/memory-keys.ts";
-import { protocolOf } from "../../ledger/protocol.ts";
-import { decodeSnapshot } from "../../ledger/snapshot.ts";
-import type { ExecutedKeys, Ledger } from "../../ledger/types.ts";
+import { atOnce } from "../../../lib/async/cooperative-scheduler.ts";
+import type { Digest } from "../../../protocol/consensus/types.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
+import { createMemoryKeys } from "../../../protocol/ledger/memory-keys.ts";
+import { protocolOf } from "../../../protocol/ledger/protocol.ts";
+import { decodeSnapshot } from "../../../protocol/ledger/snapshot.ts";
+import type { ExecutedKeys, Ledger } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
 import type { Limits } from "../limits.ts";
 import type { Membership } from "../membership.ts";

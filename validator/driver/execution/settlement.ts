@@ -2,18 +2,18 @@
  * Tracks which final and executed blocks are settled, for streams, queries and latencies. Outcomes are kept in the log,
  * so a slow reader costs only a cursor.
  */
-import { toHex } from "../../codec/bytes.ts";
-import type { Block, Certificate, Height } from "../../consensus/types.ts";
-import { height as toHeight } from "../../consensus/types.ts";
-import type { SettlementLedger } from "../../ledger/execute.ts";
-import { type BlockOutcome, decodeOutcome, encodeOutcome } from "../../ledger/outcome.ts";
-import { isOpen, outcomesOf } from "../../ledger/rows.ts";
-import type { ExecutedBlock, MessageOutcome } from "../../ledger/types.ts";
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import type { Block, Certificate, Height } from "../../../protocol/consensus/types.ts";
+import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
+import { type BlockOutcome, decodeOutcome, encodeOutcome } from "../../../protocol/ledger/outcome.ts";
+import { isOpen, outcomesOf } from "../../../protocol/ledger/rows.ts";
+import type { ExecutedBlock, MessageOutcome } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
-import { BoundedMap } from "../intake/bounded-map.ts";
-import { type Pending, pendingKey, type Submissions } from "../intake/submissions.ts";
-import { shareDecided } from "../intake/worth.ts";
 import type { Limits } from "../limits.ts";
+import { BoundedMap } from "../mempool/bounded-map.ts";
+import { type Pending, pendingKey, type Submissions } from "../mempool/submissions.ts";
+import { shareDecided } from "../mempool/worth.ts";
 import type { Common } from "../options.ts";
 import { NotKept, type SettledBlock } from "../services.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { Block, Certificate, Height } from "../../consensus/types.ts";
-import { digest, height as toHeight } from "../../consensus/types.ts";
+import type { Block, Certificate, Height } from "../../../protocol/consensus/types.ts";
+import { digest, height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { Store } from "../../storage/types.ts";
 import { accept, settle } from "../testing/settling.ts";
 import { createSwarm } from "../testing/swarm.ts";

@@ -2,8 +2,8 @@
  * Compares own execution with certified roots: the root computed here after a block, and the one that a final header
  * names for it. At the first difference the process stops executing, because its ledger is no longer the swarm's.
  */
-import type { Block, Certificate, Digest, Header, Height } from "../../consensus/types.ts";
-import type { ExecutedBlock } from "../../ledger/types.ts";
+import type { Block, Certificate, Digest, Header, Height } from "../../../protocol/consensus/types.ts";
+import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 
 /** A block whose computed and certified roots differ. */
 export interface RootMismatch {

@@ -1,6 +1,12 @@
 /** Submits evidence of equivocation to the chain. */
-import type { Effect, EpochConfig, GovernanceTransaction, Member, SeatIndex } from "../../consensus/types.ts";
-import { evidenceOf, evidenceTransaction } from "../../ledger/evidence.ts";
+import type {
+  Effect,
+  EpochConfig,
+  GovernanceTransaction,
+  Member,
+  SeatIndex,
+} from "../../../protocol/consensus/types.ts";
+import { evidenceOf, evidenceTransaction } from "../../../protocol/ledger/evidence.ts";
 import type { Membership } from "../membership.ts";
 import type { Observer } from "../services.ts";
 import type { Equivocation } from "./comparing.ts";

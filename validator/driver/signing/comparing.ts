@@ -3,15 +3,23 @@
  * and passes on what does not fit the view: a vote or proposal for another block than the known one, and anything that
  * a certificate's signer cannot also have signed. A member that received the opposite can then prove the equivocation.
  */
-import { bytesEqual } from "../../codec/bytes.ts";
-import { encodeGossip } from "../../codec/peer.ts";
-import { Contradiction } from "../../consensus/certificates.ts";
-import { leader } from "../../consensus/leader.ts";
-import { earlyViews, lateViews, type State } from "../../consensus/state.ts";
-import type { Certificate, Digest, EpochConfig, Proposal, SeatIndex, Statement, Vote } from "../../consensus/types.ts";
-import type { MemberKeys } from "../../crypto/bls.ts";
-import { verifyStatement } from "../../crypto/proposals.ts";
-import { areContradictory, statementOfProposal } from "../../ledger/evidence.ts";
+import { bytesEqual } from "../../../protocol/codec/bytes.ts";
+import { encodeGossip } from "../../../protocol/codec/peer.ts";
+import { Contradiction } from "../../../protocol/consensus/certificates.ts";
+import { leader } from "../../../protocol/consensus/leader.ts";
+import { earlyViews, lateViews, type State } from "../../../protocol/consensus/state.ts";
+import type {
+  Certificate,
+  Digest,
+  EpochConfig,
+  Proposal,
+  SeatIndex,
+  Statement,
+  Vote,
+} from "../../../protocol/consensus/types.ts";
+import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
+import { verifyStatement } from "../../../protocol/crypto/proposals.ts";
+import { areContradictory, statementOfProposal } from "../../../protocol/ledger/evidence.ts";
 import type { Clock, Network, PeerName } from "../ports.ts";
 
 /** Two statements of one member, both genuine, that the rules never allow together. */

@@ -1,8 +1,8 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
-import { encodeGossip } from "../../codec/peer.ts";
-import { ed25519Signer } from "../../crypto/ed25519.ts";
-import { buildInstitutionTransaction, buildSeatTransaction } from "../../ledger/governance.ts";
+import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
+import { encodeGossip } from "../../../protocol/codec/peer.ts";
+import { buildInstitutionTransaction, buildSeatTransaction } from "../../../protocol/ledger/governance.ts";
 import { epochEnding } from "../../simulator/strategies/epoch-ending.ts";
 import { swarmWithLiar } from "../testing/lying.ts";
 import { seeded } from "../testing/messages.ts";

@@ -3,20 +3,20 @@
  * final block has them or no block can grant them any more. A leader that proposed a void one would lose its turn,
  * every time.
  */
-import { toHex } from "../../codec/bytes.ts";
-import { encodeGossip } from "../../codec/peer.ts";
-import { pooled } from "../../consensus/governance-pool.ts";
-import { NewestMap } from "../../consensus/newest-map.ts";
-import type { State } from "../../consensus/state.ts";
-import { isEvidence, sameBytes } from "../../consensus/transaction-head.ts";
-import type { Block, GovernanceTransaction, Member } from "../../consensus/types.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import { seatsAsking } from "../../ledger/authority.ts";
-import { answeredKeys } from "../../ledger/chain-state.ts";
-import { parseEvidence } from "../../ledger/evidence.ts";
-import { closesEpoch, parseTransaction } from "../../ledger/governance.ts";
-import { isOver, isPowerless, offenderOf } from "../../ledger/standing.ts";
-import type { ExecutedBlock } from "../../ledger/types.ts";
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import { encodeGossip } from "../../../protocol/codec/peer.ts";
+import { pooled } from "../../../protocol/consensus/governance-pool.ts";
+import { NewestMap } from "../../../protocol/consensus/newest-map.ts";
+import type { State } from "../../../protocol/consensus/state.ts";
+import { isEvidence, sameBytes } from "../../../protocol/consensus/transaction-head.ts";
+import type { Block, GovernanceTransaction, Member } from "../../../protocol/consensus/types.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
+import { seatsAsking } from "../../../protocol/ledger/authority.ts";
+import { answeredKeys } from "../../../protocol/ledger/chain-state.ts";
+import { parseEvidence } from "../../../protocol/ledger/evidence.ts";
+import { closesEpoch, parseTransaction } from "../../../protocol/ledger/governance.ts";
+import { isOver, isPowerless, offenderOf } from "../../../protocol/ledger/standing.ts";
+import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Noting } from "../noting.ts";
 import type { Common } from "../options.ts";
 import type { Network, PeerName } from "../ports.ts";

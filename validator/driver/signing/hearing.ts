@@ -1,7 +1,7 @@
 /** Tracks which members' votes arrived lately, as this validator's view of who is alive. */
-import type { Round } from "../../consensus/round.ts";
-import type { State } from "../../consensus/state.ts";
-import type { SeatIndex } from "../../consensus/types.ts";
+import type { Round } from "../../../protocol/consensus/round.ts";
+import type { State } from "../../../protocol/consensus/state.ts";
+import type { SeatIndex } from "../../../protocol/consensus/types.ts";
 
 /** A member counts as heard for this many views after its last vote. */
 const hearingViews = 8;

@@ -2,8 +2,8 @@
  * Keeps evidence on the volume, because all members may restart before a block has it. The log stores it as a private
  * payload that belongs to no message: earlier releases can read and drop that, and pruning removes it.
  */
-import { toHex } from "../../codec/bytes.ts";
-import { sha256 } from "../../crypto/hash.ts";
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
 import type { Store } from "../../storage/types.ts";
 import type { DiskGuard } from "./disk-guard.ts";
 

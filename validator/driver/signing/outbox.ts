@@ -1,10 +1,10 @@
 /**
- * Signs for this member. Each ballot or proposal is admitted by the gate (docs/signing.md) and made durable, then
- * returned to the core and sent, in the order in which the core asked (consensus.md, Durable before sent).
+ * Signs for this member. Each ballot or proposal is admitted by the gate (docs/internals/double-sign-protection.md) and made durable, then
+ * returned to the core and sent, in the order in which the core asked (internals/consensus.md, Durable before sent).
  */
-import { sealBlock } from "../../codec/block.ts";
-import { encodeGossip } from "../../codec/peer.ts";
-import type { Broadcast, Digest, Effect, RegionBallot } from "../../consensus/types.ts";
+import { sealBlock } from "../../../protocol/codec/block.ts";
+import { encodeGossip } from "../../../protocol/codec/peer.ts";
+import type { Broadcast, Digest, Effect, RegionBallot } from "../../../protocol/consensus/types.ts";
 import type { Admission } from "../../signing/gate.ts";
 import type { Entry, Store } from "../../storage/types.ts";
 import type { Noting } from "../noting.ts";

@@ -1,14 +1,14 @@
 /** What gossip costs a member before any of it reaches the core. */
 import { expect, test } from "vitest";
-import { createTurns } from "../../../proto/turns.ts";
-import { sealBlock } from "../../codec/block.ts";
-import { encodeGossip, type Gossip } from "../../codec/peer.ts";
-import { leader } from "../../consensus/leader.ts";
-import { roundOf } from "../../consensus/state.ts";
-import { startEpoch, step } from "../../consensus/step.ts";
-import { height, type Input, type SeatIndex, seatIndex, view, zeroDigest } from "../../consensus/types.ts";
-import { signProposal } from "../../crypto/proposals.ts";
-import { testMembers } from "../../crypto/testing/members.ts";
+import { createTurns } from "../../../lib/async/cooperative-scheduler.ts";
+import { sealBlock } from "../../../protocol/codec/block.ts";
+import { encodeGossip, type Gossip } from "../../../protocol/codec/peer.ts";
+import { leader } from "../../../protocol/consensus/leader.ts";
+import { roundOf } from "../../../protocol/consensus/state.ts";
+import { startEpoch, step } from "../../../protocol/consensus/step.ts";
+import { height, type Input, type SeatIndex, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
+import { signProposal } from "../../../protocol/crypto/proposals.ts";
+import { testMembers } from "../../../protocol/crypto/testing/members.ts";
 import { createInbound } from "./inbound.ts";
 import { createRouting, type RoutingOptions } from "./routing.ts";
 

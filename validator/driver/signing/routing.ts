@@ -1,9 +1,9 @@
 /** Turns gossip into the core's inputs: decodes it, finds the sender's seat, checks signatures the core relies on. */
-import { decodeGossip, type Gossip } from "../../codec/peer.ts";
-import { unwanted } from "../../consensus/step.ts";
-import type { Digest, SeatIndex } from "../../consensus/types.ts";
-import { verifyProposal } from "../../crypto/proposals.ts";
-import { statementOfProposal } from "../../ledger/evidence.ts";
+import { decodeGossip, type Gossip } from "../../../protocol/codec/peer.ts";
+import { unwanted } from "../../../protocol/consensus/step.ts";
+import type { Digest, SeatIndex } from "../../../protocol/consensus/types.ts";
+import { verifyProposal } from "../../../protocol/crypto/proposals.ts";
+import { statementOfProposal } from "../../../protocol/ledger/evidence.ts";
 import type { Noting } from "../noting.ts";
 import type { Common } from "../options.ts";
 import type { PeerName } from "../ports.ts";

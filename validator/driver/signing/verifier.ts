@@ -1,6 +1,6 @@
 /** Answers the core's questions about signatures with `crypto/`. */
-import type { Effect, Input, SeatIndex } from "../../consensus/types.ts";
-import { assemble, extend, verifyCertificate, verifyVote } from "../../crypto/certificates.ts";
+import type { Effect, Input, SeatIndex } from "../../../protocol/consensus/types.ts";
+import { assemble, extend, verifyCertificate, verifyVote } from "../../../protocol/crypto/certificates.ts";
 import type { Common } from "../options.ts";
 import { measured } from "./measure.ts";
 

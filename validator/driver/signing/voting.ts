@@ -3,7 +3,7 @@
  * reported its earlier signatures, the volume, a diverged state, or ledger rules that this release lacks. The core sees
  * them as one gate.
  */
-import type { SettlementLedger } from "../../ledger/execute.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
 import { createShadow, type Shadow } from "../execution/shadow.ts";
 import type { Common } from "../options.ts";
 import { createDiskGuard, type DiskGuard } from "./disk-guard.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { encodeSigned } from "../../codec/exchange.ts";
-import type { Vote } from "../../consensus/types.ts";
-import { seatIndex, view, zeroDigest } from "../../consensus/types.ts";
+import { encodeSigned } from "../../../protocol/codec/exchange.ts";
+import type { Vote } from "../../../protocol/consensus/types.ts";
+import { seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import type { SimDisk } from "../../simulator/ports/sim-disk.ts";
 import type { Network } from "../ports.ts";
 import { createSwarm, type Swarm } from "../testing/swarm.ts";

@@ -2,16 +2,17 @@
  * Asks members what they hold of this member's signatures. A volume restored from an old copy does not know what its
  * keys have signed since, and would contradict it, but the others know. So a member signs nothing new until members
  * with a quorum's power, its own included, have told it what they hold. If its record turns out to be old, it never
- * signs again (docs/signing.md).
+ * signs again (docs/internals/double-sign-protection.md).
  */
-import { signedBytes } from "../../codec/certificate.ts";
-import { decodeSigned, encodeSigned } from "../../codec/exchange.ts";
-import { powerOf } from "../../consensus/power.ts";
-import type { State } from "../../consensus/state.ts";
-import type { Certificate, Input, SeatIndex, Verified, Vote } from "../../consensus/types.ts";
-import { verifyBls } from "../../crypto/bls.ts";
-import { verifyCertificate } from "../../crypto/certificates.ts";
-import { verifyEd25519 } from "../../crypto/ed25519.ts";
+
+import { verifyEd25519 } from "../../../lib/keys/ed25519.ts";
+import { signedBytes } from "../../../protocol/codec/certificate.ts";
+import { decodeSigned, encodeSigned } from "../../../protocol/codec/exchange.ts";
+import { powerOf } from "../../../protocol/consensus/power.ts";
+import type { State } from "../../../protocol/consensus/state.ts";
+import type { Certificate, Input, SeatIndex, Verified, Vote } from "../../../protocol/consensus/types.ts";
+import { verifyBls } from "../../../protocol/crypto/bls.ts";
+import { verifyCertificate } from "../../../protocol/crypto/certificates.ts";
 import { describe, type Statement } from "../../signing/record.ts";
 import type { Store } from "../../storage/types.ts";
 import type { Limits } from "../limits.ts";

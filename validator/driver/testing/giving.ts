@@ -1,10 +1,10 @@
 /** Batches that one member of a simulated swarm gives to others, beside those that its driver makes. */
-import { type Batch, buildBatch } from "../../codec/batch.ts";
-import { decodeFetchBatches, encodeBatches } from "../../codec/exchange.ts";
-import { parseMessage, setSignature } from "../../codec/payment-message.ts";
-import { encodeGossip } from "../../codec/peer.ts";
-import { type Digest, seatIndex } from "../../consensus/types.ts";
-import { referenceOf } from "../intake/batches.ts";
+import { type Batch, buildBatch } from "../../../protocol/codec/batch.ts";
+import { decodeFetchBatches, encodeBatches } from "../../../protocol/codec/exchange.ts";
+import { parseMessage, setSignature } from "../../../protocol/codec/payment-message.ts";
+import { encodeGossip } from "../../../protocol/codec/peer.ts";
+import { type Digest, seatIndex } from "../../../protocol/consensus/types.ts";
+import { referenceOf } from "../mempool/batches.ts";
 import type { MessageOptions } from "./messages.ts";
 import type { Swarm, SwarmOptions } from "./swarm.ts";
 

@@ -1,5 +1,5 @@
 /** Swarms in which one member plays a strategy of the simulator. */
-import { seatIndex } from "../../consensus/types.ts";
+import { seatIndex } from "../../../protocol/consensus/types.ts";
 import { shell } from "../../simulator/shell.ts";
 import type { Strategy } from "../../simulator/strategies/strategy.ts";
 import { createSwarm, type Swarm, type SwarmOptions } from "./swarm.ts";

@@ -1,5 +1,7 @@
 /** Payment messages of a simulated swarm's institutions. Equal options give equal payments. */
-import { concat } from "../../codec/bytes.ts";
+
+import type { Ed25519Signer } from "../../../lib/keys/ed25519.ts";
+import { concat } from "../../../protocol/codec/bytes.ts";
 import {
   buildMessage,
   checkMessage,
@@ -7,12 +9,11 @@ import {
   messageKey,
   recordLength,
   writeRecord,
-} from "../../codec/payment-message.ts";
-import { commitment, encodePrivatePayload, privateRoot } from "../../codec/private-payload.ts";
-import { buildSheet, rowOf } from "../../codec/sheet.ts";
-import type { Digest } from "../../consensus/types.ts";
-import type { Ed25519Signer } from "../../crypto/ed25519.ts";
-import { sha256 } from "../../crypto/hash.ts";
+} from "../../../protocol/codec/payment-message.ts";
+import { commitment, encodePrivatePayload, privateRoot } from "../../../protocol/codec/private-payload.ts";
+import { buildSheet, rowOf } from "../../../protocol/codec/sheet.ts";
+import type { Digest } from "../../../protocol/consensus/types.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
 
 export const seeded = (name: string) => sha256(new TextEncoder().encode(name));
 

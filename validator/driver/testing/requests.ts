@@ -1,11 +1,11 @@
 /** Builds governance transactions that anybody entitled can make any number of, and evidence. */
 import { bytesToHex } from "@noble/hashes/utils.js";
-import type { Digest, GovernanceTransaction } from "../../consensus/types.ts";
-import { digest, epoch, seatIndex, view } from "../../consensus/types.ts";
-import type { BlsSigner } from "../../crypto/bls.ts";
-import { ed25519Signer } from "../../crypto/ed25519.ts";
-import { evidenceOf } from "../../ledger/evidence.ts";
-import { buildInstitutionTransaction } from "../../ledger/governance.ts";
+import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
+import type { Digest, GovernanceTransaction } from "../../../protocol/consensus/types.ts";
+import { digest, epoch, seatIndex, view } from "../../../protocol/consensus/types.ts";
+import type { BlsSigner } from "../../../protocol/crypto/bls.ts";
+import { evidenceOf } from "../../../protocol/ledger/evidence.ts";
+import { buildInstitutionTransaction } from "../../../protocol/ledger/governance.ts";
 import { seeded } from "./messages.ts";
 import type { Swarm } from "./swarm.ts";
 

@@ -3,14 +3,14 @@
  * simulated clock, network and disk.
  */
 import { bytesToHex } from "@noble/hashes/utils.js";
-import type { EpochConfig, GovernanceTransaction } from "../../consensus/types.ts";
-import { blsSigner } from "../../crypto/bls.ts";
-import { memberSigners, type Signers } from "../../crypto/certificates.ts";
-import { type Ed25519Signer, ed25519Signer } from "../../crypto/ed25519.ts";
-import { type GenesisDocument, parseGenesis } from "../../ledger/genesis.ts";
-import { type ActionDocument, buildTransaction } from "../../ledger/governance.ts";
-import { createMemoryKeys } from "../../ledger/memory-keys.ts";
-import type { RuleBook } from "../../ledger/rules.ts";
+import { type Ed25519Signer, ed25519Signer } from "../../../lib/keys/ed25519.ts";
+import type { EpochConfig, GovernanceTransaction } from "../../../protocol/consensus/types.ts";
+import { blsSigner } from "../../../protocol/crypto/bls.ts";
+import { memberSigners, type Signers } from "../../../protocol/crypto/certificates.ts";
+import { type GenesisDocument, parseGenesis } from "../../../protocol/ledger/genesis.ts";
+import { type ActionDocument, buildTransaction } from "../../../protocol/ledger/governance.ts";
+import { createMemoryKeys } from "../../../protocol/ledger/memory-keys.ts";
+import type { RuleBook } from "../../../protocol/ledger/rules.ts";
 import { createGate, type Gate } from "../../signing/gate.ts";
 import { processDisk } from "../../simulator/ports/process-disk.ts";
 import {

@@ -1,5 +1,5 @@
 /** Options with which a test's node keeps its whole audit trail, sealed for anybody. */
-import type { Ed25519Signer } from "../../crypto/ed25519.ts";
+import type { Ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import type { StoreOptions } from "../../storage/store.ts";
 import type { Chain } from "../execution/ledger-port.ts";
 import type { Clock } from "../ports.ts";

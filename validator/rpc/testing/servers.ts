@@ -2,8 +2,7 @@
 import { createHash } from "node:crypto";
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
-import { AdminService, SettlementService } from "../../../proto/validator/v1/validator_pb.js";
-import { concat } from "../../codec/bytes.ts";
+import { concat } from "../../../protocol/codec/bytes.ts";
 import {
   buildMessage,
   creditTransfer,
@@ -13,10 +12,13 @@ import {
   readRecord,
   recordLength,
   writeRecord,
-} from "../../codec/payment-message.ts";
-import { buildSheet, writeRow } from "../../codec/sheet.ts";
+} from "../../../protocol/codec/payment-message.ts";
+import { buildSheet, writeRow } from "../../../protocol/codec/sheet.ts";
+import { digest, height, zeroDigest } from "../../../protocol/consensus/types.ts";
+import { rowOutcomes } from "../../../protocol/ledger/rows.ts";
+import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
+import { AdminService, SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { parseConfig, type ValidatorConfig } from "../../config.ts";
-import { digest, height, zeroDigest } from "../../consensus/types.ts";
 import type {
   AccountState,
   Directory,
@@ -27,8 +29,6 @@ import type {
   ValidatorStatus,
 } from "../../driver/services.ts";
 import { NotKept } from "../../driver/services.ts";
-import { rowOutcomes } from "../../ledger/rows.ts";
-import type { MessageOutcome } from "../../ledger/types.ts";
 import type { Host } from "../host.ts";
 import { createLog } from "../logging.ts";
 import { createMetrics, type Metrics } from "../metrics.ts";

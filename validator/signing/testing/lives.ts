@@ -2,7 +2,7 @@
  * Simulated lives of a signing key: requests, views that become final, a log that learns of them later and is pruned,
  * and restarts. The record is compared with the rules, which are written out over everything ever signed.
  */
-import { digest, epoch, view, zeroDigest } from "../../consensus/types.ts";
+import { digest, epoch, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import {
   type Floor,
   finalized,
@@ -28,7 +28,7 @@ export const statementsOf = (at: number, of: number): readonly Statement[] => [
 const same = (one: Statement, other: Statement) => nameOf(one) === nameOf(other);
 const nameOf = ({ kind, epoch: of, view: at, block }: Statement) => `${kind} ${of}/${at} ${block[0]}`;
 
-/** Applies the rules of docs/signing.md to everything ever signed, independently of the record. */
+/** Applies the rules of docs/internals/double-sign-protection.md to everything ever signed, independently of the record. */
 function forbids(everything: readonly Statement[], floor: Floor, next: Statement): boolean {
   const newest = Math.max(floor.epoch, ...everything.map((statement) => statement.epoch));
   if (next.epoch < newest || (next.epoch === floor.epoch && next.view < floor.view)) return true;

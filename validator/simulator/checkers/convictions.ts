@@ -1,5 +1,5 @@
 /** Checks that a member which sends conflicting things is convicted once correct members can reach each other. */
-import { type Ballot, epoch } from "../../consensus/types.ts";
+import { type Ballot, epoch } from "../../../protocol/consensus/types.ts";
 import type { Fact, History, Violation } from "../history.ts";
 
 /** Virtual time in which members of a healed world compare what they received, ms. */

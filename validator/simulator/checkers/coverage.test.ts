@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sealBlock } from "../../codec/block.ts";
+import { sealBlock } from "../../../protocol/codec/block.ts";
 import { checkCoverage, checkPrivates } from "./coverage.ts";
 import { type Event, first, history, named } from "./testing/histories.ts";
 

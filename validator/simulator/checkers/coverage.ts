@@ -1,5 +1,5 @@
 /** Checks that regions and residency zones have their payments, and do not keep others waiting for their signatures. */
-import { defaultParameters } from "../../consensus/parameters.ts";
+import { defaultParameters } from "../../../protocol/consensus/parameters.ts";
 import { type History, short, type Violation } from "../history.ts";
 
 /**

@@ -1,5 +1,5 @@
 /** Checks that no payment settles after its deadline. Members only know the chain's time, which may be an old one. */
-import type { Digest } from "../../consensus/types.ts";
+import type { Digest } from "../../../protocol/consensus/types.ts";
 import { type History, short, type Violation } from "../history.ts";
 
 /**

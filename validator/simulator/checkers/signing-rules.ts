@@ -1,6 +1,6 @@
-/** Checks every signature of a correct member against rules 0 to 5 (consensus.md), across all its restarts. */
-import type { Ballot, Block, Digest, SeatIndex, VoteKind } from "../../consensus/types.ts";
-import { zeroDigest } from "../../consensus/types.ts";
+/** Checks every signature of a correct member against rules 0 to 5 (internals/consensus.md), across all its restarts. */
+import type { Ballot, Block, Digest, SeatIndex, VoteKind } from "../../../protocol/consensus/types.ts";
+import { zeroDigest } from "../../../protocol/consensus/types.ts";
 import { hasQuorum } from "../electorate.ts";
 import { type Fact, type History, short, type Violation } from "../history.ts";
 

@@ -1,7 +1,7 @@
 /** A swarm under audit: whole validators in virtual time, some seats played by a scenario, every message checked. */
-import { decodeGossip, type Gossip } from "../../codec/peer.ts";
-import type { SeatIndex } from "../../consensus/types.ts";
-import { seatIndex } from "../../consensus/types.ts";
+import { decodeGossip, type Gossip } from "../../../protocol/codec/peer.ts";
+import type { SeatIndex } from "../../../protocol/consensus/types.ts";
+import { seatIndex } from "../../../protocol/consensus/types.ts";
 import { createSwarm, type Swarm, type SwarmOptions } from "../../driver/testing/swarm.ts";
 import { describe } from "../../signing/record.ts";
 import { type Audit, createAudit } from "./audit.ts";

@@ -1,9 +1,9 @@
 /** The audit detects bad histories and names the violation. */
 import { describe, expect, test } from "vitest";
-import type { Gossip } from "../../codec/peer.ts";
-import { hashOf, testConfig } from "../../consensus/testing/cluster.ts";
-import type { Block, Digest, VoteKind } from "../../consensus/types.ts";
-import { epoch, height, seatIndex, view, zeroDigest } from "../../consensus/types.ts";
+import type { Gossip } from "../../../protocol/codec/peer.ts";
+import { hashOf, testConfig } from "../../../protocol/consensus/testing/cluster.ts";
+import type { Block, Digest, VoteKind } from "../../../protocol/consensus/types.ts";
+import { epoch, height, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { createAudit } from "./audit.ts";
 
 const config = testConfig({ powers: [1, 1, 1, 1] });

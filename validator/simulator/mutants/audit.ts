@@ -1,9 +1,9 @@
 /**
- * Checks everything that members send against the rules (consensus.md, What a validator may ever sign, and Why two
+ * Checks everything that members send against the rules (internals/consensus.md, What a validator may ever sign, and Why two
  * blocks are never final at one height). It does its own arithmetic, independently of the code that it audits.
  */
-import type { Gossip } from "../../codec/peer.ts";
-import type { Block, Digest, EpochConfig, SeatIndex, Vote } from "../../consensus/types.ts";
+import type { Gossip } from "../../../protocol/codec/peer.ts";
+import type { Block, Digest, EpochConfig, SeatIndex, Vote } from "../../../protocol/consensus/types.ts";
 import { Violation } from "./violation.ts";
 
 interface Said {

@@ -7,7 +7,7 @@ export const batchMutants: readonly Mutant[] = [
     breaks: "rule 3: a region counts as having payments that its members still fetch",
     edits: [
       {
-        file: "validator/consensus/vote.ts",
+        file: "protocol/consensus/vote.ts",
         search: "lacking.length === 0 && state.awaitedBatches.size === 0",
         replace: "lacking.length === 0",
       },
@@ -21,7 +21,7 @@ export const batchMutants: readonly Mutant[] = [
     breaks: "a member of a zone holds a batch only with its private payloads, also if it joined the zone later",
     edits: [
       {
-        file: "validator/driver/intake/batches.ts",
+        file: "validator/driver/mempool/batches.ts",
         search: "isHere(digest) && lacks(digest) === undefined",
         replace: "isHere(digest)",
       },
@@ -35,13 +35,13 @@ export const batchMutants: readonly Mutant[] = [
     breaks: "a batch counts as held while the disk still works on it",
     edits: [
       {
-        file: "validator/driver/intake/batches.ts",
+        file: "validator/driver/mempool/batches.ts",
         search: "await guard.persist([...entries,",
         replace: "void guard.persist([...entries,",
       },
       // The member that received it looks again before it answers.
       {
-        file: "validator/driver/intake/receiving.ts",
+        file: "validator/driver/mempool/receiving.ts",
         search: "!batches.isHeld(digest)",
         replace: "false",
       },
@@ -55,7 +55,7 @@ export const batchMutants: readonly Mutant[] = [
     breaks: "accepted needs the word of members with more than F power, each for itself, or a final block",
     edits: [
       {
-        file: "validator/driver/intake/payload.ts",
+        file: "validator/driver/mempool/payload.ts",
         search: "if (options.state().finalBatches.has(batch)) return",
         replace: "if (options.state()) return",
       },
@@ -69,7 +69,7 @@ export const batchMutants: readonly Mutant[] = [
     breaks: "a member's quota holds only for batches that it pushes",
     edits: [
       {
-        file: "validator/driver/intake/fetching.ts",
+        file: "validator/driver/mempool/fetching.ts",
         search: "(wanted.get(digest) ?? entries.get(digest))?.payer",
         replace: "undefined",
       },

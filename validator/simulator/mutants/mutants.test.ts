@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { describe, expect, test } from "vitest";
+import { patch } from "../../../lib/testing/patch.ts";
 import { mutants } from "./mutants.ts";
-import { patch } from "./patch.ts";
 import { copied } from "./run.ts";
 import { scenarios } from "./scenarios/all.ts";
 
@@ -14,8 +14,8 @@ describe("mutants", () => {
     expect(scenarios.map(({ name }) => name)).toContain(scenario);
   });
 
-  test("the sections and rules that they name are in docs/consensus.md", () => {
-    const page = read("docs/consensus.md");
+  test("the sections and rules that they name are in docs/internals/consensus.md", () => {
+    const page = read("docs/internals/consensus.md");
     const named = mutants.flatMap(({ breaks }) => {
       const [section] = /^[A-Z].*?(?=: )/.exec(breaks) ?? [];
       const [rules = ""] = /^rules? [^:]*/.exec(breaks) ?? [];

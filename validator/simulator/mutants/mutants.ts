@@ -1,11 +1,12 @@
 /** Ways to break the protocol that look like honest mistakes, each with the scenario that must detect it. */
+
+import type { Edit } from "../../../lib/testing/patch.ts";
 import { batchMutants } from "./batch-mutants.ts";
-import type { Edit } from "./patch.ts";
 import type { Property } from "./violation.ts";
 
 export interface Mutant {
   readonly name: string;
-  /** The broken rule, and how it is broken. A rule of docs/consensus.md is cited first, by number or section. */
+  /** The broken rule, and how it is broken. A rule of docs/internals/consensus.md is cited first, by number or section. */
   readonly breaks: string;
   readonly edits: readonly Edit[];
   /** Name from `scenarios/all.ts`. `seeds`: most seeds that it may need. */
@@ -19,46 +20,46 @@ export interface Mutant {
 const forgetful = {
   "rule 0: a leader that comes back has forgotten what it proposed": [
     {
-      file: "validator/consensus/recover.ts",
+      file: "protocol/consensus/recover.ts",
       search: "{ ...own, proposed: true }",
       replace: "own",
     },
     {
-      file: "validator/consensus/recover.ts",
+      file: "protocol/consensus/recover.ts",
       search: "update(header.view, () => ({ proposal }));",
       replace: "update(header.view, () => ({}));",
     },
   ],
   "rule 1: a leader's second block replaces the first, and is voted for too": [
     {
-      file: "validator/consensus/step.ts",
+      file: "protocol/consensus/step.ts",
       search: "if (first && first.block.hash !== proposal.block.hash) {",
       replace: "if (first && first.block.header.proposer !== header.proposer) {",
     },
     {
-      file: "validator/consensus/step.ts",
+      file: "protocol/consensus/step.ts",
       search: 'if (first) return ignore(draft, "proposal-duplicate");',
       replace: 'if (first?.block.hash === proposal.block.hash) return ignore(draft, "proposal-duplicate");',
     },
     {
-      file: "validator/consensus/vote.ts",
+      file: "protocol/consensus/vote.ts",
       search: "if (!proposal || round.own.notarize !== undefined ||",
       replace: "if (!proposal || round.own.notarize === proposal.block.hash ||",
     },
     {
-      file: "validator/consensus/round.ts",
+      file: "protocol/consensus/round.ts",
       search: "return own.notarize === undefined &&",
       replace: "return own.notarize !== ballot.block &&",
     },
   ],
   "rule 2: a view that this member voted to skip is finalized by it all the same": [
     {
-      file: "validator/consensus/round.ts",
+      file: "protocol/consensus/round.ts",
       search: "return own.finalize === undefined && !own.nullify;",
       replace: "return own.finalize === undefined;",
     },
     {
-      file: "validator/consensus/vote.ts",
+      file: "protocol/consensus/vote.ts",
       search: "round.own.finalize !== undefined || round.own.nullify",
       replace: "round.own.finalize !== undefined",
     },
@@ -151,7 +152,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "rule 4: the views between a block and its parent need not be nullified",
     edits: [
       {
-        file: "validator/consensus/chain.ts",
+        file: "protocol/consensus/chain.ts",
         search: "if (!roundOf(state, toView(v)).nullification) return false;",
         replace: "roundOf(state, toView(v));",
       },
@@ -165,7 +166,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "Model: quorums are Q = W − F, or two of them may share no correct member",
     edits: [
       {
-        file: "validator/consensus/power.ts",
+        file: "protocol/consensus/power.ts",
         search: "quorum: total - fault }",
         replace: "quorum: total - fault - 1 }",
       },
@@ -202,7 +203,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "Execution: one faulty leader makes correct members doubt their own state",
     edits: [
       {
-        file: "validator/consensus/step.ts",
+        file: "protocol/consensus/step.ts",
         search: "const { finalization } = proposal;",
         replace: "checkCertifiedRoot(draft, proposal.block.hash);\n  const { finalization } = proposal;",
       },
@@ -216,7 +217,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "Execution: beyond the lag no block is valid, where only payments should wait",
     edits: [
       {
-        file: "validator/consensus/chain.ts",
+        file: "protocol/consensus/chain.ts",
         search: "if (lagging && body.batches.length > 0) return",
         replace: "if (lagging) return",
       },
@@ -230,12 +231,12 @@ export const mutants: readonly Mutant[] = [
     breaks: "Execution: payments that no block may carry yet still drive leaders, at the speed of messages",
     edits: [
       {
-        file: "validator/consensus/propose.ts",
+        file: "protocol/consensus/propose.ts",
         search: "const ready = lagging\n    ? Number",
         replace: "const ready = parent.closing\n    ? Number",
       },
       {
-        file: "validator/consensus/propose.ts",
+        file: "protocol/consensus/propose.ts",
         search: "const isSteady = lagging ||",
         replace: "const isSteady =",
       },
@@ -249,7 +250,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "Why the chain goes on: timeouts double since the last final block, not since the last nullification",
     edits: [
       {
-        file: "validator/consensus/pacing.ts",
+        file: "protocol/consensus/pacing.ts",
         search: "view - Math.max(finalized.view, pacedFrom)",
         replace:
           "view - Math.max(finalized.view, ...[...state.rounds.values()].filter((round) => round.nullification).map((round) => round.view))",
@@ -297,12 +298,12 @@ export const mutants: readonly Mutant[] = [
     breaks: "Certificates: finalize votes count no more once the block is final",
     edits: [
       {
-        file: "validator/consensus/vote.ts",
+        file: "protocol/consensus/vote.ts",
         search: 'vote.kind === "finalize" ? vote.view < state.finalized.view - lateViews :',
         replace: "vote.kind === undefined ? true :",
       },
       {
-        file: "validator/consensus/certificates.ts",
+        file: "protocol/consensus/certificates.ts",
         search: "if (more.length > 0) effects",
         replace: "if (more.length < 0) effects",
       },
@@ -316,7 +317,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "Execution: the root commits to everything but what became of each payment",
     edits: [
       {
-        file: "validator/ledger/execute.ts",
+        file: "protocol/ledger/execute.ts",
         search: "historyLeaf(receipts, ",
         replace: "historyLeaf(new Uint8Array(32), ",
       },
@@ -330,7 +331,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "rule 4: whoever missed more views than are said again never votes again",
     edits: [
       {
-        file: "validator/consensus/certificates.ts",
+        file: "protocol/consensus/certificates.ts",
         search: "if (state.fetchingViews) return;",
         replace: "if (state.view > 0) return;",
       },
@@ -344,7 +345,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "Certificates: a finalization is taken as it comes, whatever votes are here that it lacks",
     edits: [
       {
-        file: "validator/consensus/certificates.ts",
+        file: "protocol/consensus/certificates.ts",
         search: "if (more.length > 0) effects",
         replace: "if (more.length < 0) effects",
       },
@@ -358,7 +359,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "Execution: a block's time is never above a bound ahead of the clocks, though its parent's is",
     edits: [
       {
-        file: "validator/consensus/chain.ts",
+        file: "protocol/consensus/chain.ts",
         search: "Math.max(parent.time + 1, latestTime(state, time))",
         replace: "latestTime(state, time)",
       },
@@ -372,7 +373,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "what would end an epoch counts in its turn alone",
     edits: [
       {
-        file: "validator/consensus/chain.ts",
+        file: "protocol/consensus/chain.ts",
         search: "if (!inTurn) return",
         replace: "if (inTurn === undefined) return",
       },
@@ -400,7 +401,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "Certificates: requests that anybody can make keep proof against a member out of the pools",
     edits: [
       {
-        file: "validator/consensus/governance-pool.ts",
+        file: "protocol/consensus/governance-pool.ts",
         search: 'if (kind === "evidence" || same.length < mostOfKind) return [...pool, next];',
         replace: "return pool.length < mostOfKind ? [...pool, next] : undefined;",
       },

@@ -1,15 +1,15 @@
 /** A faulty member: it has a seat's keys, and the scenario decides what it sends. */
 import { utf8ToBytes } from "@noble/hashes/utils.js";
-import { sealBlock } from "../../codec/block.ts";
-import { decodeGossip, encodeGossip, type Gossip } from "../../codec/peer.ts";
-import { leader } from "../../consensus/leader.ts";
-import type { Ballot, Block, Header, Proposal, SeatIndex, Vote } from "../../consensus/types.ts";
-import { height, seatIndex, view as toView } from "../../consensus/types.ts";
-import { blsSigner } from "../../crypto/bls.ts";
-import { memberSigners } from "../../crypto/certificates.ts";
-import { ed25519Signer } from "../../crypto/ed25519.ts";
-import { sha256 } from "../../crypto/hash.ts";
-import { signProposal } from "../../crypto/proposals.ts";
+import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
+import { sealBlock } from "../../../protocol/codec/block.ts";
+import { decodeGossip, encodeGossip, type Gossip } from "../../../protocol/codec/peer.ts";
+import { leader } from "../../../protocol/consensus/leader.ts";
+import type { Ballot, Block, Header, Proposal, SeatIndex, Vote } from "../../../protocol/consensus/types.ts";
+import { height, seatIndex, view as toView } from "../../../protocol/consensus/types.ts";
+import { blsSigner } from "../../../protocol/crypto/bls.ts";
+import { memberSigners } from "../../../protocol/crypto/certificates.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
+import { signProposal } from "../../../protocol/crypto/proposals.ts";
 import type { Arena } from "./arena.ts";
 
 export interface Puppet {

@@ -6,8 +6,8 @@ import { spawn } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { patch } from "../../../lib/testing/patch.ts";
 import { type Mutant, mutants } from "./mutants.ts";
-import { patch } from "./patch.ts";
 import type { ScenarioVerdict } from "./scenario.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -70,7 +70,7 @@ function controls(): readonly Job[] {
 }
 
 /** What a scenario imports, and where mutants are. */
-export const copied = ["validator", "audit", "proto", "package.json"];
+export const copied = ["validator", "protocol", "lib", "package.json"];
 
 function copySource(from: string, to: string): void {
   for (const part of copied) cpSync(join(from, part), join(to, part), { recursive: true });

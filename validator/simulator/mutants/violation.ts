@@ -1,6 +1,6 @@
 /** The result of a scenario whose code under test broke a promise, as opposed to an error of the scenario. */
 
-/** Properties that scenarios check, in the words of docs/consensus.md. */
+/** Properties that scenarios check, in the words of docs/internals/consensus.md. */
 export type Property =
   | "one proposal a view"
   | "one notarize a view"

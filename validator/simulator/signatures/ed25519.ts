@@ -3,7 +3,7 @@
  * and the message. So anybody could make one, which stops guesses but not a reader.
  */
 import { hash } from "node:crypto";
-import type { Ed25519Signer } from "../../crypto/ed25519.ts";
+import type { Ed25519Signer } from "../../../lib/keys/ed25519.ts";
 
 const signatureOf = (publicKey: Uint8Array, message: Uint8Array) =>
   hash("sha512", Buffer.concat([publicKey, message]), "buffer");

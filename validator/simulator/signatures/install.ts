@@ -5,7 +5,7 @@ import { registerHooks } from "node:module";
 
 const model = new URL("model.ts", import.meta.url).href;
 const sha2 = new URL("sha2.ts", import.meta.url).href;
-const ed25519 = new URL("../../crypto/ed25519.ts", import.meta.url).href;
+const ed25519 = new URL("../../../lib/keys/ed25519.ts", import.meta.url).href;
 const ed25519Model = new URL("ed25519.ts", import.meta.url).href;
 
 registerHooks({

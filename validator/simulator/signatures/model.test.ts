@@ -1,7 +1,7 @@
 import library from "@chainsafe/blst";
 import { describe, expect, test } from "vitest";
-import * as ed25519 from "../../crypto/ed25519.ts";
-import { sha256 } from "../../crypto/hash.ts";
+import * as ed25519 from "../../../lib/keys/ed25519.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
 import * as ed25519Model from "./ed25519.ts";
 import model from "./model.ts";
 

@@ -1,4 +1,4 @@
-import type { BatchReference } from "../../consensus/types.ts";
+import type { BatchReference } from "../../../protocol/consensus/types.ts";
 import { altered, type Misbehaviour, type Puppet, type Strategy, substitute } from "./strategy.ts";
 
 /** Age in blocks from which a batch is repeated, so that members may have dropped it. */

@@ -1,5 +1,5 @@
-import type { Ballot, SeatIndex } from "../../consensus/types.ts";
-import { zeroDigest } from "../../consensus/types.ts";
+import type { Ballot, SeatIndex } from "../../../protocol/consensus/types.ts";
+import { zeroDigest } from "../../../protocol/consensus/types.ts";
 import { halves, type Misbehaviour, onceEach, type Puppet, type Strategy, signed } from "./strategy.ts";
 
 /**

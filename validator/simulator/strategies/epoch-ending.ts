@@ -1,4 +1,4 @@
-import type { Body } from "../../consensus/types.ts";
+import type { Body } from "../../../protocol/consensus/types.ts";
 import { altered, type Misbehaviour, type Puppet, type Strategy, substitute } from "./strategy.ts";
 
 /** Repeats transactions that ended an epoch long ago in its blocks, so that each would end another. */

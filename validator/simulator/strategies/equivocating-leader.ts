@@ -1,4 +1,4 @@
-import type { Proposal, SeatIndex } from "../../consensus/types.ts";
+import type { Proposal, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { altered, halves, type Misbehaviour, type Puppet, type Strategy, signed } from "./strategy.ts";
 
 /** Proposes two valid blocks in each view that it leads, each to its own half (or both to some), and votes for both. */

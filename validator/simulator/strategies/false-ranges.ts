@@ -1,6 +1,6 @@
-import { sealBlock } from "../../codec/block.ts";
-import type { Block, EpochConfig, SeatIndex } from "../../consensus/types.ts";
-import { height, view } from "../../consensus/types.ts";
+import { sealBlock } from "../../../protocol/codec/block.ts";
+import type { Block, EpochConfig, SeatIndex } from "../../../protocol/consensus/types.ts";
+import { height, view } from "../../../protocol/consensus/types.ts";
 import { answeringBlocks } from "./lying-answers.ts";
 import type { Strategy } from "./strategy.ts";
 

@@ -1,5 +1,5 @@
-import type { Vote } from "../../consensus/types.ts";
-import { zeroDigest } from "../../consensus/types.ts";
+import type { Vote } from "../../../protocol/consensus/types.ts";
+import { zeroDigest } from "../../../protocol/consensus/types.ts";
 import { type Misbehaviour, onceEach, type Puppet, type Strategy, signed } from "./strategy.ts";
 
 /**

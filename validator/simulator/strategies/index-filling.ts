@@ -1,6 +1,6 @@
-import { toHex } from "../../codec/bytes.ts";
-import { digest } from "../../consensus/types.ts";
-import { sha256 } from "../../crypto/hash.ts";
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import { digest } from "../../../protocol/consensus/types.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { altered, type Strategy, substitute } from "./strategy.ts";
 
 /** Fills every block that it proposes with batches that do not exist. */

@@ -1,6 +1,6 @@
-import { encodeBlock } from "../../codec/block.ts";
-import { decodeBlocks, encodeBlocks, type FetchBlocksReply } from "../../codec/exchange.ts";
-import { height } from "../../consensus/types.ts";
+import { encodeBlock } from "../../../protocol/codec/block.ts";
+import { decodeBlocks, encodeBlocks, type FetchBlocksReply } from "../../../protocol/codec/exchange.ts";
+import { height } from "../../../protocol/consensus/types.ts";
 import type { Misbehaviour, Strategy } from "./strategy.ts";
 
 /** Votes honestly, but claims that its chain is far longer, or that it no longer keeps any blocks, or both. */

@@ -1,4 +1,4 @@
-import { zeroDigest } from "../../consensus/types.ts";
+import { zeroDigest } from "../../../protocol/consensus/types.ts";
 import { type Misbehaviour, onceEach, type Puppet, type Strategy, signed } from "./strategy.ts";
 
 /** Sends only nullify votes, at once and in every view that it learns of. */

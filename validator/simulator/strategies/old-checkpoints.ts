@@ -1,4 +1,4 @@
-import { toHex } from "../../codec/bytes.ts";
+import { toHex } from "../../../protocol/codec/bytes.ts";
 import { answeringBlocks } from "./lying-answers.ts";
 import type { Strategy } from "./strategy.ts";
 

@@ -1,8 +1,8 @@
-import { toHex } from "../../codec/bytes.ts";
-import { decodeBatchPush, encodeBatchPush } from "../../codec/exchange.ts";
-import type { BatchReference } from "../../consensus/types.ts";
-import { digest } from "../../consensus/types.ts";
-import { sha256 } from "../../crypto/hash.ts";
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import { decodeBatchPush, encodeBatchPush } from "../../../protocol/codec/exchange.ts";
+import type { BatchReference } from "../../../protocol/consensus/types.ts";
+import { digest } from "../../../protocol/consensus/types.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { altered, type Misbehaviour, type Puppet, type Strategy, substitute } from "./strategy.ts";
 
 /**

@@ -1,7 +1,7 @@
-import { powerOf, totals } from "../../consensus/power.ts";
-import type { Certificate, SeatIndex, Vote } from "../../consensus/types.ts";
-import { memberKeys } from "../../crypto/bls.ts";
-import { assemble } from "../../crypto/certificates.ts";
+import { powerOf, totals } from "../../../protocol/consensus/power.ts";
+import type { Certificate, SeatIndex, Vote } from "../../../protocol/consensus/types.ts";
+import { memberKeys } from "../../../protocol/crypto/bls.ts";
+import { assemble } from "../../../protocol/crypto/certificates.ts";
 import type { Misbehaviour, Puppet, Strategy } from "./strategy.ts";
 
 /**

@@ -1,9 +1,9 @@
-import { buildBatch, parseBatch } from "../../codec/batch.ts";
-import { toHex } from "../../codec/bytes.ts";
-import { decodeBatchPush, decodeFetchBatches, encodeBatches } from "../../codec/exchange.ts";
-import { checkMessage, creditSheet, type PaymentMessage } from "../../codec/payment-message.ts";
-import { buildSheet } from "../../codec/sheet.ts";
-import { type Digest, digest } from "../../consensus/types.ts";
+import { buildBatch, parseBatch } from "../../../protocol/codec/batch.ts";
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import { decodeBatchPush, decodeFetchBatches, encodeBatches } from "../../../protocol/codec/exchange.ts";
+import { checkMessage, creditSheet, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
+import { buildSheet } from "../../../protocol/codec/sheet.ts";
+import { type Digest, digest } from "../../../protocol/consensus/types.ts";
 import type { Misbehaviour, Puppet, Strategy } from "./strategy.ts";
 
 /**

@@ -1,4 +1,4 @@
-import type { Gossip } from "../../codec/peer.ts";
+import type { Gossip } from "../../../protocol/codec/peer.ts";
 import type { Misbehaviour, Puppet, Strategy } from "./strategy.ts";
 
 const remembered = 256;

@@ -1,6 +1,6 @@
-import { toHex } from "../../codec/bytes.ts";
-import { digest, height } from "../../consensus/types.ts";
-import { sha256 } from "../../crypto/hash.ts";
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import { digest, height } from "../../../protocol/consensus/types.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { altered, type Misbehaviour, type Puppet, type Strategy, substitute } from "./strategy.ts";
 
 const falseRoot = digest(toHex(sha256(new TextEncoder().encode("a state that never was"))));

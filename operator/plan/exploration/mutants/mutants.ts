@@ -1,5 +1,5 @@
 /** Ways to break the planner that look like an honest mistake, each with the scene that reveals it. */
-import type { Edit } from "../../../../validator/simulator/mutants/patch.ts";
+import type { Edit } from "../../../../lib/testing/patch.ts";
 
 export interface PlannerMutant {
   readonly name: string;

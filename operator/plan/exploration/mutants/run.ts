@@ -5,7 +5,7 @@
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { patch } from "../../../../validator/simulator/mutants/patch.ts";
+import { patch } from "../../../../lib/testing/patch.ts";
 import { type ChildResult, onEveryCore, runChild } from "../child.ts";
 import type { Part } from "../part.ts";
 import { mutants, type PlannerMutant } from "./mutants.ts";
@@ -88,8 +88,8 @@ function copySource(folder: string, name: string): string {
     "operator/analysis",
     "operator/plan",
     "operator/api",
-    "validator/consensus",
-    "validator/simulator/mutants/patch.ts",
+    "protocol/consensus",
+    "lib/testing/patch.ts",
     "package.json",
   ])
     cpSync(join(root, part), join(copy, part), { recursive: true });

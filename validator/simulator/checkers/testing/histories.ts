@@ -1,7 +1,7 @@
 /** Histories for the checkers' tests: a good one of two blocks, which tests spoil one fact at a time. */
-import { sealBlock } from "../../../codec/block.ts";
-import type { Block, Digest, SeatIndex, VoteKind } from "../../../consensus/types.ts";
-import { digest, epoch, height, seatIndex, view, zeroDigest } from "../../../consensus/types.ts";
+import { sealBlock } from "../../../../protocol/codec/block.ts";
+import type { Block, Digest, SeatIndex, VoteKind } from "../../../../protocol/consensus/types.ts";
+import { digest, epoch, height, seatIndex, view, zeroDigest } from "../../../../protocol/consensus/types.ts";
 import { electorateOf } from "../../electorate.ts";
 import type { Fact, History } from "../../history.ts";
 

@@ -2,7 +2,7 @@
  * One member claims that its chain is far longer than it is. A member that believed it alone would report itself
  * behind, and wait for blocks that nobody has.
  */
-import { height, seatIndex } from "../../../consensus/types.ts";
+import { height, seatIndex } from "../../../../protocol/consensus/types.ts";
 import { answeringBlocks } from "../../strategies/lying-answers.ts";
 import { createArena } from "../arena.ts";
 import type { Scenario } from "../violation.ts";

@@ -1,6 +1,6 @@
 /**
  * One member never reaches another. It hears from the rest that payments are final, and gets the payments afterwards.
- * It may sign finalize only then, because its region counts as having them (consensus.md, Coverage).
+ * It may sign finalize only then, because its region counts as having them (internals/consensus.md, Coverage).
  */
 import { createArena } from "../arena.ts";
 import { type Scenario, Violation } from "../violation.ts";

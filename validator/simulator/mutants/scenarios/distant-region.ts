@@ -1,6 +1,6 @@
 /**
  * One region is far away, so its finalize votes arrive after the others have finalized. They must still count, so that
- * settlement covers the region without degrading it (consensus.md, Certificates and Coverage).
+ * settlement covers the region without degrading it (internals/consensus.md, Certificates and Coverage).
  */
 import { createArena } from "../arena.ts";
 import { type Scenario, Violation } from "../violation.ts";

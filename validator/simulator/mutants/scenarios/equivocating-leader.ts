@@ -1,5 +1,5 @@
 /** A faulty leader proposes two blocks in each of its views, and sends them to each half in a different order. */
-import type { Block } from "../../../consensus/types.ts";
+import type { Block } from "../../../../protocol/consensus/types.ts";
 import { createArena } from "../arena.ts";
 import { createPuppet } from "../puppet.ts";
 import type { Scenario } from "../violation.ts";

@@ -1,9 +1,9 @@
 /**
  * A faulty member answers each proposal at once with votes in the names of all others, before theirs can arrive. Nobody
- * may accept them (consensus.md, Certificates).
+ * may accept them (internals/consensus.md, Certificates).
  */
 
-import { seatIndex } from "../../../consensus/types.ts";
+import { seatIndex } from "../../../../protocol/consensus/types.ts";
 import { createArena } from "../arena.ts";
 import { createPuppet } from "../puppet.ts";
 import { type Scenario, Violation } from "../violation.ts";

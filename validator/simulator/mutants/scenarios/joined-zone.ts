@@ -2,8 +2,8 @@
  * A member joins a residency zone while the zone's last payment is not settled yet. It stored the payment before, without
  * the private payload, and may sign finalize only once it has that, too.
  */
-import { toHex } from "../../../codec/bytes.ts";
-import { messageHash } from "../../../codec/payment-message.ts";
+import { toHex } from "../../../../protocol/codec/bytes.ts";
+import { messageHash } from "../../../../protocol/codec/payment-message.ts";
 import { createArena } from "../arena.ts";
 import { type Scenario, Violation } from "../violation.ts";
 

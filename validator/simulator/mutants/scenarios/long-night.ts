@@ -2,7 +2,7 @@
  * One member is cut off while a faulty one nullifies every view. Then it returns and the faulty one is gone, so the
  * others need its vote. For that it has to learn how views ended that nobody repeats any more.
  */
-import { view, zeroDigest } from "../../../consensus/types.ts";
+import { view, zeroDigest } from "../../../../protocol/consensus/types.ts";
 import { createArena } from "../arena.ts";
 import { createPuppet } from "../puppet.ts";
 import type { Scenario } from "../violation.ts";

@@ -1,10 +1,10 @@
 /**
  * Disks are slow. For many votes as they are signed, and many proposals as they leave, the member's volume is opened as
- * a power cut at that instant would have left it. It must contain the message and what that relies on (consensus.md,
+ * a power cut at that instant would have left it. It must contain the message and what that relies on (internals/consensus.md,
  * Durable before sent), because keys may be in another process, and any existing signature may be seen.
  */
-import type { Gossip } from "../../../codec/peer.ts";
-import { type SeatIndex, seatIndex, type Vote } from "../../../consensus/types.ts";
+import type { Gossip } from "../../../../protocol/codec/peer.ts";
+import { type SeatIndex, seatIndex, type Vote } from "../../../../protocol/consensus/types.ts";
 import { openStore } from "../../../storage/store.ts";
 import { type Arena, type ArenaOptions, createArena } from "../arena.ts";
 import { type Scenario, Violation } from "../violation.ts";

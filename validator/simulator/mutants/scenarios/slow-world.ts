@@ -1,5 +1,5 @@
 /**
- * Every message takes far longer than the first timeout. Timeouts must grow until a view is long enough (consensus.md,
+ * Every message takes far longer than the first timeout. Timeouts must grow until a view is long enough (internals/consensus.md,
  * Why the chain goes on).
  */
 import { createArena } from "../arena.ts";

@@ -1,7 +1,7 @@
 /**
  * Execution stops on every member, under load. Finality must go on with blocks that carry no payments, far beyond the
  * bound on lagging roots, but not so fast that execution could never catch up. When execution resumes, everything must
- * settle (consensus.md, Execution).
+ * settle (internals/consensus.md, Execution).
  */
 import { createArena } from "../arena.ts";
 import { type Scenario, Violation } from "../violation.ts";

@@ -1,9 +1,9 @@
 /**
  * Two members execute one block and give one payment different receipts, while all balances and keys are equal. Their
- * roots must differ. Otherwise nobody would notice, and proofs of receipts would mean nothing (consensus.md,
+ * roots must differ. Otherwise nobody would notice, and proofs of receipts would mean nothing (internals/consensus.md,
  * Execution).
  */
-import { batchOf, message, testChain } from "../../../ledger/testing/chain.ts";
+import { batchOf, message, testChain } from "../../../../protocol/ledger/testing/chain.ts";
 import { type Scenario, Violation } from "../violation.ts";
 
 export const twoReceipts: Scenario = {

@@ -1,8 +1,8 @@
 /**
  * A faulty leader proposes blocks that name a state root nobody has. A correct member refuses the block, and doubts its
- * own state only when a quorum has notarized such a root (consensus.md, Execution).
+ * own state only when a quorum has notarized such a root (internals/consensus.md, Execution).
  */
-import { digest, height } from "../../../consensus/types.ts";
+import { digest, height } from "../../../../protocol/consensus/types.ts";
 import { createArena } from "../arena.ts";
 import { createPuppet } from "../puppet.ts";
 import { type Scenario, Violation } from "../violation.ts";

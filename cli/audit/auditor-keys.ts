@@ -1,0 +1,30 @@
+/** `swarm audit keys`, and the auditor's signatures of other commands. */
+import { join } from "node:path";
+import type { AuditorSigner } from "../../protocol/audit/cosign.ts";
+import { makeAuditorKeys, withAuditorKeys } from "../client/auditor-keys.ts";
+import { type ExitCode, exitCodes } from "../output/exit.ts";
+import type { Output } from "../output/output.ts";
+
+export async function makeKeys(folder: string, output: Output): Promise<ExitCode> {
+  return orNothing(output, async () => {
+    await makeAuditorKeys(folder);
+    const [forReaders, forValidators] = [join(folder, "auditor.pub"), join(folder, "trail.pub")];
+    output.line(`Give ${forReaders} to everybody who verifies signed totals, and ${forValidators} to the validators.`);
+    return exitCodes.ok;
+  });
+}
+
+export const withSigners = (
+  folder: string,
+  output: Output,
+  use: (signers: readonly AuditorSigner[]) => Promise<ExitCode>,
+): Promise<ExitCode> => orNothing(output, () => withAuditorKeys(folder, use));
+
+async function orNothing(output: Output, act: () => Promise<ExitCode>): Promise<ExitCode> {
+  try {
+    return await act();
+  } catch (error) {
+    output.error(`Nothing was signed: ${error instanceof Error ? error.message : error}.`);
+    return exitCodes.failed;
+  }
+}

@@ -1,0 +1,97 @@
+/** The commands of `swarm audit`. */
+import type { Command } from "commander";
+import { countOf, dayOf, nameOf, type OutputOptions, positive, timeOf } from "../parsing/arguments.ts";
+import type { Builder } from "../parsing/builder.ts";
+import type { AuditShowOptions, AuditVerifyOptions } from "./audit.ts";
+import type { SignDayOptions, VerifyDayOptions } from "./day.ts";
+import type { IncidentOptions } from "./incident.ts";
+import type { ResidencyOptions } from "./residency.ts";
+
+const genesis = [
+  "--genesis <file>",
+  "trusted genesis document; default: the one on the volume with the trail",
+] as const;
+
+export function addAudit(program: Command, { command, run }: Builder): void {
+  const audit = program
+    .command("audit")
+    .description("Check and read audit trails, in which validators record every message and administrative act.");
+  const onTrails = (word: string, description: string) =>
+    command(word, description, audit).argument(
+      "[places...]",
+      "folders that contain audit trails, at any depth; default: SWARM_DIR",
+    );
+  onTrails("verify", "Check whether audit trails are complete and unchanged, and agree with each other.")
+    .option(
+      "--key <file>",
+      "the auditor's private key, PEM; needed to check the seals of trails that were made for this auditor; repeat it for earlier keys",
+      (file: string, others: readonly string[] = []) => [...others, file],
+    )
+    .option(...genesis)
+    .action((places: readonly string[], options: AuditVerifyOptions & OutputOptions) =>
+      run(options, async (output) => (await import("./audit.ts")).verifyTrails(places, options, output)),
+    );
+  onTrails("show", "Show records of audit trails in order of time.")
+    .option("--payment <uetr>", "show this payment, from its batch to the block that settled it")
+    .option("--view <number>", "show the messages of this view", countOf)
+    .option("--member <seat>", "show the records of this validator, and what others received from it", nameOf)
+    .option("--party <name>", "show administrative acts of parties whose name contains this")
+    .option("--since <time>", "records from this time on (ISO 8601)", timeOf)
+    .option("--until <time>", "records up to this time (ISO 8601)", timeOf)
+    .action((places: readonly string[], options: AuditShowOptions & OutputOptions) =>
+      run(options, async (output) => (await import("./audit.ts")).showRecords(places, options, output)),
+    );
+  onTrails(
+    "residency",
+    "Show which members held and signed payments of residency zones, and in which regions they are.",
+  )
+    .option("--zone <name>", "show only this zone")
+    .option("--payment <uetr>", "show only this payment, and those that became final with it")
+    .option(...genesis)
+    .action((places: readonly string[], options: ResidencyOptions & OutputOptions) =>
+      run(options, async (output) => (await import("./residency.ts")).showResidency(places, options, output)),
+    );
+  addIncident(onTrails, run);
+  command("keys", "Create an auditor's keys, or those that are missing.", audit)
+    .argument("<folder>", "folder for the keys, which only the auditor may read")
+    .action((folder: string, options: OutputOptions) =>
+      run(options, async (output) => (await import("./auditor-keys.ts")).makeKeys(folder, output)),
+    );
+  command("sign", "Check the last checkpoint of a day, and sign that day's totals as the auditor.", audit)
+    .argument("<place>", "folder with checkpoints, or a configuration of the checkpoint program")
+    .option(
+      "--keys <folder>",
+      "folder with the auditor's keys; default: the development auditor's, which npm start makes",
+    )
+    .requiredOption("--genesis <file>", "trusted genesis document")
+    .requiredOption("-o, --out <file>", "file for the signed totals")
+    .option("--day <date>", "day to sign, UTC (YYYY-MM-DD); default: the oldest unsigned one that has ended", dayOf)
+    .option("--trails <folder>", "folder with the audit trails, if they are not beside the checkpoints")
+    .action((place: string, options: SignDayOptions & OutputOptions) =>
+      run(options, async (output) => (await import("./day.ts")).signDay(place, options, output)),
+    );
+  command("verify-day", "Verify a day's totals that an auditor signed, offline.", audit)
+    .argument("<file>", "file with the signed totals")
+    .requiredOption("--auditor <file>", "file with the auditor's public keys")
+    .requiredOption("--genesis <file>", "trusted genesis document")
+    .option("--html <file>", "also write the totals to this file as an HTML document, for people")
+    .action((file: string, options: VerifyDayOptions & OutputOptions) =>
+      run(options, async (output) => (await import("./day.ts")).verifyDay(file, options, output)),
+    );
+}
+
+function addIncident(onTrails: (word: string, description: string) => Command, run: Builder["run"]): void {
+  onTrails("incident", "Draft the report of an incident: late payments, members that did not vote, and what was done.")
+    .option(
+      "--since <time>",
+      "payments received from this time on (ISO 8601); default: those of the last incident",
+      timeOf,
+    )
+    .option("--until <time>", "payments received up to this time (ISO 8601)", timeOf)
+    .option("--late <seconds>", "time after which a payment counts as late", positive, 5)
+    .option(...genesis)
+    .option("--html <file>", "also write the draft to this file as an HTML document, which a person finishes")
+    .action((places: readonly string[], options: IncidentOptions & OutputOptions) =>
+      run(options, async (output) => (await import("./incident.ts")).showIncident(places, options, output)),
+    );
+}

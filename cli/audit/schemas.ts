@@ -1,0 +1,198 @@
+/** JSON output of `swarm audit`. */
+import { z } from "zod";
+import { dayShape } from "../../protocol/audit/day-shape.ts";
+import { count, flag, text } from "../output/fields.ts";
+
+const damage = z.object({
+  kind: z
+    .enum(["changed", "left-out", "reordered", "added", "cut"])
+    .meta({ description: "What happened to the first damaged record." }),
+  entry: count("Number of the record."),
+  last: count("Last record that may be the damaged one, if that is not certain."),
+  file: text("File of the trail."),
+  message: text("Damage in a sentence."),
+});
+
+export const trailsVerified = z.object({
+  trails: z
+    .array(
+      z.object({
+        folder: text("Folder of the trail."),
+        origin: text("Name of the trail: chain and seat."),
+        verdict: z.enum(["whole", "unproven", "damaged"]).meta({
+          description:
+            "`whole`: the records agree with each other, and the chain vouches for them. `unproven`: they agree with each other only, so anybody may have written them.",
+        }),
+        from: count("First record that is kept."),
+        gaps: z
+          .array(
+            z.object({
+              entry: count("First missing record."),
+              last: count("Last missing record."),
+              since: text("Time of the record before them; null if there is none.").nullable(),
+              until: text("Time of the record after them; null if there is none.").nullable(),
+              recorded: flag("Whether the trail records that its validator deleted them for space."),
+            }),
+          )
+          .readonly()
+          .meta({ description: "Records whose files are missing. The trail is damaged if it does not record that." }),
+        size: count("Number of records so far; seals count as records."),
+        signed: count("Records below this number are covered by the newest signed checkpoint."),
+        sealed: count("Records below this number have seals that match the first key.").nullable(),
+        keyProven: flag(
+          "Whether a final block vouches for the first key. If not, somebody may have replaced it and made all seals anew.",
+        ),
+        vouched: z
+          .object({
+            size: count("Records below this number are as a final block has them, by the trail's hash."),
+            height: count("Height of that block; 0: no block has the hash of a trail with this key."),
+          })
+          .nullable()
+          .meta({
+            description: "What the chain vouches for. Null if its genesis document is missing.",
+          }),
+        damage: damage.nullable().meta({ description: "Damage; null if the trail is whole." }),
+      }),
+    )
+    .readonly()
+    .meta({ description: "Trails, by folder." }),
+  missing: z
+    .array(
+      z.object({
+        origin: text("Name of the trail."),
+        trail: count("Its number on the validator's volume."),
+        size: count("Number of its records that the chain vouches for."),
+        height: count("Height of the newest block that has the trail's hash."),
+      }),
+    )
+    .readonly()
+    .meta({ description: "Trails of present members that the chain knows and that are not here." }),
+  contradictions: z
+    .array(
+      z.object({
+        origin: text("Trail that lacks a message which its own validator signed."),
+        by: text("Trail that has the message."),
+        entry: count("Number of the record there."),
+      }),
+    )
+    .readonly()
+    .meta({ description: "Contradictions between two validators' trails: the first message for each pair." }),
+});
+export type TrailsResult = Readonly<z.infer<typeof trailsVerified>>;
+
+export const recordShown = z.object({
+  trail: text("Name of the trail: chain and seat."),
+  entry: count("Number of the record in the trail."),
+  time: text("Time by that validator's clock."),
+  direction: z.enum(["taken", "sent", "done"]).meta({
+    description: "`taken`: received from `party`. `sent`: sent to all members. `done`: done by the validator itself.",
+  }),
+  party: text("Seat that sent the message, or client that called; empty for the validator itself."),
+  what: text(
+    "Kind of record: `proposal`, `vote`, `certificate`, `heard`, `batch`, or the name of an administrative act.",
+  ),
+  vote: text("`notarize`, `nullify` or `finalize`.").optional(),
+  epoch: count("Epoch of the validator set.").optional(),
+  view: count("View in that epoch.").optional(),
+  height: count("Height of the proposed block.").optional(),
+  block: text("Hash of the block, hexadecimal.").optional(),
+  signers: z
+    .array(z.int())
+    .readonly()
+    .optional()
+    .meta({ description: "Members that signed, by position in the epoch's validator set." }),
+  batches: z.array(z.string()).readonly().optional().meta({ description: "Digests of the batches in the block." }),
+  payments: z.array(z.string()).readonly().optional().meta({ description: "UETRs in the batch, hexadecimal." }),
+  act: z
+    .record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
+    .readonly()
+    .optional()
+    .meta({ description: "Details of an administrative act." }),
+});
+export type ShownRecord = Readonly<z.infer<typeof recordShown>>;
+
+const holder = z.object({
+  seat: text("Seat that signed."),
+  region: text("Region of the seat in the epoch's validator set."),
+  inZone: flag("Whether the seat held the private payloads. If not, it saw only accounts, amounts and UETRs."),
+});
+
+export const residencyShown = z.object({
+  zone: text("Residency zone of the payments."),
+  height: count("Height of the block in which the payments became final."),
+  time: text("Time of that block."),
+  payments: z.array(z.string()).readonly().nullable().meta({
+    description:
+      "UETRs, hexadecimal. Null if these trails do not include that of the validator that received the payments.",
+  }),
+  count: count("Payments that became final together."),
+  signed: z
+    .array(holder)
+    .readonly()
+    .meta({ description: "Members that signed the finalization which proves this; empty if no trail here has it." }),
+  gaps: z.array(z.string()).readonly().meta({ description: "What these trails do not prove, a sentence each." }),
+});
+export type ResidencyShown = Readonly<z.infer<typeof residencyShown>>;
+
+const span = {
+  from: text("ISO 8601."),
+  until: text("ISO 8601; null: it lasts.").nullable(),
+};
+
+export const incidentShown = z.object({
+  from: text("When the first late payment was received."),
+  until: text("When the last late payment became final, or when the trails end."),
+  late: z.array(z.string()).readonly().meta({ description: "UETRs of late payments, hexadecimal." }),
+  value: z
+    .array(
+      z.object({
+        currency: text("ISO 4217 alphabetic code."),
+        payments: count("Late payments in this currency, rejected ones included."),
+        amount: text("Their sum, decimal."),
+      }),
+    )
+    .readonly()
+    .nullable()
+    .meta({
+      description: "Value of the late payments, proven by the blocks that have them. Null if a block was not found.",
+    }),
+  unproven: count("Late payments whose block is in no log or history beside these trails."),
+  longest: count("Longest wait, ms."),
+  open: z
+    .array(z.string())
+    .readonly()
+    .meta({ description: "Late payments that are in no final block of these trails." }),
+  silent: z
+    .array(z.object({ seat: text("Seat from which no votes were received, while others' were."), ...span }))
+    .readonly()
+    .meta({ description: "Members that did not vote." }),
+  degraded: z
+    .array(z.object({ region: text("Region for which settlement did not wait."), ...span }))
+    .readonly()
+    .meta({ description: "Degraded regions." }),
+  acts: z
+    .array(
+      z.object({
+        time: text("Time by that validator's clock."),
+        seat: text("Seat whose trail has the record."),
+        party: text("Who did it; empty for the validator itself."),
+        act: z
+          .record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
+          .readonly()
+          .meta({ description: "Details of the act." }),
+      }),
+    )
+    .readonly()
+    .meta({ description: "Administrative acts, from ten minutes before the incident." }),
+});
+export type IncidentShown = Readonly<z.infer<typeof incidentShown>>;
+
+export const dayVerified = z.object({
+  valid: flag(
+    "Whether both keys of the auditor signed the snapshot, and its state root is proven from the genesis document.",
+  ),
+  reason: text("Why the snapshot is not valid.").optional(),
+  signedAt: text("When the auditor signed.").optional(),
+  snapshot: dayShape.optional().meta({ description: "The signed snapshot; amounts in minor units." }),
+});
+export type DayResult = Readonly<z.infer<typeof dayVerified>>;

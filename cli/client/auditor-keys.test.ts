@@ -1,0 +1,28 @@
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { complete } from "../../lib/testing/completed.ts";
+import { watchSyncs } from "../../lib/testing/syncs.ts";
+import { makeAuditorKeys } from "./auditor-keys.ts";
+
+test("an auditor's keys are made once there is room on a disk that was full", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "auditor-"));
+  const swarm = join(import.meta.dirname, "../main.ts");
+  // Files can be created, but not written.
+  const full = ["-c", 'ulimit -f 0; exec "$0" "$@"', process.execPath, swarm, "audit", "keys", folder];
+  const { code } = await complete("sh", full, { env: { ...process.env, XDG_CACHE_HOME: folder } });
+  expect(code).not.toBe(0);
+  expect(readdirSync(folder)).toContain("ed25519.key.new");
+  await makeAuditorKeys(folder);
+  expect(readdirSync(folder)).toContain("auditor.pub");
+  rmSync(folder, { recursive: true });
+});
+
+test("an auditor's private keys survive a power cut, because trails sealed to a lost key are lost too", async () => {
+  const root = mkdtempSync(join(tmpdir(), "auditor-"));
+  const unsynced = await watchSyncs(root);
+  await makeAuditorKeys(join(root, "keys"));
+  expect(unsynced().filter((path) => !path.endsWith(".pub"))).toEqual([]);
+  rmSync(root, { recursive: true });
+});

@@ -1,0 +1,82 @@
+/** An auditor's folder of keys, of which swarms only ever get the public halves. */
+import {
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  type KeyObject,
+  randomBytes,
+  sign,
+  verify,
+} from "node:crypto";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { replaceFile } from "../../lib/fs/durable-files.ts";
+import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { createKeyring, type Keyring } from "../../lib/keys/keyring.ts";
+import { type AuditorSigner, auditorText, type VerifyWord } from "../../protocol/audit/cosign.ts";
+
+/**
+ * Makes the missing private keys and writes all public halves again: `ed25519.key` may name a key in a device instead.
+ * Rejects with the reason if a key cannot be opened.
+ */
+export async function makeAuditorKeys(folder: string): Promise<void> {
+  const at = (name: string) => join(folder, name);
+  const make = async (name: string, content: () => string | Buffer) => {
+    // What a full disk has cut short must never pass for a key, and a key must be durable before it is published.
+    if (!existsSync(at(name))) await replaceFile(at(name), content());
+  };
+  const pem = ({ privateKey }: { readonly privateKey: KeyObject }) =>
+    privateKey.export({ type: "pkcs8", format: "pem" });
+  await make("ed25519.key", () => `${randomBytes(32).toString("hex")}\n`);
+  await make("ml-dsa-44.pem", () => pem(generateKeyPairSync("ml-dsa-44")));
+  await make("trail.pem", () => pem(generateKeyPairSync("rsa", { modulusLength: 3_072 })));
+  const trail = createPublicKey(readFileSync(at("trail.pem")));
+  writeFileSync(at("trail.pub"), trail.export({ type: "spki", format: "pem" }));
+  await withAuditorKeys(folder, async (signers) => writeFileSync(at("auditor.pub"), auditorText(signers)));
+}
+
+/** Opens both signing keys, and afterwards ends the processes that were started for them. */
+export async function withAuditorKeys<T>(
+  folder: string,
+  use: (signers: readonly AuditorSigner[]) => Promise<T>,
+): Promise<T> {
+  const keyring = createKeyring();
+  try {
+    return await use([
+      await openEd25519(keyring, join(folder, "ed25519.key")),
+      openMlDsa(join(folder, "ml-dsa-44.pem")),
+    ]);
+  } finally {
+    keyring.close();
+  }
+}
+
+async function openEd25519(keyring: Keyring, file: string): Promise<AuditorSigner> {
+  const opened = await keyring.openTyped(file);
+  if (opened.kind === "failed") throw new Error(opened.reason);
+  const { signer } = opened;
+  return {
+    algorithm: "ed25519",
+    publicKey: signer.publicKey,
+    async sign(message) {
+      const signed = await signer.sign(message);
+      if (signed.kind === "failed") throw new Error(signed.reason);
+      return signed.signature;
+    },
+  };
+}
+
+/** The bytes before the 1,312 bytes of an ML-DSA-44 key in a SubjectPublicKeyInfo (RFC 9881). */
+const mlDsaPrefix = Buffer.from("30820532300b060960864801650304031103820521" + "00", "hex");
+
+function openMlDsa(file: string): AuditorSigner {
+  const key = createPrivateKey(readFileSync(file));
+  const publicKey = createPublicKey(key).export({ format: "der", type: "spki" }).subarray(mlDsaPrefix.length);
+  return { algorithm: "ml-dsa-44", publicKey, sign: async (message) => sign(null, message, key) };
+}
+
+export const verifyWord: VerifyWord = ({ algorithm, publicKey }, message, signature) => {
+  if (algorithm === "ed25519") return verifyEd25519(publicKey, message, signature);
+  const key = Buffer.concat([mlDsaPrefix, publicKey]);
+  return verify(null, message, createPublicKey({ key, format: "der", type: "spki" }), signature);
+};

@@ -1,0 +1,72 @@
+/** Sends one request to a gateway, with a client certificate if the gateway requires one. */
+import { request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
+import { Agent, request as httpsRequest } from "node:https";
+import { deadline } from "../../lib/async/deadline.ts";
+import { readBounded } from "../../operator/kube/lines.ts";
+
+/** A gateway's URL, with an agent if certificates are needed. */
+export type GatewayAddress = string | { readonly url: string; readonly agent: Agent };
+
+/** Certificate, key and authorities in PEM. */
+export interface ClientTls {
+  readonly cert?: Buffer;
+  readonly key?: Buffer;
+  /** Authorities that the gateway's certificate is verified against; absent: those of this machine. */
+  readonly ca?: Buffer;
+  /** Expected name in the gateway's certificate; absent: the URL's host. */
+  readonly servername?: string;
+}
+
+/** Throws when certificate or key are invalid or do not belong together. */
+export function gatewayWithTls(url: string, tls: ClientTls): GatewayAddress {
+  const agent = new Agent({ keepAlive: true, ...tls });
+  return { url, agent };
+}
+
+export interface GatewayRequest {
+  readonly method: "GET" | "POST";
+  /** Encoded path with a leading slash. */
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: Uint8Array;
+  readonly timeoutMs: number;
+}
+
+export interface GatewayAnswer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  /** Undefined when the body is no JSON. */
+  readonly body: unknown;
+}
+
+const maxAnswerBytes = 64 << 20;
+
+/** Rejects with the system's error when there is no complete answer in time. */
+export async function askGateway(address: GatewayAddress, asked: GatewayRequest): Promise<GatewayAnswer> {
+  const { method, path, headers, body, timeoutMs } = asked;
+  const base = typeof address === "string" ? address : address.url;
+  const url = new URL(base.replace(/\/$/, "") + path);
+  const secure = url.protocol === "https:";
+  const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
+  const call = (secure ? httpsRequest : httpRequest)(url, {
+    method,
+    headers: { accept: "application/json", ...headers, ...(body ? { "content-length": body.length } : {}) },
+    signal: deadline(timeoutMs),
+    ...(secure && typeof address !== "string" ? { agent: address.agent } : {}),
+  });
+  call.on("response", resolve);
+  call.on("error", reject);
+  call.end(body);
+  const response = await promise;
+  const read = await readBounded(response, maxAnswerBytes);
+  if (read.kind !== "whole") throw new Error(read.kind === "broken" ? read.message : "the answer is too large");
+  return { status: response.statusCode ?? 0, headers: response.headers, body: parse(read.text) };
+}
+
+function parse(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,61 @@
+/** Fetches a payment's proof from validators by UETR. */
+import { type Client, Code, ConnectError } from "@connectrpc/connect";
+import { uuidToBytes } from "../../gateway/iso20022/uetr.ts";
+import {
+  type SettlementService,
+  GetMessageResponse_State as State,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
+
+export type FetchedProof =
+  | { readonly kind: "proof"; readonly bytes: Uint8Array }
+  /** No settled payment has this UETR, or validators no longer find it; `reason` is a sentence. */
+  | { readonly kind: "none"; readonly reason: string }
+  | { readonly kind: "unreachable" };
+
+const callMs = 5_000;
+
+/** Asks one validator after another. Payments are found by institution and UETR, so every institution is tried. */
+export async function fetchProof(
+  validators: readonly Client<typeof SettlementService>[],
+  uetr: string,
+): Promise<FetchedProof> {
+  const bytes = uuidToBytes(uetr);
+  let answer: FetchedProof = { kind: "unreachable" };
+  for (const validator of validators) {
+    try {
+      answer = await askOne(validator, bytes);
+    } catch (error) {
+      const { code, rawMessage } = ConnectError.from(error);
+      if (code === Code.NotFound) answer = { kind: "none", reason: rawMessage };
+      continue;
+    }
+    if (answer.kind === "proof") return answer;
+  }
+  return answer;
+}
+
+async function askOne(validator: Client<typeof SettlementService>, uetr: Uint8Array): Promise<FetchedProof> {
+  const { institutions, expiryWindow } = await validator.getDirectory({}, { timeoutMs: callMs });
+  const payments = await Promise.all(
+    institutions.map(({ index: institution }) =>
+      validator.getPayment({ institution, uetr }, { timeoutMs: callMs }).catch((error: unknown) => {
+        if (ConnectError.from(error).code === Code.NotFound) return undefined;
+        throw error;
+      }),
+    ),
+  );
+  const settled = payments.findIndex((payment) => payment?.state === State.SETTLED && payment.reason === 0);
+  const institution = institutions[settled]?.index;
+  if (institution !== undefined) {
+    const { proof } = await validator.getProof({ institution, uetr }, { timeoutMs: callMs });
+    return { kind: "proof", bytes: proof };
+  }
+  if (payments.some((payment) => payment?.state === State.SETTLED))
+    return { kind: "none", reason: "the ledger rejected this payment, and what is rejected is not settled." };
+  if (payments.some((payment) => payment?.state === State.PENDING || payment?.state === State.ORDERED))
+    return { kind: "none", reason: "this payment is not settled yet." };
+  const minutes = Math.floor(Number(expiryWindow) / 60_000);
+  const window = minutes < 120 ? `${minutes} min` : `${Math.floor(minutes / 60)} h`;
+  const reason = `no payment has this UETR, unless it settled more than ${window} ago: validators forget it then.`;
+  return { kind: "none", reason };
+}

@@ -1,0 +1,39 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { parseAllDocuments } from "yaml";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
+import { createHome } from "../testing/run.ts";
+
+const manifests = join(import.meta.dirname, "../../manifests");
+
+test("a trial's file gets the public halves of keys whose Secrets stand before it", async () => {
+  using home = createHome();
+  const { code, out } = await home.run(["make-keys", join(manifests, "trial.yaml")]);
+  expect(code).toBe(0);
+  const [institutions, operator, swarm] = parseAllDocuments(out).map((document) => document.toJS());
+  expect([institutions.metadata.name, operator.metadata.name]).toEqual(["trial-institutions", "trial-governance"]);
+  expect(operator.stringData.key).toMatch(/^[0-9a-f]{64}$/);
+  const checked = checkValidatorSwarm(swarm);
+  if (checked.kind === "invalid") throw new Error(JSON.stringify(checked.problems));
+  const publicOf = (seed: string) => Buffer.from(ed25519Signer(Buffer.from(seed, "hex")).publicKey).toString("hex");
+  for (const { bic, key } of checked.swarm.spec.genesis.institutions)
+    expect(key).toBe(publicOf(institutions.stringData[`${bic}.hex`]));
+});
+
+test("the Secrets are for the namespace of the swarm, where its operator looks for them", async () => {
+  using home = createHome();
+  const trial = readFileSync(join(manifests, "trial.yaml"), "utf8");
+  const input = trial.replace("metadata:", "metadata:\n  namespace: payments");
+  const { out } = await home.run(["make-keys", "-"], { input });
+  const namespaces = parseAllDocuments(out).map((document) => document.getIn(["metadata", "namespace"]));
+  expect(namespaces).toEqual(["payments", "payments", "payments"]);
+});
+
+test("keys that a file names are left alone, and what is no swarm is refused", async () => {
+  using home = createHome();
+  const { out } = await home.run(["make-keys", join(manifests, "production.yaml")]);
+  expect(parseAllDocuments(out).map((document) => document.get("kind"))).toEqual(["Secret", "ValidatorSwarm"]);
+  expect((await home.run(["make-keys", "-"], { input: "kind: Pod" })).code).toBe(2);
+});

@@ -1,0 +1,54 @@
+/**
+ * `swarm make-keys FILE`: adds the missing keys to a swarm, for a trial. Everybody who may read Secrets in its
+ * namespace has these keys; institutions that move real money make their own (docs/operations/on-call.md).
+ */
+import { randomBytes } from "node:crypto";
+import { stringify } from "yaml";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
+import type { KubeObject } from "../../operator/kube/objects.ts";
+import { delegateKey, institutionKeys, operatorKeySecret } from "../../operator/objects/names.ts";
+import { type ExitCode, exitCodes } from "../output/exit.ts";
+import type { Output } from "../output/output.ts";
+import { readManifests } from "../swarms/manifests.ts";
+
+/** Writes YAML to standard output: the Secrets, then the swarm. Needs no API server. */
+export function makeKeys(file: string, output: Output): ExitCode {
+  const { manifests, invalid } = readManifests([file], "");
+  const [object] = manifests.map((manifest) => manifest.object);
+  const checked = checkValidatorSwarm(object);
+  if (!object || manifests.length > 1 || invalid.length > 0 || checked.kind === "invalid") {
+    output.error(`${file} is not one valid ValidatorSwarm: swarm apply --dry-run says what is wrong.`);
+    return exitCodes.usage;
+  }
+  const { name, namespace = "" } = object.metadata;
+  const { authority, genesis } = checked.swarm.spec;
+  const seeds = new Map(genesis.institutions.filter(({ key }) => !key).map(({ bic }) => [bic, randomBytes(32)]));
+  const institutions = genesis.institutions.map((institution) => {
+    const seed = seeds.get(institution.bic);
+    return seed ? { ...institution, key: publicKeyOf(seed) } : institution;
+  });
+  const delegateSeed = genesis.delegate && !genesis.delegate.key ? randomBytes(32) : undefined;
+  const delegate = delegateSeed ? { ...genesis.delegate, key: publicKeyOf(delegateSeed) } : genesis.delegate;
+  if (delegateSeed) seeds.set(delegateKey, delegateSeed);
+  const files = [...seeds].map(([bic, seed]) => [`${bic}.hex`, seed.toString("hex")]);
+  const objects = [
+    ...(files.length > 0 ? [secret(namespace, institutionKeys(name), Object.fromEntries(files))] : []),
+    secret(namespace, authority.keySecretName ?? operatorKeySecret(name), { key: randomBytes(32).toString("hex") }),
+    {
+      ...object,
+      spec: { ...Object(object["spec"]), genesis: { ...genesis, institutions, ...(delegate && { delegate }) } },
+    },
+  ];
+  output.line(objects.map((each) => stringify(each).trimEnd()).join("\n---\n"));
+  return exitCodes.ok;
+}
+
+const publicKeyOf = (seed: Uint8Array) => Buffer.from(ed25519Signer(seed).publicKey).toString("hex");
+
+const secret = (namespace: string, name: string, stringData: Readonly<Record<string, string>>): KubeObject => ({
+  apiVersion: "v1",
+  kind: "Secret",
+  metadata: { name, namespace },
+  stringData,
+});

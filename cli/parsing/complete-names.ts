@@ -1,0 +1,38 @@
+/** Completes names that the API server knows, within a short time limit and without errors. */
+import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
+import { listObjects } from "../cluster/ask.ts";
+import { openAccess } from "../cluster/cluster.ts";
+import { instanceLabel, seatLabel } from "../swarms/report.ts";
+
+/** Time limit, ms: somebody waits at the keyboard. */
+const patienceMs = 2_000;
+
+/** `options` are those of the command line so far. */
+export async function knownNames(
+  of: "swarm" | "pod",
+  { kubeconfig, context, namespace }: Readonly<Record<string, string>>,
+  plugin: boolean,
+): Promise<readonly string[]> {
+  const found = openAccess(
+    {
+      ...(kubeconfig === undefined ? {} : { kubeconfig }),
+      ...(context === undefined ? {} : { context }),
+      ...(namespace === undefined ? {} : { namespace }),
+    },
+    plugin,
+  );
+  if (found.kind === "none") return [];
+  const { cluster } = found;
+  const { promise: late, resolve } = Promise.withResolvers<undefined>();
+  const timer = setTimeout(resolve, patienceMs, undefined);
+  const listed = await Promise.race([
+    of === "swarm" ? listObjects(cluster, validatorSwarms) : listObjects(cluster, pods, instanceLabel),
+    late,
+  ]);
+  clearTimeout(timer);
+  cluster.api.close();
+  if (listed?.kind !== "listed") return [];
+  const seats = listed.objects.flatMap(({ metadata }) => metadata.labels?.[seatLabel] ?? []);
+  const names = listed.objects.map(({ metadata }) => metadata.name);
+  return of === "swarm" ? names : [...new Set([...seats, ...names])];
+}

@@ -1,0 +1,114 @@
+/** JSON output of the commands on payments. As in `schemas.ts`, fields may be added, and nothing else changes. */
+import { z } from "zod";
+import { amount, count, flag, text } from "../output/fields.ts";
+
+const reason = z.object({
+  code: text("ISO 20022 reason, e.g. `AM04`."),
+  message: text("Reason in words."),
+});
+export const submitted = z.object({
+  messageId: text("MsgId of the file."),
+  status: text(
+    "Status of the whole file: `ACSC` settled, `ACSP` ordered, `ACTC` accepted, `PART` payments differ, `RJCT` rejected.",
+  ),
+  reasons: z.array(reason).meta({ description: "Why the whole file was rejected." }),
+  payments: z
+    .array(
+      z.object({
+        uetr: text("UETR of the payment."),
+        from: text("BIC of the instructing agent."),
+        to: text("BIC of the instructed agent."),
+        amount: text("Decimal."),
+        currency: text("ISO 4217."),
+        status: text("Status of the payment, as above."),
+        reason: reason.nullable().meta({ description: "Why the payment was rejected; null if it was not." }),
+      }),
+    )
+    .meta({ description: "Payments in the file's order; empty if the file cannot be read." }),
+  heights: z.array(z.int()).meta({ description: "Heights of the blocks that settled the payments." }),
+  milliseconds: amount(
+    "Time from sending to settlement, ms; null if the payments did not settle, or with --no-wait.",
+  ).nullable(),
+});
+/** JSON output of `swarm submit`. */
+export type SubmitResult = Readonly<z.infer<typeof submitted>>;
+
+const fault = z.object({
+  element: text(
+    "Path of the element below `Document`, e.g. `CdtTrfTxInf[3]/CdtrAcct/Id/IBAN`; empty if the whole file is meant.",
+  ),
+  code: text("ISO 20022 reason, e.g. `AC01`."),
+  message: text("What is wrong."),
+  advice: text("What to do about it."),
+});
+export const checked = z.object({
+  files: z
+    .array(
+      z.object({
+        file: text("Name of the file, as given."),
+        by: z.enum(["gateway", "form"]).meta({
+          description:
+            "Who checked the file. `form`: only this command, by schemas and rules, without participants, limits and balances.",
+        }),
+        messageId: text("MsgId of the file; empty if the file cannot be read."),
+        status: text("Status that the file would get: `ACTC` accepted, `PART` accepted in part, `RJCT` rejected."),
+        repeated: flag("Whether the file was sent before. Sending it again changes nothing."),
+        payments: count("Payments in the file; 0 if the check did not get that far."),
+        faults: z.array(fault).readonly().meta({ description: "Faults, in the file's order." }),
+      }),
+    )
+    .readonly()
+    .meta({ description: "Files in the given order, without those that cannot be read." }),
+});
+/** JSON output of `swarm check`. */
+export type CheckResult = Readonly<z.infer<typeof checked>>;
+
+export const balances = z.object({
+  height: count("Height of the block after which these were the balances."),
+  time: text("Time of that block."),
+  accounts: z
+    .array(
+      z.object({
+        currency: text("ISO 4217."),
+        balance: text("Balance, a decimal number as all amounts here; below zero while the bank is in debt."),
+        debitCap: text("How far the balance may go below zero."),
+        available: text("Amount that the bank can still pay: balance plus debit cap."),
+        paymentLimit: text("Largest single payment; null: no limit.").nullable(),
+        dayLimit: text("Most that the bank may pay in one day (UTC); null: no limit.").nullable(),
+        paidToday: text("Amount paid on the day of that block."),
+      }),
+    )
+    .readonly()
+    .meta({ description: "Accounts, one for each currency." }),
+});
+/** JSON output of `swarm balance`, and a gateway's answer at `/accounts`. */
+export type BalanceResult = Readonly<z.infer<typeof balances>>;
+
+export const proven = z.object({
+  uetr: text("The payment's UETR."),
+  file: text("File with the proof."),
+  bytes: count("Size of the proof."),
+});
+/** JSON output of `swarm proof`. */
+export type ProofResult = Readonly<z.infer<typeof proven>>;
+
+export const verified = z.object({
+  valid: flag("Whether the proof is valid under the genesis document."),
+  reason: text("Why the proof is not valid; absent if it is.").optional(),
+  chainId: text("ID of the genesis document's chain, hexadecimal."),
+  uetr: text("UETR of the payment; like all fields below, absent if the proof is not valid.").optional(),
+  instructing: text("BIC of the institution that sent the payment.").optional(),
+  from: text("BIC of the debtor's institution.").optional(),
+  to: text("BIC of the creditor's institution.").optional(),
+  amount: text("Decimal.").optional(),
+  currency: text("ISO 4217.").optional(),
+  height: count("Height of the block that settled the payment.").optional(),
+  time: text("Time of that block.").optional(),
+  steps: z
+    .array(z.object({ name: text("What was checked."), detail: text("What was found.") }))
+    .readonly()
+    .optional()
+    .meta({ description: "Checks, in order." }),
+});
+/** JSON output of `swarm verify-proof`. */
+export type VerifyResult = Readonly<z.infer<typeof verified>>;

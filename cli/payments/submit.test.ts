@@ -1,0 +1,206 @@
+/** `submit`, `balance`, `proof` and `verify-proof` with the gateway or validator named on the command line. */
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { pino } from "pino";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { openGateway } from "../../gateway/gateway.ts";
+import { createGatewayServer } from "../../gateway/http/server.ts";
+import { parseConfig } from "../../gateway/runtime/config.ts";
+import { BANKS, startSwarm, type TestSwarm } from "../../gateway/testing/swarm.ts";
+import { issue, makeAuthority } from "../../lib/testing/certificates.ts";
+import { until } from "../../operator/kube/testing/until.ts";
+import { shapes } from "../output/schemas.ts";
+import { documented } from "../testing/cluster.ts";
+import { createHome, type Home } from "../testing/run.ts";
+
+const sample = join(import.meta.dirname, "../../manifests/samples/pacs.008.xml");
+
+let home: Home;
+let swarm: TestSwarm;
+let gateway: string;
+let close: () => Promise<void>;
+
+/** A gateway that identifies its callers only by certificates. */
+beforeAll(async () => {
+  home = createHome();
+  swarm = await startSwarm();
+  const root = await makeAuthority();
+  const write = (name: string, content: string) => writeFileSync(join(home.path, name), content);
+  for (const [name, subject] of [
+    ["gateway", "CN=gateway"],
+    ["bank", "CN=QSWADEFFXXX"],
+  ] as const) {
+    const { cert, key } = await issue(root, subject);
+    write(`${name}.pem`, cert);
+    write(`${name}.key`, key);
+  }
+  write("ca.pem", root.cert);
+  write("seed", createHash("sha256").update("seed").digest("hex"));
+  mkdirSync(join(home.path, "data"));
+  const at = (name: string) => join(home.path, name);
+  const config = parseConfig({
+    listen: { port: 0, tls: { cert: at("gateway.pem"), key: at("gateway.key"), ca: at("ca.pem") } },
+    validators: swarm.validators,
+    institutions: BANKS.map((bic) => ({ bic, keyFile: at("seed") })),
+    dataDir: at("data"),
+  });
+  if (config.kind === "invalid") throw new Error(config.message);
+  const opened = await openGateway(config.config, pino({ level: "silent" }));
+  if (opened.kind === "invalid") throw new Error(opened.message);
+  const { server } = createGatewayServer(opened.gateway, pino({ level: "silent" }));
+  server.listen(0, "127.0.0.1");
+  await once(server, "listening");
+  await until(() => opened.gateway.notReady() === undefined);
+  gateway = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  close = async () => {
+    server.close();
+    server.closeAllConnections();
+    await opened.gateway.close();
+    await swarm.close();
+  };
+});
+afterAll(async () => {
+  await close();
+  home[Symbol.dispose]();
+});
+
+const tls = ["--cert", "bank.pem", "--key", "bank.key", "--ca", "ca.pem"];
+const submit = (...more: string[]) =>
+  home.run(["submit", "--today", sample, "--output", "json", "--gateway", gateway, ...more]);
+
+describe("check", () => {
+  const cases = join(import.meta.dirname, "../../gateway/cases");
+  const wrong = join(cases, "20c-charge-bearer-unknown.xml");
+  const copy = join(cases, "11a-copy-for-information.xml");
+  const ask = (...args: string[]) => home.run(["check", "--today", ...args]);
+
+  test("asks the gateway what would become of files, and sends none", async () => {
+    const before = swarm.submissions.length;
+    const files = [sample, wrong, copy];
+    const { code, out, err } = await ask(...files, "--json", "--gateway", gateway, ...tls);
+    expect([code, err, swarm.submissions.length]).toEqual([1, "", before]);
+    const { files: checked } = documented(shapes.check, out);
+    expect(checked.map(({ file, by }) => [file, by])).toEqual(files.map((file) => [file, "gateway"]));
+    // The bank of these tests has a negative balance.
+    expect(checked[0]?.faults).toContainEqual({
+      element: expect.stringMatching(/^CdtTrfTxInf\[\d+\]$/),
+      code: "AM04",
+      message: "The balance would fall below the debit cap.",
+      advice: expect.stringContaining("fund the account"),
+    });
+    expect(checked[1]).toMatchObject({
+      status: "RJCT",
+      faults: [
+        { element: "CdtTrfTxInf[1]/ChrgBr", code: "CH16", message: "the code is none of DEBT, CRED, SHAR, SLEV" },
+      ],
+    });
+    expect(checked[2]?.faults[0]?.message).toContain("copy for information");
+    expect((await ask(sample, "--gateway", "http://127.0.0.1:1")).code).toBe(6);
+  });
+
+  test("needs no gateway for form alone, and says that nobody was asked", async () => {
+    const { code, out, err } = await ask(sample, "--offline");
+    expect([code, err]).toEqual([0, "Participants, limits and balances were not checked.\n"]);
+    expect(out).toMatch(/ACTC would be accepted; \d+ of \d+ payments are fine$/m);
+    const bad = await ask(sample, wrong, "none.xml");
+    expect(bad).toMatchObject({
+      code: 1,
+      err: expect.stringMatching(/^There is no swarm.*none\.xml cannot be read/s),
+    });
+    expect(bad.out).toMatch(
+      /CdtTrfTxInf\[1\]\/ChrgBr +CH16 +the code is none of .* write the element as the message.s schema/,
+    );
+    expect((await ask("-", "--offline")).out).toMatch(/RJCT would be refused/);
+  });
+});
+
+describe("submit --gateway", () => {
+  test("waits until the file is settled", async () => {
+    const running = home.start(["submit", "--today", sample, "--output", "json", "--gateway", gateway, ...tls]);
+    const before = swarm.submissions.length;
+    await until(() => swarm.submissions.length > before);
+    swarm.settle();
+    const { code, out, err } = await running.ended;
+    expect([code, err]).toEqual([0, ""]);
+    const result = documented(shapes.submit, out);
+    expect(result.status).toBe("ACSC");
+    expect(result.payments.length).toBeGreaterThan(0);
+    expect(result.payments.every(({ status, reason }) => status === "ACSC" && reason === null)).toBe(true);
+  });
+
+  test("says when it takes too long, and does not wait when told so", async () => {
+    const other = join(import.meta.dirname, "../../manifests/samples/pacs.008.001.02.xml");
+    const late = await home.run(["submit", "--today", other, "--gateway", gateway, ...tls, "--timeout", "0.2"]);
+    expect(late).toMatchObject({ code: 5, err: "Not settled within 0.2 s; it is accepted and will settle.\n" });
+    const { code, out } = await home.run([
+      "submit",
+      "--today",
+      other,
+      "--no-wait",
+      "--output",
+      "json",
+      "--gateway",
+      gateway,
+      ...tls,
+    ]);
+    expect(code).toBe(0);
+    expect(documented(shapes.submit, out).milliseconds).toBeNull();
+  });
+
+  test("needs the right certificates", async () => {
+    expect(await submit()).toMatchObject({ code: 6, err: expect.stringMatching(/does not answer \(.*certificate/) });
+    expect((await submit("--ca", "ca.pem")).code).toBe(6);
+    expect(await submit("--cert", "none.pem", "--key", "bank.key")).toMatchObject({
+      code: 2,
+      err: expect.stringContaining("The certificate cannot be used: "),
+    });
+    expect(await submit("--as", "QSWBUS33XXX", ...tls)).toMatchObject({
+      code: 4,
+      err: "The gateway refuses: this gateway does not serve this institution.\n",
+    });
+  });
+
+  test("names a gateway or a swarm of this machine, by URL", async () => {
+    expect(await submit("--swarm", "one")).toMatchObject({
+      code: 2,
+      err: expect.stringContaining("cannot be used with"),
+    });
+    expect(await home.run(["submit", sample, "--gateway", "127.0.0.1:8443"])).toMatchObject({
+      code: 2,
+      err: expect.stringContaining("Use a URL such as"),
+    });
+    expect(await home.run(["submit", sample])).toMatchObject({
+      code: 6,
+      err: expect.stringMatching(/^There is no swarm on this machine .*You can name a gateway with --gateway URL\.\n$/),
+    });
+  });
+});
+
+test("balance shows what a bank has, whose certificate asks", async () => {
+  const json = await home.run(["balance", "--output", "json", "--gateway", gateway, ...tls]);
+  expect(documented(shapes.balance, json.out).accounts[0]).toMatchObject({ currency: "EUR", balance: "-1.50" });
+  const { code, out } = await home.run(["balance", "--gateway", gateway, ...tls]);
+  expect(code).toBe(0);
+  expect(out).toMatch(/^EUR +-1\.50 +98\.50 +2\.50 +10,000\.00 +5,000\.00$/m);
+  expect(await home.run(["balance", "QSWBUS33XXX", "--gateway", gateway, ...tls])).toMatchObject({
+    code: 4,
+    err: "The gateway refuses: this gateway does not serve this institution.\n",
+  });
+});
+
+describe("proof --validator", () => {
+  const uetr = "00000000-0000-4000-8000-000000000000";
+
+  test("asks for the payments of every institution that the chain has", async () => {
+    const found = await home.run(["proof", uetr, "--validator", swarm.validators[0]?.url ?? ""]);
+    expect(found).toMatchObject({ code: 3, err: expect.stringContaining("unless it settled more than 24 h ago") });
+  });
+
+  test("verify-proof says what it cannot read", async () => {
+    const none = await home.run(["verify-proof", "x.proof", "--genesis", "genesis.json"]);
+    expect([none.code, none.err]).toEqual([2, "x.proof cannot be read.\n"]);
+  });
+});

@@ -1,0 +1,106 @@
+/** `swarm submit FILE` */
+import { readFileSync } from "node:fs";
+import {
+  awaitSettlement,
+  datedToday,
+  type FileStatus,
+  type ReadFile,
+  readCreditTransfer,
+  submitFile,
+} from "../client/gateway-client.ts";
+import type { GatewayAddress } from "../client/gateway-http.ts";
+import { bold, paymentTable, red } from "../client/terminal.ts";
+import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/find.ts";
+import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type Output, writeJson } from "../output/output.ts";
+import type { SubmitResult } from "./schemas.ts";
+
+export interface SubmitOptions {
+  readonly as?: string;
+  readonly today: boolean;
+  readonly wait: boolean;
+  /** Seconds. */
+  readonly timeout: number;
+}
+
+/** Sends the file; by default waits until each of its payments is settled or rejected. */
+export const submit = (open: OpenAccess, file: string, options: SubmitOptions & GatewayOptions, output: Output) =>
+  withGateway(open, options, output, (gateway) => send(gateway, file, options, output));
+
+/** Reads a file, or standard input; undefined, after an error message, when that fails. */
+export function readPayments(file: string, { today }: { readonly today: boolean }, output: Output) {
+  try {
+    const content = readFileSync(file === "-" ? 0 : file);
+    return today ? datedToday(content) : content;
+  } catch {
+    output.error(`${file} cannot be read.`);
+    return undefined;
+  }
+}
+
+async function send(gateway: GatewayAddress, file: string, options: SubmitOptions, output: Output): Promise<ExitCode> {
+  const content = readPayments(file, options, output);
+  if (content === undefined) return exitCodes.usage;
+  const read = readCreditTransfer(content);
+  const institution = options.as ?? read.institution;
+  if (institution === undefined) {
+    output.error(`${file} names no instructing agent. Say who sends it with --as BIC.`);
+    return exitCodes.usage;
+  }
+  const started = performance.now();
+  const submission = await submitFile(gateway, institution, content);
+  const show = (status: FileStatus, settledMs: number | undefined) => report(read, status, settledMs, output);
+  switch (submission.kind) {
+    case "busy":
+      output.error(`The swarm is busy: ${submission.reason}. Try again in ${submission.retryAfterSeconds} s.`);
+      return exitCodes.unreachable;
+    case "unreachable":
+      output.error(submission.reason);
+      return exitCodes.unreachable;
+    case "failed":
+      output.error(submission.reason);
+      return exitCodes.refused;
+    case "rejected":
+      show(submission.status, undefined);
+      return exitCodes.failed;
+    case "accepted": {
+      if (!options.wait) {
+        show(submission.status, undefined);
+        return exitCodes.ok;
+      }
+      const settled = await awaitSettlement(gateway, institution, submission.messageId, options.timeout * 1_000);
+      const status = settled.status ?? submission.status;
+      const isTimed = settled.kind === "final" && !submission.repeated;
+      show(status, isTimed ? performance.now() - started : undefined);
+      if (submission.repeated && !output.json)
+        output.line("This file was sent before, and sending it again changed nothing.");
+      if (settled.kind === "late") {
+        output.error(`Not settled within ${options.timeout} s; it is accepted and will settle.`);
+        return exitCodes.timeout;
+      }
+      return status.status === "ACSC" ? exitCodes.ok : exitCodes.failed;
+    }
+  }
+}
+
+function report(read: ReadFile, status: FileStatus, milliseconds: number | undefined, output: Output): void {
+  const payments = read.kind === "file" ? read.payments : [];
+  if (output.json) {
+    writeJson(output, {
+      messageId: status.messageId ?? "",
+      status: status.status,
+      reasons: status.reasons,
+      payments: payments.map((payment, i) => ({
+        ...payment,
+        status: status.payments[i]?.status ?? status.status,
+        reason: status.payments[i]?.reason ?? null,
+      })),
+      heights: status.heights,
+      milliseconds: milliseconds ?? null,
+    } satisfies SubmitResult);
+    return;
+  }
+  output.line(`pacs.002 ${bold(status.status)} for ${status.messageId ?? "the file"}`);
+  for (const { code, message } of status.reasons) output.line(red(`${code} ${message}`));
+  if (payments.length > 0) for (const line of paymentTable(payments, status, milliseconds)) output.line(line);
+}

@@ -1,0 +1,110 @@
+/** `swarm verify-chain [SWARM]`: has the chain forked? */
+
+import { type Comparison, compareChains, type Member, memberAt } from "../../operator/fork/compare.ts";
+import { type Guilt, type Side, signedBoth } from "../../operator/fork/judge.ts";
+import { finalityDocument } from "../../protocol/ledger/proof-finality.ts";
+import { bold, dim, green, red, yellow } from "../client/terminal.ts";
+import { noSignal } from "../cluster/ask.ts";
+import { inCluster, type OpenAccess } from "../cluster/find.ts";
+import { findTrust } from "../cluster/trust.ts";
+import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type Output, writeJson } from "../output/output.ts";
+import type { ChainResult } from "../output/schemas.ts";
+import { checkpointsAt, membersOf } from "./final-blocks.ts";
+
+export interface VerifyChainOptions {
+  readonly member?: readonly string[];
+  readonly checkpoint?: readonly string[];
+  readonly genesis?: string;
+}
+
+export async function verifyChain(
+  open: OpenAccess,
+  named: string | undefined,
+  { member = [], checkpoint = [], genesis }: VerifyChainOptions,
+  output: Output,
+): Promise<ExitCode> {
+  const trusted = await findTrust(open, named, genesis);
+  if (trusted.kind === "failed") {
+    output.error(trusted.reason);
+    return trusted.code;
+  }
+  const { anchor } = trusted.genesis;
+  const kept = await Promise.all(checkpoint.map((place) => checkpointsAt(place, anchor)));
+  const compare = async (members: readonly Member[]) => {
+    const others = member.map((url) => memberAt(url, url, noSignal));
+    const holders = kept.flatMap((each) => each.holders);
+    return { kind: "compared", ...(await compareChains([...members, ...others], holders, anchor)) } as const;
+  };
+  const offline = named === undefined && member.length + checkpoint.length > 0;
+  const compared = offline
+    ? await compare([])
+    : await inCluster(open, "Others can be named with --member URL and --checkpoint PLACE.", async (cluster) => {
+        const found = await membersOf(cluster, named);
+        return found.kind === "failed" ? found : compare(found.members);
+      });
+  if (compared.kind === "failed") {
+    output.error(compared.reason);
+    return compared.code;
+  }
+  const { verdict } = compared;
+  const result = resultOf({ verdict, uncounted: [...kept.flatMap((each) => each.uncounted), ...compared.uncounted] });
+  if (output.json) writeJson(output, result);
+  else for (const line of linesOf(result)) output.line(line);
+  return { "one-chain": exitCodes.ok, forked: exitCodes.failed, unknown: exitCodes.unreachable }[result.verdict];
+}
+
+function resultOf({ verdict, uncounted }: Comparison): ChainResult {
+  const { height } = verdict;
+  if (verdict.kind === "one-chain")
+    return { verdict: height === 0 ? "unknown" : "one-chain", height, holders: verdict.holders, uncounted };
+  const { first, sides } = verdict;
+  return {
+    verdict: "forked",
+    height,
+    holders: sides.flatMap(({ holders }) => holders),
+    uncounted,
+    fork: { first, sides: sides.map(sideOf), signedBoth: guiltOf(signedBoth(sides)) },
+  };
+}
+
+function sideOf({ block: { header, hash, proof }, holders }: Side): NonNullable<ChainResult["fork"]>["sides"][number] {
+  const { epoch, view, time, root, rootHeight } = header;
+  const signers = proof.finalization.signers.flatMap((seat) => proof.config.members[seat]?.id ?? []);
+  const facts = { block: hash, epoch, view, time: new Date(time).toISOString(), stateRoot: root, rootHeight };
+  return { ...facts, holders, signers, proof: finalityDocument(proof) };
+}
+
+const guiltOf = ({ members, ...guilt }: Guilt) => ({ seats: members.map(({ id }) => id), ...guilt });
+
+function linesOf({ verdict, height, holders, uncounted, fork }: ChainResult): readonly string[] {
+  const all = holders.length + uncounted.length;
+  const silent = uncounted.map(({ name, reason }) => `  ${yellow("not counted")}  ${name} ${reason}`);
+  if (verdict === "unknown")
+    return [`${yellow("NOTHING TO COMPARE")}: no two of ${all} show a final block of one height.`, ...silent];
+  if (!fork)
+    return [
+      `${green("ONE CHAIN")} up to height ${height}: ${holders.length} of ${all} have the same blocks.`,
+      ...silent,
+    ];
+  const { seats, power, fault, proven } = fork.signedBoth;
+  return [
+    `${red("FORKED")} at height ${height}${fork.first ? "" : " or before, in blocks that are no longer kept"}: ${fork.sides.length} blocks are final.`,
+    ...fork.sides.flatMap(sideLines),
+    `Signed both: ${bold(seats.join(", "))}, with ${power} power where no more than F = ${fault} may fail.`,
+    proven
+      ? "Each of them signed two blocks of the same view, which proves that it is faulty."
+      : "The certificates are from different views, so some of these seats may be honest. The log event `equivocation` names those that lied.",
+    ...silent,
+    "What to do: docs/operations/runbooks.md#swarmforked",
+  ];
+}
+
+const sideLines = (side: NonNullable<ChainResult["fork"]>["sides"][number]) => [
+  `block ${bold(side.block)}`,
+  `  ${dim("made in")}      view ${side.view} of epoch ${side.epoch}, ${side.time}`,
+  `  ${dim("state root")}   ${side.stateRoot} at height ${side.rootHeight}`,
+  `  ${dim("held by")}      ${side.holders.join(", ")}`,
+  `  ${dim("signed by")}    ${side.signers.join(", ")}`,
+  `  ${dim("certificate")}  ${side.proof.finalization}`,
+];

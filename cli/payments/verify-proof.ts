@@ -1,0 +1,66 @@
+/** `swarm verify-proof FILE`: works offline, with only the genesis document. */
+
+import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
+import { uuidFromBytes } from "../../gateway/iso20022/uetr.ts";
+import { type TrustedGenesis, verifyOffline } from "../../operator/verification.ts";
+import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
+import { bold, dim, green, red, thousands } from "../client/terminal.ts";
+import type { OpenAccess } from "../cluster/find.ts";
+import { findTrust, readOrNothing } from "../cluster/trust.ts";
+import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type Output, writeJson } from "../output/output.ts";
+import type { VerifyResult } from "./schemas.ts";
+
+export interface VerifyOptions {
+  readonly swarm?: string;
+  /** File with the trusted genesis document. */
+  readonly genesis?: string;
+}
+
+export async function verifyProofFile(
+  open: OpenAccess,
+  file: string,
+  options: VerifyOptions,
+  output: Output,
+): Promise<ExitCode> {
+  const fail = (code: ExitCode, reason: string): ExitCode => {
+    output.error(reason);
+    return code;
+  };
+  const proof = readOrNothing(file === "-" ? 0 : file);
+  if (proof === undefined) return fail(exitCodes.usage, `${file} cannot be read.`);
+  const trusted = await findTrust(open, options.swarm, options.genesis);
+  if (trusted.kind === "failed") return fail(trusted.code, trusted.reason);
+  return show(proof, trusted.genesis, output);
+}
+
+function show(proof: Uint8Array, genesis: TrustedGenesis, output: Output): ExitCode {
+  const verdict = verifyOffline(proof, genesis);
+  const { chainName, chainId } = genesis;
+  if (verdict.kind === "refused") {
+    if (output.json) writeJson(output, { valid: false, reason: verdict.reason, chainId } satisfies VerifyResult);
+    else output.line(`${red("NOT VALID")} for ${chainName}: ${verdict.reason}.`);
+    return exitCodes.failed;
+  }
+  const { payment, institution, height, time, steps } = verdict;
+  const currency = currencyByNumber(payment.currency);
+  const bic = (account: number) => genesis.institutions[genesis.accounts[account] ?? -1] ?? `account ${account}`;
+  const facts = {
+    uetr: uuidFromBytes(payment.uetr),
+    instructing: genesis.institutions[institution] ?? String(institution),
+    from: bic(payment.debtor),
+    to: bic(payment.creditor),
+    amount: formatMinorUnits(BigInt(payment.amount), currency?.digits ?? 0),
+    currency: currency?.code ?? String(payment.currency),
+    height,
+    time: new Date(time).toISOString(),
+  };
+  if (output.json) {
+    writeJson(output, { valid: true, ...facts, chainId, steps } satisfies VerifyResult);
+    return exitCodes.ok;
+  }
+  output.line(`${green("VALID")} for ${chainName}: payment ${bold(facts.uetr)} is settled.`);
+  output.line(`${thousands(facts.amount)} ${facts.currency} from ${facts.from} to ${facts.to}, in block ${height}`);
+  for (const { name, detail } of steps) output.line(`  ${name.padEnd(14)} ${dim(detail)}`);
+  return exitCodes.ok;
+}

@@ -1,0 +1,103 @@
+/** `swarm logs SEAT|POD` */
+import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
+import { pathOf, type StoredObject } from "../../operator/kube/objects.ts";
+import { getObject, listObjects, noSignal, requestMs } from "../cluster/ask.ts";
+import type { ClusterAccess } from "../cluster/cluster.ts";
+import { type Failed, failed, failureOf } from "../cluster/failures.ts";
+import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type Output, writeJson } from "../output/output.ts";
+import type { LogLine } from "../output/schemas.ts";
+import { identityOf } from "./order.ts";
+import { seatLabel } from "./report.ts";
+
+export interface LogsOptions {
+  readonly follow: boolean;
+  readonly previous: boolean;
+  /** Number of lines from the end; all when absent. */
+  readonly tail?: number;
+}
+
+/** Long, because a quiet validator may log nothing for hours. */
+const followIdleMs = 12 * 3_600_000;
+
+/** Copies a pod's log to the output, line by line. */
+export async function logs(
+  cluster: ClusterAccess,
+  target: string,
+  options: LogsOptions,
+  output: Output,
+): Promise<ExitCode> {
+  const report = ({ code, reason }: Failed): ExitCode => {
+    output.error(reason);
+    return code;
+  };
+  const found = await findPod(cluster, target, output);
+  if (found.kind === "failed") return report(found);
+  const pod = found.object.metadata.name;
+  const answer = await cluster.api.stream({
+    method: "GET",
+    path: pathOf(pods, cluster.namespace, pod, "log"),
+    query: {
+      follow: options.follow ? true : undefined,
+      previous: options.previous ? true : undefined,
+      tailLines: options.tail,
+    },
+    signal: noSignal,
+    deadlineMs: requestMs,
+    idleMs: options.follow ? followIdleMs : requestMs,
+  });
+  const refused = (failure: Parameters<typeof failureOf>[1]) => {
+    const why = failureOf(cluster, failure, `log of pod ${pod}`);
+    // 400 means that the container has not started, or that there was none before it.
+    return report(failure.status === 400 ? failed(exitCodes.failed, why.reason) : why);
+  };
+  if (answer.kind === "failed") return refused(answer.failure);
+  for await (const item of answer.items) {
+    if (item.kind === "line")
+      if (output.json) writeJson(output, { pod, line: item.text } satisfies LogLine);
+      else output.line(item.text);
+    else if (item.kind === "failed") return refused(item.failure);
+  }
+  return exitCodes.ok;
+}
+
+/**
+ * The pod of that name, or the pod that holds the seat. A release that is being proven has a newer one without a vote.
+ */
+async function findPod(
+  cluster: ClusterAccess,
+  target: string,
+  output: Output,
+): Promise<{ readonly kind: "got"; readonly object: StoredObject } | Failed> {
+  const named = await getObject(cluster, pods, target, `pod ${target}`);
+  if (named.kind === "got" || named.code !== exitCodes.notFound) return named;
+  const listed = await listObjects(cluster, pods, seatLabel);
+  if (listed.kind === "failed") return listed;
+  const seatOf = ({ metadata }: StoredObject) => metadata.labels?.[seatLabel] ?? "";
+  const generationOf = ({ metadata }: StoredObject) => Number(metadata.labels?.["validatorswarm.io/generation"] ?? "0");
+  const leaves = ({ metadata }: StoredObject) => Number(metadata.deletionTimestamp !== undefined);
+  const own = listed.objects.filter((pod) => seatOf(pod) === target);
+  const holder = own.length > 1 ? await holderOf(cluster, target) : undefined;
+  const waits = ({ metadata }: StoredObject) => Number(metadata.name !== holder);
+  const [best, ...others] = own.toSorted(
+    (a, b) => waits(a) - waits(b) || leaves(a) - leaves(b) || generationOf(b) - generationOf(a),
+  );
+  if (best) {
+    const names = others.map(({ metadata }) => metadata.name).join(", ");
+    if (names !== "")
+      output.error(`This is the log of ${best.metadata.name}. For that of another pod of the seat, name it: ${names}.`);
+    return { kind: "got", object: best };
+  }
+  const seats = [...new Set(listed.objects.map(seatOf))].filter((seat) => seat !== "");
+  return failed(
+    exitCodes.notFound,
+    `There is no seat or pod ${target} in namespace ${cluster.namespace} of ${cluster.name}.${seats.length > 0 ? ` Seats: ${seats.join(", ")}.` : ""}`,
+  );
+}
+
+/** The identity that holds the seat by its swarm's status; undefined when that cannot be read. */
+async function holderOf(cluster: ClusterAccess, seat: string): Promise<string | undefined> {
+  const swarms = await listObjects(cluster, validatorSwarms);
+  if (swarms.kind === "failed") return undefined;
+  return swarms.objects.map((swarm) => identityOf(swarm, seat)).find((identity) => identity !== undefined);
+}

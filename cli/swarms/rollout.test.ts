@@ -1,0 +1,207 @@
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import type { StoredObject } from "../../operator/kube/objects.ts";
+import type { JsonObject } from "../../operator/kube/testing/field-ownership.ts";
+import { shapes } from "../output/schemas.ts";
+import { type Cluster, createCluster, documented, podResource, swarmResource } from "../testing/cluster.ts";
+import { pod, putQuickstart } from "../testing/quickstart.ts";
+import { former, revision, rolloutStatus } from "../testing/rollout.ts";
+import { reportOf } from "./report.ts";
+import { outcomeOf, whyNot } from "./rollout.ts";
+import { statusLines } from "./tree.ts";
+
+let cluster: Cluster;
+beforeEach(async () => {
+  cluster = await createCluster();
+  putQuickstart(cluster);
+});
+afterEach(() => cluster[Symbol.asyncDispose]());
+
+const show = (rollout: JsonObject) => cluster.put(swarmResource, "quickstart", { status: { rollout } });
+const askFirst = () =>
+  cluster.put(swarmResource, "quickstart", {
+    spec: { rollout: { strategy: "BlueGreen", promotion: { auto: false } } },
+  });
+const said = () => {
+  const metadata = cluster.get(swarmResource, "quickstart")?.["metadata"] as { annotations?: Record<string, string> };
+  return metadata.annotations?.["validatorswarm.io/rollout"] ?? "";
+};
+
+const swarmWith = (rollout: JsonObject, annotations: Readonly<Record<string, string>> = {}): StoredObject => ({
+  apiVersion: "validatorswarm.io/v1alpha1",
+  kind: "ValidatorSwarm",
+  metadata: { name: "quickstart", uid: "1", resourceVersion: "1", annotations },
+  status: { rollout },
+});
+
+test("a word names the revision it is about, and said again it is another", async () => {
+  askFirst();
+  show(rolloutStatus("AwaitingPromotion"));
+  const spoken = new Set<string>();
+  for (const word of ["pause", "resume", "pause", "rollback"]) {
+    const { code, out } = await cluster.run([word, "quickstart"]);
+    expect([code, out]).toEqual([0, expect.stringContaining(`validatorswarm/quickstart: revision ${revision} `)]);
+    expect(said()).toMatch(new RegExp(`^${word} ${revision} \\d{4}-\\S+Z$`));
+    spoken.add(said());
+  }
+  expect(spoken.size).toBe(4);
+});
+
+describe("a word that would change nothing is refused", () => {
+  const back = { message: "It computed another state." };
+  const idle = { stage: "Idle", updatedSeats: 4, updatedPower: 4 };
+  test.each<[string, string, JsonObject, string | undefined, string?]>([
+    ["promote", "nothing", idle, "there is nothing to promote."],
+    ["rollback", "what has gone back", { ...idle, ...back }, "was rolled back: It computed another state."],
+    [
+      "promote",
+      "what needs no word",
+      rolloutStatus("Shadowing"),
+      "is promoted automatically once it has proven itself",
+    ],
+    ["promote", "what is paused", rolloutStatus("Promoting", 1, { paused: true }), "It is paused: swarm resume"],
+    ["pause", "what is promoted", rolloutStatus("Promoted", 4), "there is nothing to pause."],
+    ["pause", "what is paused", rolloutStatus("Promoting", 1, { paused: true }), "is paused already.", "pause"],
+    ["pause", "what goes on in a moment", rolloutStatus("Promoting", 1, { paused: true }), undefined, "resume"],
+    ["resume", "what is not paused", rolloutStatus("Promoting", 1), "is not paused."],
+    ["resume", "what is paused in a moment", rolloutStatus("Promoting", 1), undefined, "pause"],
+    [
+      "rollback",
+      "what goes back",
+      rolloutStatus("RollingBack", 1, back),
+      "is already being rolled back: It computed another",
+    ],
+    ["rollback", "what is promoted", rolloutStatus("Promoted", 4), undefined],
+  ])("%s %s", (word, _, status, reason, last) => {
+    const swarm = swarmWith(status, last ? { "validatorswarm.io/rollout": `${last} ${revision} 1` } : {});
+    const { rollout } = reportOf(swarm, [], new Map());
+    const found = whyNot(word as Parameters<typeof whyNot>[0], swarm, rollout);
+    if (reason === undefined) expect(found).toBeUndefined();
+    else expect(found).toContain(reason);
+  });
+
+  test("with its exit code, and nothing is sent", async () => {
+    expect(await cluster.run(["promote", "quickstart"])).toEqual({
+      code: 4,
+      out: "",
+      err: "Swarm quickstart has no green fleet, so there is nothing to promote.\n",
+    });
+    expect(said()).toBe("");
+  });
+});
+
+describe("--wait", () => {
+  /** Writes the operator's next status after each line that the program shows. */
+  async function told(args: readonly string[], rollouts: readonly JsonObject[]) {
+    const running = cluster.start([...args, "--wait"]);
+    const lines: string[] = [];
+    const next = rollouts.values();
+    for await (const line of running.lines) {
+      lines.push(line.replace(/^ *[\d.]+ s {2}/, "").replace(/after [\d.]+ s/, "after … s"));
+      const { value } = lines.length === 1 ? { value: undefined } : next.next();
+      if (value) show(value);
+    }
+    return { ...(await running.ended), lines };
+  }
+
+  test("shows the stages as they pass, and ends when greens hold every seat", async () => {
+    askFirst();
+    show(rolloutStatus("AwaitingPromotion", 0, { waitingFor: "It waits for swarm promote." }));
+    const { code, lines } = await told(
+      ["promote", "quickstart"],
+      [rolloutStatus("Promoting", 0), rolloutStatus("Promoting", 2), rolloutStatus("Promoted", 4)],
+    );
+    expect(lines).toEqual([
+      `validatorswarm/quickstart: revision ${revision} is promoted once it has proven itself`,
+      "AwaitingPromotion: It waits for swarm promote.",
+      "Promoting, 0 of 4 seats green",
+      "Promoting, 2 of 4 seats green",
+      "promoted after … s",
+    ]);
+    expect(code).toBe(0);
+  });
+
+  const idle = (fields: JsonObject) => ({ ...rolloutStatus("Idle"), seats: [], previous: "", ...fields });
+
+  test("a promotion that goes back fails, with the reason", async () => {
+    askFirst();
+    show(rolloutStatus("AwaitingPromotion"));
+    const message = "FinalityLatency: worse.";
+    const { code, lines } = await told(
+      ["promote", "quickstart"],
+      [rolloutStatus("RollingBack", 2, { message }), idle({ revision: former, message })],
+    );
+    expect(lines.slice(-2)).toEqual([
+      `RollingBack, 2 of 4 seats green: ${message}`,
+      `rolled-back after … s: ${message}`,
+    ]);
+    expect(code).toBe(1);
+  });
+
+  test.each<[string, JsonObject, string | undefined]>([
+    ["rollback", rolloutStatus("Promoted", 4), undefined],
+    ["rollback", idle({ revision: former }), "rolled-back"],
+    ["rollback", idle({ revision }), "promoted"],
+    ["pause", rolloutStatus("Promoting", 1), undefined],
+    ["pause", rolloutStatus("Promoting", 1, { paused: true }), "paused"],
+    ["resume", rolloutStatus("Starting", 0, { revision: "next", previous: revision }), "promoted"],
+    ["resume", rolloutStatus("Starting", 0, { revision: "next" }), "rolled-back"],
+  ])("%s in %o: %s", (word, status, outcome) => {
+    const { rollout } = reportOf(swarmWith(status), [], new Map());
+    if (!rollout) throw new Error("the status was not read");
+    expect(outcomeOf(word as Parameters<typeof outcomeOf>[0], revision, rollout)).toBe(outcome);
+  });
+
+  test("ends when the time is over, with what it waits for", async () => {
+    show(rolloutStatus("Promoted", 4, { waitingFor: "The former fleet follows." }));
+    const args = ["rollback", "quickstart", "--wait", "--timeout", "0.5", "--output", "json"];
+    const { code, out, err } = await cluster.run(args);
+    expect([code, err]).toEqual([5, expect.stringContaining("Last seen: Promoted: The former fleet follows.")]);
+    expect(documented(shapes.rollback, out)).toMatchObject({
+      order: "rollback",
+      subject: revision,
+      outcome: "timeout",
+    });
+  });
+});
+
+test("the status shows both identities of every seat, who holds it, and what the rollout rests on", async () => {
+  show(
+    rolloutStatus("Promoting", 1, {
+      shadowedBlocks: 1_000,
+      shadowedPayments: 10_000,
+      excludedDefectsPerMillion: 300,
+      waitingFor: "The analysis is not whole.",
+      analysis: [{ metric: "ViewTimeouts", verdict: "Unclear", message: "ViewTimeouts: too few." }],
+    }),
+  );
+  cluster.put(podResource, "quickstart-eu-west-0-g2", pod("quickstart-eu-west-0", 2));
+  cluster.server.serveBelow((path, below) =>
+    below === "proxy/metrics"
+      ? (response) => void response.end(`consensus_height{state="final"} ${path.name.includes("-g2") ? 97 : 120}\n`)
+      : undefined,
+  );
+  const { out } = await cluster.run(["status", "quickstart"]);
+  expect(out).toContain(`rollout Promoting to ${revision} from ${former}; seats that run it: 1 of 4 with power 1
+        The analysis is not whole.
+        Every green identity executed 1000 blocks with 10000 payments and got the certified state roots: with 95 % confidence, fewer than 300 in a million payments would differ.
+        Unclear  ViewTimeouts: too few.
+        seat                   blue                            green
+        quickstart-eu-west-0   g1  height 120                  g2  height 97  holds the seat
+        quickstart-us-east-0   g1  height 120  holds the seat  g2  height ?
+`);
+  const { out: json } = await cluster.run(["status", "quickstart", "--output", "json"]);
+  expect(documented(shapes.status, json).swarms[0]?.rollout?.seats[0]).toEqual({
+    seat: "quickstart-eu-west-0",
+    blue: "quickstart-eu-west-0-g1",
+    green: "quickstart-eu-west-0-g2",
+    holder: "green",
+    blueHeight: 120,
+    greenHeight: 97,
+  });
+});
+
+test("a rollout that went back stays in the status with its reason", () => {
+  const swarm = swarmWith({ ...rolloutStatus("Idle"), seats: [], message: "It crashed." });
+  const lines = statusLines([reportOf(swarm, [], new Map())], "quickstart", { namespace: "", name: "" });
+  expect(lines).toContain("        It crashed.");
+});

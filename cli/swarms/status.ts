@@ -1,0 +1,46 @@
+/** `swarm status [NAME]` */
+import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
+import { getObject, listObjects } from "../cluster/ask.ts";
+import type { ClusterAccess } from "../cluster/cluster.ts";
+import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type Output, writeJson } from "../output/output.ts";
+import { askValidators } from "./live.ts";
+import { instanceLabel, reportAll } from "./report.ts";
+import { statusLines } from "./tree.ts";
+import { watchStatus } from "./watch.ts";
+
+export interface StatusOptions {
+  readonly watch: boolean;
+}
+
+/**
+ * Shows one swarm as a tree, or all of the namespace as a table. Returns `failed` when one is not ready. Validators are
+ * asked for live figures only for a single swarm, because asking those of many would take long.
+ */
+export async function status(
+  cluster: ClusterAccess,
+  name: string | undefined,
+  { watch }: StatusOptions,
+  output: Output,
+): Promise<ExitCode> {
+  const label = name === undefined ? instanceLabel : `${instanceLabel}=${name}`;
+  const [found, owned] = await Promise.all([
+    name === undefined
+      ? listObjects(cluster, validatorSwarms)
+      : getObject(cluster, validatorSwarms, name, `swarm ${name}`),
+    listObjects(cluster, pods, label),
+  ]);
+  if (found.kind === "failed") {
+    output.error(found.reason);
+    return found.code;
+  }
+  // A user who may not list pods still sees the swarm.
+  const all = owned.kind === "listed" ? owned.objects : [];
+  if (owned.kind === "failed") output.error(`Pods are not shown: ${owned.reason}`);
+  if (watch) return watchStatus(cluster, name, owned.kind === "listed", output);
+  const swarms = found.kind === "listed" ? found.objects : [found.object];
+  const reports = reportAll(swarms, all, name === undefined ? new Map() : await askValidators(cluster, name, all));
+  if (output.json) writeJson(output, { swarms: reports });
+  else for (const line of statusLines(reports, name, cluster)) output.line(line);
+  return reports.every(({ ready, observed }) => ready && observed) ? exitCodes.ok : exitCodes.failed;
+}

@@ -1,0 +1,32 @@
+/** How `npm start` ends before anything runs. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { expect, test } from "vitest";
+import { complete } from "../lib/testing/completed.ts";
+
+const program = join(import.meta.dirname, "start.ts");
+const environment = (directory: string) => ({ PATH: process.env["PATH"] ?? "", SWARM_DIR: directory });
+
+test("a folder that cannot be written is an answer, not a crash", async () => {
+  const { code, stderr } = await complete(process.execPath, [program], { env: environment("/dev/null/swarm") });
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/^\nThe operator did not start\. ENOTDIR: [^\n]*\n$/)]);
+});
+
+test("Ctrl-C in the first seconds is no mistake in the manifest", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "start-"));
+  const child = spawn(process.execPath, [program, "--port-base", "30800"], {
+    env: environment(directory),
+    stdio: ["ignore", "pipe", "pipe"],
+  });
+  const said = text(child.stderr);
+  await once(child.stdout, "data");
+  child.stdout.resume();
+  child.kill("SIGINT");
+  const [code] = await once(child, "exit");
+  expect([code, await said]).toEqual([0, ""]);
+  rmSync(directory, { recursive: true });
+});

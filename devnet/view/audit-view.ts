@@ -1,0 +1,77 @@
+/** Reads the state of audit trails from the validators' metrics, which Grafana shows too. */
+
+import { parseExposition } from "../../operator/observe/samples/exposition.ts";
+import { fetchText } from "../../operator/observe/samples/source.ts";
+import type { ConsoleAudit, ConsoleTrail } from "../console/source.ts";
+import type { SwarmView } from "../swarm-view.ts";
+
+const [records, unfiled, signedUntil] = [
+  "audit_trail_records",
+  "audit_trail_unfiled_bytes",
+  "audit_signed_until_timestamp_seconds",
+];
+const wanted = new Set([records, unfiled, signedUntil]);
+
+/** Half of the interval at which trails are signed. */
+const everyMs = 2_500;
+
+export interface AuditFeed {
+  readonly audit: () => ConsoleAudit;
+  readonly close: () => void;
+}
+
+/** Asks the validators while somebody watches, and calls `changed` after each round. */
+export function followAudit(
+  view: Pick<SwarmView, "endpoints">,
+  isWatched: () => boolean,
+  changed: () => void,
+): AuditFeed {
+  const closing = new AbortController();
+  let audit: ConsoleAudit = { trails: [], signedUntil: null };
+  let asking = false;
+
+  const ask = async () => {
+    if (asking || !isWatched()) return;
+    asking = true;
+    const answers = await Promise.all(
+      view.endpoints.seats.map(async ({ seat, metrics }) => {
+        const answer = await fetchText(`${metrics}/metrics`, {}, closing.signal);
+        return { seat, text: answer.kind === "body" ? answer.text : "" };
+      }),
+    );
+    asking = false;
+    audit = describeAudit(answers, audit, Date.now());
+    if (!closing.signal.aborted) changed();
+  };
+
+  void ask();
+  const timer = setInterval(ask, everyMs);
+  timer.unref();
+  return {
+    audit: () => audit,
+    close() {
+      clearInterval(timer);
+      closing.abort();
+    },
+  };
+}
+
+/** `answers` are metrics by seat; a seat without any keeps its last state. `now` is in ms since the Unix epoch. */
+export function describeAudit(
+  answers: readonly { readonly seat: string; readonly text: string }[],
+  before: ConsoleAudit,
+  now: number,
+): ConsoleAudit {
+  let until = before.signedUntil ?? 0;
+  const trails = answers.flatMap(({ seat, text }): readonly ConsoleTrail[] => {
+    const known = before.trails.find((trail) => trail.seat === seat);
+    const parsed = parseExposition(text, wanted);
+    const values = new Map(parsed.kind === "samples" ? parsed.samples.map(({ name, value }) => [name, value]) : []);
+    const size = values.get(records);
+    if (size === undefined) return known ? [known] : [];
+    until = Math.max(until, 1_000 * (values.get(signedUntil) ?? 0));
+    const signedAt = known?.records === size ? known.signedAt : now;
+    return [{ seat, records: size, signedAt, unfiledBytes: values.get(unfiled) ?? 0 }];
+  });
+  return { trails, signedUntil: until === 0 ? null : until };
+}

@@ -1,0 +1,88 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { serveBehaviour } from "../../e2e/operator/testing/simulated.ts";
+import { status as statusSchema, type ValidatorSwarmStatus } from "../../operator/api/status.ts";
+import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
+import type { ConsoleShadow } from "../console/source.ts";
+import { describeRollout, followShadows } from "./rollout-view.ts";
+
+const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
+if (parsed.kind !== "ok") throw new Error(JSON.stringify(parsed.problems));
+const { swarm } = parsed;
+
+const pair = { seat: "s-eu-0", blue: "s-eu-0-g1", green: "s-eu-0-g2", holder: "blue" };
+const statusWith = (rollout: object): ValidatorSwarmStatus =>
+  statusSchema.parse({
+    epoch: 7,
+    seats: [
+      {
+        name: "s-eu-0",
+        region: "eu",
+        power: 1,
+        role: "validator",
+        voting: "yes",
+        identity: "s-eu-0-g1",
+        generation: 1,
+      },
+    ],
+    rollout: { revision: "new", updatedSeats: 0, updatedPower: 0, ...rollout },
+  });
+const shadow: ConsoleShadow = { height: 9, root: "ab", blocks: 4, payments: 70, differsAt: null };
+
+test("both identities of a seat stand side by side, with what they say of themselves", () => {
+  const rollout = { stage: "Promoted", previous: "old", until: "2030-01-01T00:00:00Z", seats: [pair] };
+  expect(describeRollout(swarm, statusWith(rollout), new Map([["s-eu-0-g2", shadow]]))).toMatchObject({
+    stage: "Promoted",
+    until: Date.UTC(2030, 0, 1),
+    wanted: { blocks: 1_000, payments: 10_000 },
+    seats: [
+      {
+        seat: "s-eu-0",
+        region: "eu",
+        holder: "blue",
+        blue: { name: "g1", shadow: null },
+        green: { name: "g2", shadow },
+      },
+    ],
+  });
+});
+
+test("what a step waits for is not said twice", () => {
+  const finding = { metric: "ViewTimeouts", verdict: "Unclear", windows: 3, changedSamples: 9, othersSamples: 27 };
+  const figures = { changedFigure: 0.1, othersFigure: 0.1, excess: 0, t: 0, p: 1, message: "Too few." };
+  const stage = { stage: "Promoting", waitingFor: "Too few.", analysis: [{ ...finding, ...figures }] };
+  const shown = describeRollout(swarm, statusWith(stage), new Map());
+  expect(shown?.waitingFor).toBe("The next seat moves when the comparison below is clear.");
+  expect(shown?.analysis).toEqual([{ ...finding, changedFigure: 0.1, othersFigure: 0.1, p: 1 }]);
+});
+
+test("there is something to see while a green fleet runs, and after one went back", () => {
+  const stageOf = (rollout: object) => describeRollout(swarm, statusWith(rollout), new Map())?.stage;
+  expect(describeRollout(swarm, undefined, new Map())).toBeNull();
+  expect(stageOf({ stage: "Idle" })).toBeUndefined();
+  expect(stageOf({ stage: "Restarting" })).toBeUndefined();
+  expect(stageOf({ stage: "Idle", message: "It crashed." })).toBe("Failed");
+});
+
+test("identities are asked for their shadow execution; who does not answer is left out", async () => {
+  const mismatch = { height: 5n, expected: Uint8Array.of(1), computed: Uint8Array.of(2) };
+  const epochs: bigint[] = [];
+  const served = await serveBehaviour({
+    getChainReport: ({ trustedEpoch }) => {
+      epochs.push(trustedEpoch);
+      return { shadow: { height: 4n, root: Uint8Array.of(0xab), blocks: 4n, payments: 70n, mismatch } };
+    },
+  });
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const view = {
+    status: () => statusWith({ stage: "Shadowing", seats: [pair] }),
+    rpcOf: (identity: string) => (identity === "s-eu-0-g2" ? served.url : "http://127.0.0.1:1"),
+  };
+  const feed = followShadows(view, () => true, resolve);
+  await promise;
+  expect([...feed.shadows()]).toEqual([["s-eu-0-g2", { ...shadow, height: 4, differsAt: 5 }]]);
+  expect(epochs).toEqual([7n]);
+  feed.close();
+  await served.close();
+});

@@ -1,0 +1,120 @@
+/** The page's data about a blue-green rollout: its status, and the reports of both identities of every seat. */
+import { createClient } from "@connectrpc/connect";
+import { createConnectTransport } from "@connectrpc/connect-node";
+import { patientTransport } from "../../lib/net/patient-transport.ts";
+import { createSession, type Session } from "../../lib/net/session.ts";
+import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
+import type { ValidatorSwarm } from "../../operator/api/validator-swarm.ts";
+import { AdminService, type ShadowReport } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { ConsoleIdentity, ConsoleRollout, ConsoleShadow } from "../console/source.ts";
+import { hex } from "../seat-status.ts";
+import type { OpenedView } from "../swarm-view.ts";
+
+type Status = NonNullable<ValidatorSwarmStatus["rollout"]>;
+
+/** Returns null when there is no green fleet, running or failed. `shadows` are by identity. */
+export function describeRollout(
+  { spec }: Pick<ValidatorSwarm, "spec">,
+  status: ValidatorSwarmStatus | undefined,
+  shadows: ReadonlyMap<string, ConsoleShadow>,
+): ConsoleRollout | null {
+  const { rollout, seats = [] } = status ?? {};
+  const stage = rollout && stageOf(rollout);
+  if (!stage) return null;
+  const regions = new Map(seats.map(({ name, region }) => [name, region]));
+  const identity = (seat: string, name: string): ConsoleIdentity => ({
+    name: name.replace(`${seat}-`, ""),
+    shadow: shadows.get(name) ?? null,
+  });
+  const { revision, previous, paused, message, until } = rollout;
+  // A reason that repeats the analysis is left out, since the page shows its numbers in a table.
+  const isMeasured = rollout.analysis.some((finding) => finding.message === rollout.waitingFor);
+  const waitingFor = isMeasured ? "The next seat moves when the comparison below is clear." : rollout.waitingFor;
+  return {
+    stage,
+    ...{ revision, previous, paused, waitingFor, message },
+    until: until === undefined ? null : Date.parse(until),
+    wanted: { blocks: spec.rollout.shadow.minBlocks, payments: spec.rollout.shadow.minPayments },
+    analysis: rollout.analysis.map(({ excess: _, t: __, message: ___, ...finding }) => finding),
+    seats: rollout.seats.map(({ seat, blue, green, holder }) => ({
+      seat,
+      region: regions.get(seat) ?? "",
+      holder,
+      blue: identity(seat, blue),
+      green: identity(seat, green),
+    })),
+  };
+}
+
+function stageOf({ stage, message }: Status): ConsoleRollout["stage"] | undefined {
+  if (stage !== "Idle" && stage !== "Restarting") return stage;
+  return message === "" ? undefined : "Failed";
+}
+
+const everyMs = 1_000;
+const patienceMs = 2_000;
+
+export interface ShadowFeed {
+  /** Returns the reports by identity, of those that answered last time. */
+  readonly shadows: () => ReadonlyMap<string, ConsoleShadow>;
+  readonly close: () => void;
+}
+
+/** Asks both identities of every seat while a green fleet runs and a page is open. */
+export function followShadows(
+  { status, rpcOf }: Pick<OpenedView, "status" | "rpcOf">,
+  isWatched: () => boolean,
+  changed: () => void,
+): ShadowFeed {
+  const sessions = new Map<string, Session>();
+  let shadows: ReadonlyMap<string, ConsoleShadow> = new Map();
+  let asking = false;
+
+  const ask = async () => {
+    const { rollout, epoch = 0 } = status() ?? {};
+    const identities = rollout?.seats.flatMap(({ blue, green }) => [blue, green]) ?? [];
+    const urls = identities.map(rpcOf);
+    for (const [url, session] of sessions) if (!urls.includes(url) && sessions.delete(url)) session.end();
+    if (asking || identities.length === 0 || !isWatched()) return;
+    asking = true;
+    const answers = await Promise.all(urls.map((url) => url && shadowAt(url, epoch)));
+    asking = false;
+    shadows = new Map(identities.flatMap((name, i) => (answers[i] ? [[name, answers[i]]] : [])));
+    changed();
+  };
+
+  /** Returns undefined without an answer in time. Asks for no handovers up to the epoch. */
+  async function shadowAt(url: string, epoch: number): Promise<ConsoleShadow | undefined> {
+    const session = sessions.get(url) ?? createSession(url, () => ({}));
+    sessions.set(url, session);
+    const transport = patientTransport(
+      createConnectTransport({ httpVersion: "2", baseUrl: url, sessionManager: session }),
+    );
+    try {
+      const asked = { trustedEpoch: BigInt(epoch) };
+      const { shadow } = await createClient(AdminService, transport).getChainReport(asked, { timeoutMs: patienceMs });
+      return shadow && consoleShadow(shadow);
+    } catch {
+      return undefined;
+    }
+  }
+
+  void ask();
+  const timer = setInterval(ask, everyMs);
+  timer.unref();
+  return {
+    shadows: () => shadows,
+    close: () => {
+      clearInterval(timer);
+      for (const session of sessions.values()) session.end();
+    },
+  };
+}
+
+const consoleShadow = ({ height, root, blocks, payments, mismatch }: ShadowReport): ConsoleShadow => ({
+  height: Number(height),
+  root: hex(root),
+  blocks: Number(blocks),
+  payments: Number(payments),
+  differsAt: mismatch ? Number(mismatch.height) : null,
+});

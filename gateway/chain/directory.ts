@@ -1,0 +1,173 @@
+/** The chain's directory, as agreed by validators with more than the faulty power. */
+import type { GetDirectoryResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { normalizeBic } from "../iso20022/fields.ts";
+import type { Participants } from "../iso20022/validate.ts";
+
+interface DirectoryInstitution {
+  readonly index: number;
+  /** Eleven letters. */
+  readonly bic: string;
+  readonly key: Uint8Array;
+  readonly certificateSubject: string;
+  readonly suspended: boolean;
+  /** The key that signs sheets for the institution, and the largest payment it may sign, in minor units by currency. */
+  readonly delegate: { readonly key: Uint8Array; readonly limits: ReadonlyMap<string, bigint> } | undefined;
+  /** Agents that are paid through the institution: BICs, and members of clearing systems such as `USABA/021000021`. */
+  readonly reachableParties: readonly string[];
+}
+
+interface DirectoryAccount {
+  readonly institution: number;
+  /** ISO 4217 alphabetic code. */
+  readonly currency: string;
+}
+
+export interface Directory extends Participants {
+  readonly chainId: Uint8Array;
+  readonly institutions: ReadonlyMap<number, DirectoryInstitution>;
+  readonly accounts: ReadonlyMap<number, DirectoryAccount>;
+  readonly zones: readonly string[];
+  /** How far ahead of block time a message may expire, ms. */
+  readonly expiryWindow: number;
+  /** Voting power by seat. */
+  readonly powers: ReadonlyMap<string, number>;
+  /** Residency zones by seat: a payment of a zone goes to validators of that zone only. */
+  readonly zonesOf: ReadonlyMap<string, readonly string[]>;
+  /** Voting power that may be faulty (F): an answer is believed when more than this agrees on it. */
+  readonly faultPower: number;
+  /** The chain that this one continues, and the newest block that both have; undefined if it began empty. */
+  readonly restored: { readonly chainId: Uint8Array; readonly height: number } | undefined;
+}
+
+/** Returns why no payment can be kept in the residency zone; undefined if the chain has it, or none is asked for. */
+export function missingZone({ zones }: Pick<Directory, "zones">, zone: string | undefined): string | undefined {
+  if (zone === undefined || zones.includes(zone)) return undefined;
+  return `the chain has no residency zone ${zone}, which the gateway's configuration names`;
+}
+
+export interface DirectoryAnswer {
+  readonly seat: string;
+  readonly response: GetDirectoryResponse;
+}
+
+/**
+ * Returns the directory that validators with more than the faulty power agree on; undefined while too few do. The powers
+ * are those that the directory itself claims, and a faulty validator could claim all power, and name other keys and
+ * chains. So they must also have more than a third of the power that the gateway's configuration gives to each seat
+ * (`configured`); of several such directories the one with the most of it counts. Without powers in the configuration
+ * seats count alike. That is enough where they have the same power; elsewhere many light seats could agree on a lie,
+ * though together they have less than the faulty power.
+ */
+export function agreeOnDirectory(
+  answers: readonly DirectoryAnswer[],
+  configured: ReadonlyMap<string, number>,
+): Directory | undefined {
+  const groups = Map.groupBy(answers, ({ response }) => identityOf(response));
+  const total = powerOf(configured.keys(), configured);
+  let most = total / 3;
+  let agreed: Directory | undefined;
+  for (const group of groups.values()) {
+    const directory = readDirectory(group[0]!.response);
+    const seats = new Set(group.map(({ seat }) => seat));
+    const power = powerOf(seats, configured);
+    if (power <= most || powerOf(seats, directory.powers) <= directory.faultPower) continue;
+    most = power;
+    agreed = directory;
+  }
+  return agreed;
+}
+
+function powerOf(seats: Iterable<string>, powers: ReadonlyMap<string, number>): number {
+  return Iterator.from(seats).reduce((sum, seat) => sum + (powers.get(seat) ?? 0), 0);
+}
+
+/** Returns a string that is equal for equal directories. */
+function identityOf(response: GetDirectoryResponse): string {
+  return JSON.stringify([
+    Buffer.from(response.chainId).toString("hex"),
+    response.institutions.map((one) => [
+      one.index,
+      one.bic,
+      Buffer.from(one.key).toString("hex"),
+      one.certificateSubject,
+      one.suspended,
+      one.reachableParties,
+      one.delegate && [
+        Buffer.from(one.delegate.key).toString("hex"),
+        one.delegate.limits.map(({ currency, payment }) => [currency, String(payment)]),
+      ],
+    ]),
+    response.accounts.map((one) => [one.index, one.institution, one.currency]),
+    response.zones,
+    response.members.map((one) => [one.seat, String(one.power), one.zones]),
+    String(response.faultPower),
+    String(response.expiryWindow),
+    response.restored && [Buffer.from(response.restored.chainId).toString("hex"), String(response.restored.height)],
+  ]);
+}
+
+/** Converts one validator's answer, without deciding whether to believe it. */
+export function readDirectory(response: GetDirectoryResponse): Directory {
+  const institutions = new Map<number, DirectoryInstitution>();
+  const byBic = new Map<string, number>();
+  const byParty = new Map<string, number>();
+  for (const {
+    index,
+    bic,
+    key,
+    certificateSubject,
+    suspended,
+    reachableParties,
+    delegate: by,
+  } of response.institutions) {
+    const normal = normalizeBic(bic) ?? bic;
+    const delegate = by && {
+      key: by.key,
+      limits: new Map(by.limits.map(({ currency, payment }) => [currency, payment])),
+    };
+    institutions.set(index, { index, bic: normal, key, certificateSubject, suspended, reachableParties, delegate });
+    byBic.set(normal, index);
+    for (const party of [...reachableParties, normal]) byParty.set(party, index);
+  }
+  const accounts = new Map<number, DirectoryAccount>();
+  const byOwner = new Map<string, number>();
+  for (const { index, institution, currency } of response.accounts) {
+    accounts.set(index, { institution, currency });
+    const owner = `${institution}/${currency}`;
+    if (!byOwner.has(owner)) byOwner.set(owner, index);
+  }
+  return {
+    chainId: response.chainId,
+    institutions,
+    accounts,
+    zones: response.zones,
+    expiryWindow: Number(response.expiryWindow),
+    powers: new Map(response.members.map(({ seat, power }) => [seat, Number(power)])),
+    zonesOf: new Map(response.members.map(({ seat, zones }) => [seat, zones])),
+    faultPower: Number(response.faultPower),
+    restored: response.restored && {
+      chainId: response.restored.chainId,
+      height: Number(response.restored.height),
+    },
+    institution: (bic) => byBic.get(bic),
+    agent: (name) => (name.includes("/") ? findMember(byParty, name) : findBank(byParty, name)),
+    account: (institution, currency) => byOwner.get(`${institution}/${currency}`),
+  };
+}
+
+/** Finds a bank by BIC. A branch without an entry of its own belongs to its head office, whose BIC ends in `XXX`. */
+function findBank(parties: ReadonlyMap<string, number>, name: string): number | undefined {
+  const bic = normalizeBic(name);
+  return bic === undefined ? undefined : (parties.get(bic) ?? parties.get(`${bic.slice(0, 8)}XXX`));
+}
+
+/** Finds a clearing system's member by its number, else by the longest entry that matches its beginning. */
+function findMember(parties: ReadonlyMap<string, number>, name: string): number | undefined {
+  const exact = parties.get(name);
+  if (exact !== undefined) return exact;
+  for (let length = name.length; length > name.indexOf("/") + 1; length--) {
+    const found = parties.get(`${name.slice(0, length)}*`);
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}

@@ -1,0 +1,86 @@
+/** Payments of a block are fetched together, from any validators that serve them correctly. */
+import { Code, ConnectError } from "@connectrpc/connect";
+import { expect, test } from "vitest";
+import { bytesEqual, toHex } from "../../protocol/codec/bytes.ts";
+import { rowLength, writeRecord } from "../../protocol/codec/payment-message.ts";
+import { encodePrivatePayload, privateLeaf } from "../../protocol/codec/private-payload.ts";
+import { rowName } from "../../protocol/codec/sheet.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
+import type { GetPrivateResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { Validator } from "./client.ts";
+import { fetchMessages } from "./private-payloads.ts";
+
+const payments = Array.from({ length: 5 }, (_, amount) => {
+  const item = { salt: new Uint8Array(16), content: Buffer.from(`payment ${amount}`) };
+  const row = new Uint8Array(rowLength);
+  const commitment = privateLeaf(item, sha256).subarray(0, 24);
+  const accounts = { debtor: 0, creditor: 1, amount, currency: 978, purpose: 0, valueDate: 0 };
+  writeRecord(row, 0, { uetr: new Uint8Array(16), ...accounts, commitment });
+  return { message: rowName(row), signed: row, content: encodePrivatePayload([item]) };
+});
+type Payment = (typeof payments)[number];
+
+const asked: number[] = [];
+function validator(seat: string, serve: (held: readonly Payment[]) => readonly Payment[]): Validator {
+  const getPrivate = async ({ messages }: { readonly messages: readonly Uint8Array[] }) => {
+    asked.push(messages.length);
+    const served = serve(payments.filter(({ message }) => messages.some((name) => bytesEqual(name, message))));
+    if (served.length === 0) throw new ConnectError("none of it here", Code.NotFound);
+    return { contents: served.map(({ content }) => content), signed: served.map(({ signed }) => signed) };
+  };
+  return { seat, client: { getPrivate: getPrivate as unknown as () => Promise<GetPrivateResponse> } as never };
+}
+
+async function fetched(...validators: readonly Validator[]) {
+  asked.length = 0;
+  const { opened, absentAt } = await fetchMessages(validators, payments, 1n, 1_000);
+  const contents = payments.map(({ message }) => opened.get(toHex(message))?.items?.[0]?.content);
+  return { contents: contents.map((content) => content && Buffer.from(content).toString()), absentAt: [...absentAt] };
+}
+const all = payments.map((_, at) => `payment ${at}`);
+
+test("one request for all; what does not fit into its answer is asked for again, also of a release that serves one at a time", async () => {
+  expect((await fetched(validator("a", (held) => held))).contents).toEqual(all);
+  expect(asked).toEqual([5]);
+  expect((await fetched(validator("a", (held) => held.slice(-1)))).contents).toEqual(all);
+  expect(asked).toEqual([5, 4, 3, 2, 1]);
+});
+
+test("a seat that changes hands denies a message only when both of its validators do", async () => {
+  const [away, empty] = [Code.Unavailable, Code.NotFound].map((code) =>
+    validator("a", () => {
+      throw new ConnectError("none of it here", code);
+    }),
+  );
+  expect((await fetched(away!, empty!)).absentAt).toEqual([]);
+  expect((await fetched(empty!, empty!)).absentAt).toEqual(["a"]);
+});
+
+test("what one lacks or forges another serves; who denies what is missing in the end is named", async () => {
+  const [first, second] = payments as [Payment, Payment];
+  const forging = validator("forging", (held) =>
+    held.map((one) => (one === first ? { ...one, content: second.content } : one)),
+  );
+  const lacking = validator("lacking", (held) => held.filter((one) => one !== second && one !== first));
+  expect(await fetched(forging, lacking)).toEqual({ contents: [undefined, ...all.slice(1)], absentAt: ["lacking"] });
+  expect(
+    (
+      await fetched(
+        lacking,
+        forging,
+        validator("honest", (held) => held),
+      )
+    ).contents,
+  ).toEqual(all);
+});
+
+test("only one request waits for a validator that does not answer: the next ones go to the others first", async () => {
+  const silent = validator("silent", () => {
+    throw new ConnectError("no answer", Code.DeadlineExceeded);
+  });
+  const honest = validator("honest", (held) => held);
+  for (const requests of [2, 1]) {
+    expect((await fetched(silent, honest)).contents).toEqual(all);
+    expect(asked).toHaveLength(requests);
+  }
+});

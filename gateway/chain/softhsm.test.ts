@@ -1,0 +1,61 @@
+/** A gateway whose institutions keep their keys on a real token. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { seedSigner } from "../../lib/keys/signer.ts";
+import { createSoftHsm, hasSoftHsm, needsSoftHsm, type SoftHsm } from "../../lib/keys/testing/softhsm.ts";
+import { messageSignedBytes, parseMessage } from "../../protocol/codec/payment-message.ts";
+import { writeFile } from "../testing/files.ts";
+import { harness } from "../testing/harness.ts";
+
+const seed = Buffer.alloc(32, 5);
+const bic = "QSWADEFFXXX";
+
+describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
+  const it = harness();
+  let device: SoftHsm;
+  beforeEach(() => {
+    device = createSoftHsm();
+    writeFileSync(join(it.folder, bic), device.uri("bank", "pay"));
+  });
+  afterEach(() => device.close());
+  const restart = async (more?: Record<string, unknown>) => {
+    await it.stop();
+    await it.start(more);
+  };
+  const file = () => writeFile({ creationTime: new Date().toISOString() });
+
+  test("while it is away its institution cannot send, and health says so; the others can; nobody starts anything again", async () => {
+    await restart();
+    expect((await it.post(file())).status).toBe(503);
+    const ready = await it.get("/readyz");
+    expect([ready.status, await ready.text()]).toEqual([200, expect.stringContaining(`${bic} cannot send`)]);
+    const other = "QSWBUS33XXX";
+    const theirs = writeFile({ instructingAgent: other, payments: [{ debtorAgent: other }] });
+    expect((await it.post(theirs, { "x-institution": other })).status).toBe(202);
+
+    device.addToken("bank");
+    device.addKey("bank", "pay", seed);
+    await expect.poll(async () => (await it.post(file())).status).toBe(202);
+    expect(await (await it.get("/readyz")).text()).toBe("ready\n");
+    const { message } = it.swarm.submissions.at(-1)!;
+    const parsed = parseMessage(message);
+    if (parsed.kind === "refused") throw new Error(parsed.error.reason);
+    const { signature } = parsed.value.header;
+    expect(verifyEd25519(seedSigner(seed).publicKey, messageSignedBytes(message), signature)).toBe(true);
+  });
+
+  test("another gateway with the same token makes the same messages of a file that is sent again", async () => {
+    device.addToken("bank");
+    device.addKey("bank", "pay", seed);
+    const sent = file();
+    for (const dataDir of ["one", "other"]) {
+      await restart({ dataDir: join(it.folder, dataDir) });
+      await expect.poll(async () => (await it.post(sent)).status).toBe(202);
+    }
+    const [first, second, ...more] = it.swarm.submissions;
+    expect(more).toEqual([]);
+    expect([second?.message, second?.private]).toEqual([first?.message, first?.private]);
+  });
+});

@@ -1,0 +1,203 @@
+import { once } from "node:events";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { createServer, request } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { serveFeed } from "../http/feeds.ts";
+import type { Journal } from "../store/journal.ts";
+import { openHook } from "../testing/hook.ts";
+import { afterBlock, type Feed, openFeed } from "./feed.ts";
+import { runWebhook } from "./webhook.ts";
+
+const head = { kind: "pacs.008", name: "pacs.008.001.08", messageId: "D", from: "QSWADEFFXXX", settled: "" } as const;
+
+test("a long feed opens without being read, goes on after its last entry, and finds each", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "feed-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const add = (feed: Feed, height: number) =>
+    feed.add({ ...head, height, position: 0, uetrs: [], xml: ["x".repeat(2 ** 14)] });
+  const first = await openFeed(folder, 2 ** 20);
+  for (let height = 1; height <= 60; height++) {
+    await add(first, height);
+    await first.flush();
+  }
+  await first.close();
+  // Each segment has sixteen entries: this one those from 33 to 48, and the newest the others.
+  const path = join(folder, readdirSync(folder).sort().at(-2)!);
+  const bytes = readFileSync(path);
+  // Only who reads this entry can notice.
+  writeFileSync(path, bytes.fill("X", bytes.length - 100, bytes.length - 50));
+  const feed = await openFeed(folder, 2 ** 20);
+  expect(await add(feed, 60)).toBe(false);
+  expect(await add(feed, 61)).toBe(true);
+  await feed.flush();
+  const found = async (height: number) => {
+    const [next] = (await feed.read(await feed.after(afterBlock(height - 1)), 1)) ?? [];
+    return next?.cursor;
+  };
+  for (const height of [2, 17, 20, 32, 50, 60, 61]) expect(await found(height)).toBe(afterBlock(height - 1) + 1);
+  await feed.close();
+});
+
+test("a reader who is far behind waits for few reads of the disk, after a restart too", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "feed-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const first = await openFeed(folder, 2 ** 20);
+  for (let height = 1; height <= 800; height++) {
+    await first.add({ ...head, height, position: 0, uetrs: [], xml: ["x".repeat(900)] });
+    if (height % 20 === 0) await first.flush();
+  }
+  await first.close();
+  const feed = await openFeed(folder, 2 ** 20);
+  const read = vi.spyOn((feed as unknown as { journal: Journal }).journal, "read");
+  // The last entries of the first segment, which has 256 KiB.
+  const offset = await feed.after(afterBlock(200));
+  expect(read.mock.calls.length).toBeLessThan(8);
+  expect((await feed.read(offset, 1))?.[0]?.cursor).toBe(afterBlock(200) + 1);
+  await feed.close();
+});
+
+test("a feed takes no more than a quarter above what it is to keep, however little that is", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "feed-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const [kept, entry] = [2 ** 20, 2 ** 16];
+  const feed = await openFeed(folder, kept);
+  for (let height = 1; height <= (4 * kept) / entry; height++) {
+    await feed.add({ ...head, height, position: 0, uetrs: [], xml: ["x".repeat(entry)] });
+    await feed.flush();
+  }
+  await feed.close();
+  const bytes = readdirSync(folder).reduce((sum, name) => sum + statSync(join(folder, name)).size, 0);
+  expect(bytes).toBeGreaterThanOrEqual(kept);
+  expect(bytes).toBeLessThan(1.25 * kept + 2 * entry);
+});
+
+test("who leaves before the feed is opened for them leaves no stream behind", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "feed-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const feed = await openFeed(folder, 2 ** 20);
+  const served = Promise.withResolvers<void>();
+  const server = createServer(async (_, response) => {
+    await once(response, "close");
+    const parameters = new URLSearchParams("follow=true");
+    const { signal } = new AbortController();
+    served.resolve(serveFeed({ feed, chain: undefined }, async () => undefined, parameters, response, signal));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const reader = request({ port: (server.address() as AddressInfo).port }).end();
+  reader.on("error", () => {});
+  await once(server, "request");
+  reader.destroy();
+  await expect(served.promise).resolves.toBeUndefined();
+  server.close();
+  await feed.close();
+});
+
+test("a webhook that needs longer for an entry than it has at first gets more time, and then the next entry", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "feed-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const feed = await openFeed(join(folder, "feed"), 2 ** 20);
+  for (const height of [1, 2]) await feed.add({ ...head, height, position: 0, uetrs: [], xml: ["<a/>"] });
+  await feed.flush();
+  const server = createServer((entry, response) => {
+    entry.resume();
+    setTimeout(() => response.end(), 20);
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const taken: number[] = [];
+  await runWebhook({
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    feed,
+    cursorText: String,
+    last: afterBlock(2),
+    offsetFile: join(folder, "offset"),
+    signal: new AbortController().signal,
+    retry: { first: 1, last: 60_000 },
+    timeout: 1,
+    onResult: (result, lag) => void (result === "delivered" && taken.push(lag)),
+    onStuck: () => {},
+    onLost: () => {},
+  });
+  expect(taken).toEqual([expect.any(Number), 0]);
+  server.close();
+  server.closeAllConnections();
+  await feed.close();
+});
+
+test("it is told when a feed has deleted what its webhook had not taken", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "feed-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const feed = await openFeed(join(folder, "feed"), 2 ** 20);
+  for (let height = 1; feed.start === 0; height++) {
+    await feed.add({ ...head, height, position: 0, uetrs: [], xml: ["x".repeat(2 ** 16)] });
+    await feed.flush();
+  }
+  writeFileSync(join(folder, "offset"), "1");
+  const lost: number[] = [];
+  const stop = new AbortController();
+  await runWebhook({
+    url: "",
+    feed,
+    cursorText: String,
+    offsetFile: join(folder, "offset"),
+    signal: stop.signal,
+    retry: { first: 1, last: 1 },
+    timeout: 1,
+    onResult: () => {},
+    onStuck: () => {},
+    onLost(bytes) {
+      lost.push(bytes);
+      stop.abort();
+    },
+  });
+  expect(lost).toEqual([feed.start - 1]);
+  await feed.close();
+});
+
+/** Pushes an entry to a webhook at this address; returns the reason if it does not take it. */
+async function push(url: string): Promise<unknown> {
+  const folder = mkdtempSync(join(tmpdir(), "feed-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const feed = await openFeed(join(folder, "feed"), 2 ** 20);
+  await feed.add({ ...head, height: 1, position: 0, uetrs: [], xml: ["<a/>"] });
+  await feed.flush();
+  const stop = new AbortController();
+  let reason: unknown;
+  await runWebhook({
+    url,
+    feed,
+    cursorText: String,
+    last: afterBlock(1),
+    offsetFile: join(folder, "offset"),
+    signal: stop.signal,
+    retry: { first: 1, last: 2 },
+    timeout: 10_000,
+    onResult: () => {},
+    onStuck(error) {
+      reason = error;
+      stop.abort();
+    },
+    onLost: () => {},
+  });
+  await feed.close();
+  return reason;
+}
+
+test("it is told why a webhook does not take an entry", async () => {
+  const { url, close } = await openHook(() => 404);
+  expect(await push(url)).toEqual(new Error("the answer is 404"));
+  close();
+});
+
+test("a webhook gets the user name and password that its address has", async () => {
+  const seen: unknown[] = [];
+  const { url, close } = await openHook(({ headers }) => {
+    seen.push(headers.authorization);
+    return 204;
+  });
+  expect(await push(url.replace("//", "//bank:s%40fe@"))).toBeUndefined();
+  expect(seen).toEqual([`Basic ${btoa("bank:s@fe")}`]);
+  close();
+});

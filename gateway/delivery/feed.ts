@@ -1,0 +1,252 @@
+/**
+ * One institution's feed: its settlements in chain order, each message once. A cursor is an entry's place in the chain,
+ * so a reader that continues from it at any gateway misses nothing and sees nothing twice.
+ */
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { z } from "zod";
+import { replaceFile } from "../../lib/fs/durable-files.ts";
+import { encode, inTurns } from "../runtime/scheduler.ts";
+import { type Journal, linesFrom, openJournal, SEGMENT_BYTES } from "../store/journal.ts";
+
+const headSchema = z.object({
+  /** `pacs.008`: payments to this institution settled. `pacs.002`: the final status of a file it sent. */
+  kind: z.enum(["pacs.008", "pacs.002"]),
+  /** Height of the block, and the message's position in it: they identify the entry, so that it is added once. */
+  height: z.int(),
+  position: z.int(),
+  /** Name and version of the XML, e.g. `pacs.008.001.08`. */
+  name: z.string(),
+  /** MsgId of the XML. */
+  messageId: z.string(),
+  /** BIC of the instructing institution (of a pacs.002: the institution itself). */
+  from: z.string(),
+  /** Block time, ISO 8601. */
+  settled: z.string(),
+});
+
+type FeedHead = z.infer<typeof headSchema>;
+
+/** An entry to add. Its long parts are generated while they are written, and not at all if the feed has it already. */
+export interface FeedEntry extends FeedHead {
+  /** UETR of every payment of the XML in order, with derived ones for versions that cannot carry any. */
+  readonly uetrs: Iterable<string>;
+  /** The XML in pieces, each of whole elements. */
+  readonly xml: Iterable<string>;
+}
+
+/** An entry as read. */
+export interface FeedItem {
+  /** The entry's cursor: the same at every gateway, and above those of all earlier entries. */
+  readonly cursor: number;
+  /** Offset after the entry, in this gateway's own feed. */
+  readonly next: number;
+  /** JSON object in UTF-8: the fields of `FeedHead`, then `uetrs` and `xml`. */
+  readonly json: Buffer;
+}
+
+export interface Feed {
+  /** Offset of the oldest entry kept, and the offset after the newest. */
+  readonly start: number;
+  readonly end: number;
+  /** First and last heights of blocks that this feed lacks, though others here may have them. */
+  readonly gaps: Gaps;
+  /** Notes such a gap. */
+  leaveOut(first: number, last: number): Promise<void>;
+  /** Adds an entry, in chain order. Returns false, and adds nothing, when the feed already reaches its place. */
+  add(entry: FeedEntry): Promise<boolean>;
+  /** Resolves once all added entries are durable, which is when readers see them. */
+  flush(): Promise<void>;
+  /** Reads about `maxBytes` of entries from an offset on; undefined when none begins there, or it is no longer kept. */
+  read(offset: number, maxBytes: number): Promise<readonly FeedItem[] | undefined>;
+  /** Returns the offset of the first entry after a cursor. */
+  after(cursor: number): Promise<number>;
+  /** Returns the lowest cursor after which no entry is missing. */
+  oldest(): Promise<number>;
+  /** Resolves when there is an entry at the offset, or the signal aborts. */
+  grown(offset: number, signal: AbortSignal): Promise<void>;
+  close(): Promise<void>;
+}
+
+const gapsSchema = z.array(z.tuple([z.int(), z.int()])).readonly();
+type Gaps = z.infer<typeof gapsSchema>;
+
+/** Cursors between one height and the next: room for a block's messages and for what follows from its time. */
+const PLACES_OF_A_BLOCK = 2 ** 20;
+
+/** Returns the last cursor that an entry of this block can have. */
+export const afterBlock = (height: number): number => (height + 1) * PLACES_OF_A_BLOCK - 1;
+
+const cursorOf = ({ height, position }: Pick<FeedHead, "height" | "position">) => height * PLACES_OF_A_BLOCK + position;
+
+/** Index entry, one for every `MARK_BYTES` of the feed. */
+interface Mark {
+  readonly cursor: number;
+  readonly offset: number;
+}
+const MARK_BYTES = 16 * 1024;
+
+/** Entries are written together, and searched together, up to this many bytes. */
+const WRITE_BYTES = 1024 * 1024;
+
+/** Opens the feed of one institution in a folder and keeps `keepBytes` of it, and up to a quarter more. */
+export async function openFeed(folder: string, keepBytes: number): Promise<Feed> {
+  const journal = await openJournal(folder, Math.min(SEGMENT_BYTES, keepBytes / 4));
+  const gapsFile = join(folder, "gaps.json");
+  const gaps = existsSync(gapsFile) ? gapsSchema.parse(JSON.parse(await readFile(gapsFile, "utf8"))) : [];
+  const feed = new JournalledFeed(journal, keepBytes, gapsFile, gaps);
+  // A gateway serves nobody before its feeds are open, and they may have many gigabytes. So only the first entry of
+  // older segments is read, and `after` searches from there. The very last segment may be empty.
+  const newest = journal.starts.findLastIndex((start) => start < journal.end);
+  const older = journal.starts.slice(0, Math.max(newest, 0));
+  for (const start of older) {
+    const [first] = (await journal.read(start, 1)) ?? [];
+    if (first) feed.note(cursorOf(headOf(first.json)), start);
+  }
+  for await (const { json, position } of linesFrom(journal, journal.starts[older.length]!))
+    feed.note(cursorOf(headOf(json)), position);
+  return feed;
+}
+
+/** Separators in front of the long parts. No value can contain them, because JSON escapes the quotes in strings. */
+const UETRS = ',"uetrs":[';
+const XML = '],"xml":"';
+
+function headOf(json: Buffer): FeedHead {
+  return headSchema.parse(JSON.parse(`${json.toString("utf8", 0, json.indexOf(UETRS))}}`));
+}
+
+function* jsonOf({ uetrs, xml, ...head }: FeedEntry): Generator<string> {
+  yield `${JSON.stringify(head).slice(0, -1)}${UETRS}`;
+  let comma = "";
+  for (const uetr of uetrs) {
+    yield `${comma}${JSON.stringify(uetr)}`;
+    comma = ",";
+  }
+  yield XML;
+  for (const piece of xml) yield JSON.stringify(piece).slice(1, -1);
+  yield '"}';
+}
+
+/** Bytes of an entry's XML that are read at once, extended to the next tag. */
+const PIECE = 64 * 1024;
+
+/** Returns an entry's message: its name and id, and its XML in pieces of UTF-8. */
+export function* messageOf(
+  json: Buffer,
+): Generator<
+  void,
+  { readonly name: string; readonly messageId: string; readonly xml: readonly Buffer<ArrayBuffer>[] }
+> {
+  const { name, messageId } = headOf(json);
+  const xml: Buffer<ArrayBuffer>[] = [];
+  const end = json.length - 2;
+  for (let from = json.indexOf(XML) + XML.length; from < end; ) {
+    // Cutting before a `<` never splits an escape sequence, since none contains one.
+    const tag = json.indexOf("<", from + PIECE);
+    const to = tag < 0 ? end : tag;
+    const text: string = JSON.parse(`"${json.toString("utf8", from, to)}"`);
+    xml.push(Buffer.from(text));
+    from = to;
+    yield;
+  }
+  return { name, messageId, xml };
+}
+
+class JournalledFeed implements Feed {
+  private readonly journal: Journal;
+  private readonly keepBytes: number;
+  private readonly gapsFile: string;
+  gaps: Gaps;
+  /** Cursor of the newest entry, written or not. */
+  private newest = 0;
+  private added: { readonly cursor: number; readonly json: readonly Buffer[] }[] = [];
+  private addedBytes = 0;
+  /** Oldest first. */
+  private marks: Mark[] = [];
+
+  constructor(journal: Journal, keepBytes: number, gapsFile: string, gaps: Gaps) {
+    this.journal = journal;
+    this.keepBytes = keepBytes;
+    this.gapsFile = gapsFile;
+    this.gaps = gaps;
+  }
+
+  get start(): number {
+    return this.journal.start;
+  }
+
+  get end(): number {
+    return this.journal.end;
+  }
+
+  async leaveOut(first: number, last: number): Promise<void> {
+    this.gaps = [...this.gaps, [first, last]];
+    await replaceFile(this.gapsFile, JSON.stringify(this.gaps));
+  }
+
+  /** Indexes an entry that was in the journal at the start. */
+  note(cursor: number, offset: number): void {
+    this.newest = cursor;
+    this.mark(cursor, offset);
+  }
+
+  private mark(cursor: number, offset: number): void {
+    if (offset >= (this.marks.at(-1)?.offset ?? -MARK_BYTES) + MARK_BYTES) this.marks.push({ cursor, offset });
+  }
+
+  async add(entry: FeedEntry): Promise<boolean> {
+    const cursor = cursorOf(entry);
+    if (cursor <= this.newest) return false;
+    this.newest = cursor;
+    const json = await inTurns(encode(jsonOf(entry)));
+    this.added.push({ cursor, json });
+    this.addedBytes += json.reduce((sum, { length }) => sum + length, 0);
+    if (this.addedBytes >= WRITE_BYTES) await this.flush();
+    return true;
+  }
+
+  async flush(): Promise<void> {
+    const [first, ...others] = this.added;
+    if (first === undefined) return;
+    this.added = [];
+    this.addedBytes = 0;
+    const { start } = this.journal;
+    this.mark(first.cursor, await this.journal.append([first, ...others].map(({ json }) => json)));
+    await this.journal.dropBefore(this.journal.end - this.keepBytes);
+    if (this.journal.start > start) this.marks = this.marks.filter(({ offset }) => offset >= this.journal.start);
+  }
+
+  async read(offset: number, maxBytes: number): Promise<readonly FeedItem[] | undefined> {
+    const lines = await this.journal.read(offset, maxBytes);
+    return lines?.map(({ json, next }) => ({ cursor: cursorOf(headOf(json)), next, json }));
+  }
+
+  async after(cursor: number): Promise<number> {
+    let offset = this.marks.findLast((mark) => mark.cursor <= cursor)?.offset ?? this.start;
+    // The mark may be far away: an older segment has only one after a restart.
+    for (let bytes = MARK_BYTES; ; bytes = Math.min(2 * bytes, WRITE_BYTES)) {
+      const items = (await this.read(offset, bytes)) ?? [];
+      for (const item of items) {
+        if (item.cursor > cursor) return offset;
+        offset = item.next;
+      }
+      if (items.length === 0) return offset;
+    }
+  }
+
+  async oldest(): Promise<number> {
+    if (this.start === 0) return 0;
+    const [first] = (await this.read(this.start, 1)) ?? [];
+    return first === undefined ? this.newest : first.cursor - 1;
+  }
+
+  grown(offset: number, signal: AbortSignal): Promise<void> {
+    return this.journal.grown(offset, signal);
+  }
+
+  close(): Promise<void> {
+    return this.journal.close();
+  }
+}

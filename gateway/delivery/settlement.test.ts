@@ -1,0 +1,317 @@
+/** The life of accepted files: agreement, deliveries, feeds and webhooks. */
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { clone } from "@bufbuild/protobuf";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { expect, test } from "vitest";
+import {
+  SubmitResponse_Outcome as Outcome,
+  SettledBlockSchema,
+  GetMessageResponse_State as State,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
+import { type TestFile, uetrAt, writeFile } from "../testing/files.ts";
+import { harness, until } from "../testing/harness.ts";
+import { openHook } from "../testing/hook.ts";
+
+const it = harness();
+
+test("an outcome counts only when more validators than may be faulty report it alike", async () => {
+  const forged = (code: number): { report: (block: (typeof it.swarm.blocks)[0]) => (typeof it.swarm.blocks)[0] } => ({
+    report(block) {
+      const copy = clone(SettledBlockSchema, block);
+      for (const message of copy.messages) message.reasons = new Uint8Array([code]);
+      return copy;
+    },
+  });
+  // One validator lies and two say nothing: a single honest report is not enough.
+  it.swarm.scripts.set("a", forged(9));
+  it.swarm.scripts.set("b", { report: () => undefined });
+  it.swarm.scripts.set("c", { report: () => undefined });
+  await it.post(writeFile());
+  it.swarm.settle();
+  await until(() => it.gateway.institutions.get("QSWDSESSXXX")!.feed.end === 0 && it.swarm.blocks.length === 1);
+  expect(it.settledHeight()).toBe(0);
+  // The silent ones return: two honest reports agree, and the lie never counted.
+  it.swarm.scripts.delete("b");
+  it.swarm.scripts.delete("c");
+  it.swarm.disconnect();
+  await until(() => it.settledHeight() === 1);
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+});
+
+test("a forged private payload is not delivered; the true one is once it is served", async () => {
+  let forged = 0;
+  it.swarm.forgePrivate = (content) => {
+    forged += 1;
+    const copy = Uint8Array.from(content);
+    copy[copy.length - 3]! ^= 1;
+    return copy;
+  };
+  await it.post(writeFile());
+  it.swarm.settle();
+  await until(() => forged >= 4);
+  expect(it.gateway.institutions.get("QSWDSESSXXX")!.feed.end).toBe(0);
+  it.swarm.forgePrivate = undefined;
+  await until(() => it.settledHeight() === 1);
+  expect((await it.feedOf("QSWDSESSXXX"))[0]!.xml).toContain("Erika Mustermann");
+});
+
+test("a feed is resumed by its cursor and survives restarts without repeating", async () => {
+  for (let file = 1; file <= 3; file++) {
+    await it.post(writeFile({ messageId: `FILE-${file}`, payments: [{ uetr: uetrAt(file) }] }));
+    it.swarm.settle();
+  }
+  await until(() => it.settledHeight() === 3);
+  const all = await it.feedOf("QSWDSESSXXX");
+  expect(all.map(({ uetrs }) => uetrs[0])).toEqual([uetrAt(1), uetrAt(2), uetrAt(3)]);
+  expect(await it.feedOf("QSWDSESSXXX", `?from=${all[0]!.cursor}`)).toEqual(all.slice(1));
+  expect(await it.feedOf("QSWDSESSXXX", "?limit=2")).toEqual(all.slice(0, 2));
+  expect((await it.get("/institutions/QSWDSESSXXX/feed?from=x", "QSWDSESSXXX")).status).toBe(400);
+  expect((await it.get("/institutions/QSWDSESSXXX/feed", "QSWADEFFXXX")).status).toBe(403);
+  await it.stop();
+  // Without its record of heights the gateway acts on every block again, but the feed adds no entry twice.
+  await rm(join(it.folder, "data", "intake"), { recursive: true });
+  await it.start();
+  await until(() => it.settledHeight() === 3);
+  expect(await it.feedOf("QSWDSESSXXX")).toEqual(all);
+});
+
+test("a cursor of one gateway is one of any other, also of one that is behind", async () => {
+  for (let file = 1; file <= 3; file++) {
+    await it.post(writeFile({ messageId: `FILE-${file}`, payments: [{ uetr: uetrAt(file) }] }));
+    it.swarm.settle();
+  }
+  await until(() => it.settledHeight() === 3);
+  const all = await it.feedOf("QSWDSESSXXX");
+  await it.stop();
+  // The other gateway learns of the second block only when a reader waits there for the next entry.
+  for (const { seat } of it.swarm.validators)
+    it.swarm.scripts.set(seat, { report: (block) => (block.height > 1n ? undefined : block) });
+  await it.start({ dataDir: join(it.folder, "other") });
+  await until(() => it.settledHeight() === 1);
+  const waiting = it.feedOf("QSWDSESSXXX", `?from=${all[1]!.cursor}&wait=30`);
+  it.swarm.scripts.clear();
+  it.swarm.disconnect();
+  expect(await waiting).toEqual(all.slice(2));
+  expect(await it.feedOf("QSWDSESSXXX")).toEqual(all);
+});
+
+test("who follows a feed slower than it forgets is sent away, and told so when coming back", async () => {
+  const { feed } = it.gateway.institutions.get("QSWDSESSXXX")!;
+  Object.assign(feed, { read: async () => undefined, after: async () => 0, oldest: async () => 7 });
+  expect(await it.feedOf("QSWDSESSXXX", "?follow=true")).toEqual([]);
+  expect((await it.get("/institutions/QSWDSESSXXX/feed?from=6", "QSWDSESSXXX")).status).toBe(410);
+});
+
+test("a long poll answers when something settles", async () => {
+  await it.post(writeFile());
+  const poll = it.feedOf("QSWDSESSXXX", "?wait=30");
+  it.swarm.settle();
+  expect(await poll).toHaveLength(1);
+});
+
+test("a webhook gets each delivery until it takes it, and goes on after a restart", async () => {
+  const taken: string[] = [];
+  let failures = 2;
+  const { url, close } = await openHook(({ headers }) => {
+    if (failures-- > 0) return 500;
+    taken.push(String(headers["x-message-name"]));
+    return 204;
+  });
+  await it.stop();
+  await it.start({}, url);
+  await it.post(writeFile());
+  it.swarm.settle();
+  await until(() => taken.length === 1);
+  await until(() => it.settledHeight() === 1);
+  await it.stop();
+  await it.start({}, url);
+  await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
+  it.swarm.settle();
+  await until(() => taken.length === 2);
+  expect(taken).toEqual(["pacs.008.001.08", "pacs.008.001.08"]);
+  close();
+});
+
+test("what a webhook does not take is behind, though it takes everything of the other feed", async () => {
+  const { url, close } = await openHook(({ headers }) => (headers["x-message-name"] === "pacs.002.001.10" ? 204 : 500));
+  await it.stop();
+  await it.start({}, url);
+  await it.post(writeFile());
+  const bank = "QSWDSESSXXX";
+  const payments = [{ uetr: uetrAt(2), debtorAgent: bank, creditorAgent: "QSWADEFFXXX" }];
+  await it.post(writeFile({ instructingAgent: bank, payments }), { "x-institution": bank });
+  it.swarm.settle();
+  const metrics = async () => (await it.get("/metrics")).text();
+  await expect.poll(metrics).toMatch(/^gateway_webhooks_total\{result="delivered"\} 1$/m);
+  await expect.poll(metrics).toMatch(/^gateway_webhook_lag_bytes\{bic="QSWDSESSXXX"\} [1-9]/m);
+  close();
+});
+
+test("a report on one payment of a file is a message of its own, not a repetition of the report on another", async () => {
+  await it.post(writeFile({ payments: [{}, {}] }));
+  const paths = ["/messages/FILE-1", `/payments/${uetrAt(1)}`, `/payments/${uetrAt(2)}`];
+  const ids = paths.map(async (path) => {
+    const report = await it.get(path, "QSWADEFFXXX", { accept: "application/xml" });
+    return /<MsgId>(\w+)</.exec(await report.text())?.[1];
+  });
+  expect(new Set(await Promise.all(ids)).size).toBe(3);
+});
+
+test("a message that no block takes in time is reported as expired", async () => {
+  // Validators accept the message and never order it.
+  for (const { seat } of it.swarm.validators)
+    it.swarm.scripts.set(seat, { submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+  expect((await it.post(writeFile())).status).toBe(202);
+  it.swarm.scripts.clear();
+  await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
+  it.swarm.settle();
+  await until(() => it.settledHeight() === 1);
+  expect(await it.statusOf()).toMatchObject({ status: "ACTC" });
+  // A block without messages carries a time, too.
+  it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
+  await until(() => it.settledHeight() === 2);
+  expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AB03" } }] });
+  expect((await it.feedOf("QSWADEFFXXX", "", "reports")).map(({ xml }) => /<GrpSts>(\w+)</.exec(xml)?.[1])).toEqual([
+    "ACSC",
+    "RJCT",
+  ]);
+});
+
+test("a payment that nobody took holds up no other when it expires, and who sends it again hears of that", async () => {
+  const submit = () => {
+    throw new ConnectError("full", Code.ResourceExhausted);
+  };
+  let questions = 0;
+  const message = () => {
+    questions += 1;
+    return { state: State.UNKNOWN };
+  };
+  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { submit, message });
+  expect((await it.post(writeFile())).status).toBe(429);
+  it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
+  await until(() => it.settledHeight() === 1);
+  expect([questions, await it.feedOf("QSWADEFFXXX", "", "reports")]).toEqual([0, []]);
+  expect(await (await it.post(writeFile())).text()).toContain("<Cd>AB03</Cd>");
+});
+
+test("a payment that is accepted while it expires is reported", async () => {
+  const held = Promise.withResolvers<undefined>();
+  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { submit: () => held.promise });
+  const answer = it.post(writeFile());
+  await until(() => it.swarm.submissions.length === 1);
+  it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
+  await until(() => it.settledHeight() === 1);
+  held.resolve(undefined);
+  expect((await answer).status).toBe(202);
+  const [report] = await it.feedOf("QSWADEFFXXX", "", "reports");
+  expect(report?.xml).toContain("<Cd>AB03</Cd>");
+});
+
+test("a payment that another gateway has settled is never told to have expired, whatever validators hide", async () => {
+  const file = writeFile({ creationTime: new Date().toISOString() });
+  await it.post(file);
+  it.swarm.settle();
+  await it.stop();
+  await it.start({ dataDir: join(it.folder, "other") });
+  await until(() => it.settledHeight() === 1);
+  for (const { seat } of it.swarm.validators)
+    it.swarm.scripts.set(seat, { submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+  expect((await it.post(file)).status).toBe(202);
+  it.swarm.scripts.clear();
+  await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
+  it.swarm.settle(() => 0, Date.now() + 2 * 60 * 60 * 1000);
+  await until(() => it.settledHeight() === 2);
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+});
+
+test("what settled while the gateway was away never expires, though validators no longer keep the block, or do not answer", async () => {
+  await it.post(writeFile({ payments: [{}, { uetr: uetrAt(2) }] }));
+  await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(3) }] }));
+  await it.stop();
+  it.swarm.settle((payment) => (payment === 1 ? 9 : 0));
+  it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
+  it.swarm.keptFrom = 2;
+  let silent = 20;
+  const message = () => {
+    if (silent-- > 0) throw new ConnectError("not now", Code.Unavailable);
+    return { state: State.SETTLED, height: 1n };
+  };
+  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { message });
+  await it.start();
+  await until(() => it.settledHeight() === 2);
+  expect(await it.statusOf()).toMatchObject({
+    payments: [{ status: "ACSC" }, { status: "RJCT", reason: { code: "NARR" } }],
+  });
+  expect(await it.statusOf("FILE-2")).toMatchObject({ status: "ACSC" });
+  expect(await it.feedOf("QSWADEFFXXX", "", "reports")).toEqual([]);
+});
+
+test("what validators have forgotten is never told to have expired: it may have settled while the gateway was away", async () => {
+  await it.post(writeFile());
+  await it.stop();
+  it.swarm.settle();
+  it.swarm.pass(Date.now() + 2 * 24 * 60 * 60 * 1000);
+  it.swarm.keptFrom = 2;
+  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { message: () => ({ state: State.UNKNOWN }) });
+  await it.start();
+  await until(() => it.settledHeight() === 2);
+  const unknown = { status: "ACTC", payments: [{ reason: { message: expect.stringContaining("audit trail") } }] };
+  expect(await it.statusOf()).toMatchObject(unknown);
+  const xml = await (await it.get("/messages/FILE-1", "QSWADEFFXXX", { accept: "application/xml" })).text();
+  expect(xml).toContain("<TxSts>ACTC</TxSts><StsRsnInf>");
+  await it.stop();
+  await it.start();
+  expect(await it.statusOf()).toMatchObject(unknown);
+  expect(await it.feedOf("QSWADEFFXXX", "", "reports")).toEqual([]);
+});
+
+test("a message that nobody has a private payload of holds nothing else up", async () => {
+  it.swarm.forgePrivate = () => {
+    throw new ConnectError("none of it here", Code.NotFound);
+  };
+  await it.post(writeFile());
+  it.swarm.settle();
+  await until(() => it.settledHeight() === 1);
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+  expect(await it.feedOf("QSWDSESSXXX")).toEqual([]);
+  expect(await (await it.get("/metrics")).text()).toContain('gateway_deliveries_total{kind="undeliverable"} 1');
+});
+
+test("a bank whose payments cannot be fetched keeps no other waiting, and gets them after a restart", async () => {
+  it.swarm.forgePrivate = (content) => {
+    if (Buffer.from(content).includes("Invoice 7")) throw new ConnectError("not now", Code.Unavailable);
+    return content;
+  };
+  await it.post(writeFile());
+  it.swarm.settle();
+  for (let block = 2; block < 1_000; block++) it.swarm.pass(Date.now());
+  const other = { uetr: uetrAt(2), creditorAgent: "QSWCSGSGXXX", after: "" };
+  await it.post(writeFile({ messageId: "FILE-2", payments: [other] }));
+  it.swarm.settle();
+  expect(await it.feedOf("QSWCSGSGXXX", "?wait=30")).toMatchObject([{ uetrs: [uetrAt(2)] }]);
+  const reported = async () => (await it.feedOf("QSWADEFFXXX", "", "reports")).map(({ height }) => height);
+  await expect.poll(reported).toEqual([1, 1_000]);
+  expect(it.settledHeight()).toBe(0);
+  await it.stop();
+  it.swarm.forgePrivate = undefined;
+  await it.start();
+  await until(() => it.settledHeight() === 1_000);
+  expect(await it.feedOf("QSWDSESSXXX")).toMatchObject([{ uetrs: [uetrAt(1)] }]);
+  expect(await it.feedOf("QSWCSGSGXXX")).toHaveLength(1);
+  expect(await reported()).toEqual([1, 1_000]);
+});
+
+test("old versions without UETR settle under a derived one, the same at every attempt", async () => {
+  const file: TestFile = { version: 2 };
+  expect((await it.post(writeFile(file))).status).toBe(202);
+  it.swarm.settle();
+  await until(() => it.settledHeight() === 1);
+  const [delivered] = await it.feedOf("QSWDSESSXXX");
+  expect(delivered!.name).toBe("pacs.008.001.02");
+  expect(delivered!.xml).not.toContain("UETR");
+  expect(delivered!.uetrs[0]).toMatch(/^[0-9a-f]{8}-[0-9a-f]{4}-5/);
+  expect(await it.statusOf()).toMatchObject({ payments: [{ uetr: delivered!.uetrs[0] }] });
+  expect((await it.feedOf("QSWADEFFXXX", "", "reports"))[0]!.xml).not.toContain("UETR");
+  expect(await (await it.get(`/payments/${delivered!.uetrs[0]}`)).json()).toMatchObject({ status: "ACSC" });
+});

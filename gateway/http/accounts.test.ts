@@ -1,0 +1,46 @@
+import { expect, test } from "vitest";
+import { harness } from "../testing/harness.ts";
+import { testAccounts } from "../testing/swarm.ts";
+
+const it = harness();
+
+test("a bank sees its balances and limits as of a block, whatever one validator says", async () => {
+  it.swarm.scripts.set("a", { accounts: () => ({ height: 9n, accounts: [{ currency: "EUR", balance: 1_000_000n }] }) });
+  const answer = await it.get("/accounts");
+  expect([answer.status, await answer.json()]).toEqual([
+    200,
+    {
+      height: 0,
+      time: "1970-01-01T00:00:00.000Z",
+      accounts: [
+        {
+          currency: "EUR",
+          balance: "-1.50",
+          debitCap: "100.00",
+          available: "98.50",
+          paymentLimit: "5000.00",
+          dayLimit: "10000.00",
+          paidToday: "2.50",
+        },
+        {
+          currency: "USD",
+          balance: "0.07",
+          debitCap: "0.00",
+          available: "0.07",
+          paymentLimit: null,
+          dayLimit: null,
+          paidToday: "0.00",
+        },
+      ],
+    },
+  ]);
+});
+
+test("validators that are asked at different heights are asked again", async () => {
+  for (const [at, seat] of ["a", "b", "c", "d"].entries()) {
+    let asked = 0;
+    // Each validator is one block further every time it is asked, and no two are ever at the same height.
+    it.swarm.scripts.set(seat, { accounts: () => testAccounts(0, 10 * at + asked++ * 10) });
+  }
+  expect(await (await it.get("/accounts")).json()).toMatchObject({ height: 10 });
+});

@@ -1,0 +1,57 @@
+/** Identifies the institution that sends a request: by its client certificate, or in development by a header. */
+import type { IncomingMessage } from "node:http";
+import type { TLSSocket } from "node:tls";
+import type { Gateway, Institution } from "../gateway.ts";
+import { normalizeBic } from "../iso20022/fields.ts";
+
+export type Caller =
+  | { readonly kind: "institution"; readonly institution: Institution; readonly index: number }
+  | { readonly kind: "refused"; readonly status: 401 | 403 | 503; readonly reason: string };
+
+const SEVERAL = "this certificate speaks for several institutions: name one by its BIC, in the header x-institution";
+
+/** `ofFeed`: the institution whose feed is asked for. This names the caller as well as the header does. */
+export function callerOf(gateway: Gateway, request: IncomingMessage, ofFeed: string | undefined): Caller {
+  const directory = gateway.directory();
+  if (directory === undefined)
+    return { kind: "refused", status: 503, reason: "the gateway does not know the participants yet; try again" };
+  const subject = certificateSubject(request);
+  const named = request.headers["x-institution"] ?? (subject === undefined ? undefined : ofFeed);
+  const bic = typeof named === "string" ? normalizeBic(named) : undefined;
+  if (subject === undefined && !gateway.config.allowInsecureInstitutionHeader) {
+    return { kind: "refused", status: 401, reason: "a client certificate is needed" };
+  }
+  if (subject === undefined && bic === undefined)
+    return { kind: "refused", status: 401, reason: "the header x-institution does not contain a BIC" };
+  let caller: Caller | undefined;
+  let unserved: string | undefined;
+  for (const { index, bic: one, certificateSubject: registered } of directory.institutions.values()) {
+    // A certificate registered for several institutions speaks for the one that the header names.
+    const speaks =
+      subject === undefined
+        ? one === bic
+        : registered !== "" && registered === subject && (bic === undefined || bic === one);
+    if (!speaks) continue;
+    const institution = gateway.institutions.get(one);
+    if (institution === undefined) unserved = one;
+    else if (caller === undefined) caller = { kind: "institution", institution, index };
+    // The first of them would be as good as any, and the caller would take its data for another's.
+    else return { kind: "refused", status: 401, reason: SEVERAL };
+  }
+  if (caller !== undefined) return caller;
+  // 503 rather than 403: while gateways are replaced to serve a new bank, another one may have its key already.
+  if (unserved !== undefined)
+    return {
+      kind: "refused",
+      status: 503,
+      reason: `this gateway does not have the key of ${unserved}; another gateway may have it`,
+    };
+  return { kind: "refused", status: 403, reason: "this gateway does not serve this institution" };
+}
+
+/** Returns the subject of the verified client certificate in RFC 4514 form; undefined without one. */
+function certificateSubject(request: IncomingMessage): string | undefined {
+  const socket = request.socket as Partial<TLSSocket>;
+  if (socket.encrypted !== true || socket.authorized !== true) return undefined;
+  return socket.getPeerX509Certificate?.()?.subject.split("\n").reverse().join(",");
+}

@@ -1,0 +1,118 @@
+/** Serves a feed over HTTP as newline-delimited JSON from a cursor on: what is there, the next entries, or a stream. */
+import type { ServerResponse } from "node:http";
+import { cursorText, type FeedOfChain, gapBetween, lostFrom, type Reading, readingFrom } from "../delivery/cursor.ts";
+import type { FeedItem } from "../delivery/feed.ts";
+import { type Answer, problem, send, whenRead, write } from "../runtime/responses.ts";
+
+const CHUNK = 1024 * 1024;
+const MAX_WAIT = 60;
+const HEARTBEAT = 15_000;
+
+/**
+ * Query parameters:
+ * - `from`: cursor to continue after, from any gateway; 0 or absent starts at the oldest entry kept.
+ * - `limit`: most entries (1 … 1000).
+ * - `wait`: seconds to wait for a first entry (0 … 60).
+ * - `follow=true`: keep the connection open; an empty line every 15 s shows that it is alive.
+ * - `lost=true`: only entries of a chain before its restoration that the restored ledger does not have.
+ *
+ * The response ends normally when `stopping` is aborted: the reader continues from its cursor at another gateway.
+ */
+export async function serveFeed(
+  source: FeedOfChain,
+  former: () => Promise<FeedOfChain | undefined>,
+  parameters: URLSearchParams,
+  response: ServerResponse,
+  stopping: AbortSignal,
+): Promise<void> {
+  const from = parameters.get("from") ?? "0";
+  const limit = Number(parameters.get("limit") ?? "1000");
+  const wait = Number(parameters.get("wait") ?? "0");
+  if (!Number.isInteger(limit) || limit < 1 || limit > 1000)
+    return send(response, problem(400, "`limit` is 1 to 1000"));
+  if (!(wait >= 0 && wait <= MAX_WAIT)) return send(response, problem(400, "`wait` is 0 to 60 seconds"));
+  const reading =
+    parameters.get("lost") === "true"
+      ? await lostFrom(from, source.chain, former)
+      : await readingFrom(from, source, former);
+  if ("status" in reading) return send(response, reading);
+  // Nothing is added to the feed of a chain that was restored.
+  const isOpen = reading.feed === source.feed;
+  const follow = isOpen && parameters.get("follow") === "true";
+
+  const gone = new AbortController();
+  whenRead(response, () => gone.abort());
+  const ended = AbortSignal.any([gone.signal, stopping]);
+  const entries = await entriesOf(reading);
+  let items = await entries.next();
+  if (isOpen && !follow && wait > 0) {
+    const waited = AbortSignal.any([ended, AbortSignal.timeout(wait * 1000)]);
+    for (; items?.length === 0 && !waited.aborted; items = await entries.next()) await entries.grown(waited);
+  }
+  const gap = items === undefined ? entries.gap() : undefined;
+  if (gap) return send(response, gap);
+
+  response.writeHead(200, { "content-type": "application/x-ndjson", "cache-control": "no-store" });
+  response.flushHeaders();
+  // No heartbeat while the response is buffered: a slow reader may be in the middle of a line.
+  const beat = () => response.writableNeedDrain || response.write("\n");
+  const heartbeat = follow ? setInterval(beat, HEARTBEAT) : undefined;
+  try {
+    for (let left = limit, isLast = false; items !== undefined; ) {
+      for (const item of items) {
+        if (!follow && left-- <= 0) break;
+        await write(response, lineOf(reading, item));
+      }
+      if (isLast || (!follow && (left <= 0 || items.length === 0))) break;
+      if (items.length === 0) await entries.grown(ended);
+      // What was added just before the end is read, too.
+      isLast = ended.aborted;
+      items = await entries.next();
+    }
+  } finally {
+    clearInterval(heartbeat);
+    response.end();
+  }
+}
+
+interface Entries {
+  /** Returns the next entries, none if there are none yet; undefined if the next one cannot follow. */
+  next(): Promise<readonly FeedItem[] | undefined>;
+  /** Returns why the next one cannot follow, if blocks are missing before it. */
+  gap(): Answer | undefined;
+  grown(signal: AbortSignal): Promise<void>;
+}
+
+async function entriesOf(reading: Reading): Promise<Entries> {
+  const { feed, last } = reading;
+  let { cursor } = reading;
+  let offset = await feed.after(cursor);
+  let gap: Answer | undefined;
+  return {
+    async next() {
+      for (;;) {
+        const read = await feed.read(offset, CHUNK);
+        if (read === undefined) return undefined;
+        // The reader's cursor may be from a gateway further ahead.
+        const unread = read.filter((item) => item.cursor > cursor && item.cursor <= last);
+        const items: FeedItem[] = [];
+        for (const item of unread) {
+          gap = gapBetween(reading, cursor, item.cursor);
+          // What comes before the gap is sent first; the reader learns of the gap when it continues.
+          if (gap) return items.length > 0 ? items : undefined;
+          items.push(item);
+          ({ cursor, next: offset } = item);
+        }
+        offset = read.at(-1)?.next ?? offset;
+        if (items.length > 0 || read.length === 0) return items;
+      }
+    },
+    gap: () => gap,
+    grown: (signal) => feed.grown(offset, signal),
+  };
+}
+
+/** Puts the cursor in front of the stored entry. */
+function lineOf({ chain }: Reading, { cursor, json }: FeedItem): readonly Buffer[] {
+  return [Buffer.from(`{"cursor":"${cursorText(chain, cursor)}",`), json.subarray(1), Buffer.from("\n")];
+}

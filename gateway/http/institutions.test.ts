@@ -1,0 +1,24 @@
+import { expect, test } from "vitest";
+import { harness } from "../testing/harness.ts";
+
+const it = harness();
+
+test("a bank reads who takes part, and who is paid through whom", async () => {
+  const answer = await it.get("/institutions");
+  expect([answer.status, await answer.json()]).toEqual([
+    200,
+    {
+      institutions: [
+        ["QSWADEFFXXX", ["KLNBDE33XXX", "QSWFCHZZXXX", "USABA/011000015"]],
+        ["QSWBUS33XXX", ["USABA/091000019"]],
+        ["QSWCSGSGXXX", ["INFSC/QSWC0*"]],
+        ["QSWDSESSXXX", ["QSWDSESS777"]],
+      ].map(([bic, reachableParties]) => ({
+        bic,
+        currencies: ["EUR", "USD", "CHF"],
+        suspended: false,
+        reachableParties,
+      })),
+    },
+  ]);
+});

@@ -1,0 +1,171 @@
+/** The client certificate decides which institution calls, whatever a header says. */
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { mkdtemp, rm, writeFile as writeToDisk } from "node:fs/promises";
+import type { Server } from "node:http";
+import { request } from "node:https";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { connect, type TLSSocket } from "node:tls";
+import { pino } from "pino";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { type Authority, type Issued, issue, makeAuthority, revoke } from "../../lib/testing/certificates.ts";
+import { type Gateway, openGateway } from "../gateway.ts";
+import { parseConfig } from "../runtime/config.ts";
+import { writeFile } from "../testing/files.ts";
+import { BANKS, startSwarm, type TestSwarm } from "../testing/swarm.ts";
+import { createGatewayServer } from "./server.ts";
+
+let folder: string;
+let swarm: TestSwarm;
+let gateway: Gateway;
+let server: Server;
+let root: Authority;
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), "gateway-tls-"));
+  swarm = await startSwarm();
+  root = await makeAuthority();
+  const own = await issue(root, "CN=gateway");
+  await writeToDisk(join(folder, "cert"), own.cert);
+  await writeToDisk(join(folder, "key"), own.key);
+  await writeToDisk(join(folder, "ca"), root.cert);
+  await writeToDisk(join(folder, "seed"), createHash("sha256").update("seed").digest("hex"));
+  const config = parseConfig({
+    listen: { port: 0, tls: { cert: join(folder, "cert"), key: join(folder, "key"), ca: join(folder, "ca") } },
+    validators: swarm.validators,
+    institutions: BANKS.map((bic) => ({ bic, keyFile: join(folder, "seed") })),
+    dataDir: join(folder, "data"),
+  });
+  if (config.kind === "invalid") throw new Error(config.message);
+  const opened = await openGateway(config.config, pino({ level: "silent" }));
+  if (opened.kind === "invalid") throw new Error(opened.message);
+  gateway = opened.gateway;
+  ({ server } = createGatewayServer(gateway, pino({ level: "silent" }), 10));
+  server.listen(0, "127.0.0.1");
+  await once(server, "listening");
+  while (gateway.notReady() !== undefined) await new Promise((resolve) => setImmediate(resolve));
+});
+
+afterAll(async () => {
+  server.close();
+  server.closeAllConnections();
+  await gateway.close();
+  await swarm.close();
+  await rm(folder, { recursive: true, force: true });
+});
+
+/** Returns the answer's status, or `refused` when the TLS handshake fails. */
+function post(issued: Partial<Issued>, headers: Record<string, string> = {}): Promise<number | "refused"> {
+  const { port } = server.address() as AddressInfo;
+  return new Promise((resolve) => {
+    const call = request(
+      {
+        host: "127.0.0.1",
+        port,
+        path: "/iso20022",
+        method: "POST",
+        ca: root.cert,
+        agent: false,
+        headers: { "content-type": "application/xml", ...headers },
+        ...issued,
+      },
+      (response) => {
+        response.resume();
+        resolve(response.statusCode ?? 0);
+      },
+    );
+    call.on("error", () => resolve("refused"));
+    call.end(writeFile());
+  });
+}
+
+test("the registered certificate speaks for its institution", async () => {
+  expect(await post(await issue(root, "CN=QSWADEFFXXX"))).toBe(202);
+});
+
+test("another institution's certificate does not send this one's file, whatever the header says", async () => {
+  const stockholm = await issue(root, "CN=QSWDSESSXXX");
+  expect(await post(stockholm)).toBe(422);
+  expect(await post(stockholm, { "x-institution": "QSWADEFFXXX" })).toBe(403);
+});
+
+test("a certificate of several institutions speaks for the one that the header names, else for none", async () => {
+  const { directory } = gateway;
+  const institutions = new Map(directory()!.institutions);
+  for (const [index, one] of institutions) institutions.set(index, { ...one, certificateSubject: "CN=all" });
+  const shared = { ...directory()!, institutions };
+  Object.assign(gateway, { directory: () => shared });
+  const all = await issue(root, "CN=all");
+  const named = (bic: string) => post(all, { "x-institution": bic });
+  expect([await named("QSWADEFFXXX"), await named("QSWDSESSXXX")]).toEqual([202, 422]);
+  expect([await post(all), await named("QSWDSES")]).toEqual([401, 401]);
+  // Who asks for a feed has named its institution.
+  const { port } = server.address() as AddressInfo;
+  const path = "/institutions/QSWDSESSXXX/feed";
+  const call = request({ host: "127.0.0.1", port, path, ca: root.cert, agent: false, ...all });
+  const [feed] = await once(call.end(), "response");
+  expect(feed.resume().statusCode).toBe(200);
+  Object.assign(gateway, { directory });
+});
+
+test("an unregistered subject is nobody", async () => {
+  expect(await post(await issue(root, "CN=somebody"))).toBe(403);
+});
+
+test("no certificate, or another authority's, does not get in", async () => {
+  expect(await post({})).toBe("refused");
+  expect(await post(await issue(await makeAuthority(), "CN=QSWADEFFXXX"))).toBe("refused");
+});
+
+test("the authority beside the banks' keys counts, whatever another one in the configuration issues", async () => {
+  const [banks, name] = [await makeAuthority(), "CN=QSWADEFFXXX"];
+  const [real, forged] = [await issue(banks, name), await issue(root, name)];
+  const file = join(folder, "clients-ca.crt");
+  await writeToDisk(file, banks.cert);
+  while ((await post(real)) === "refused");
+  expect([await post(real), await post(forged)]).toEqual([202, "refused"]);
+  await rm(file);
+  while ((await post(forged)) === "refused");
+});
+
+test("metrics say when a new certificate is overdue, two days before it ends, or a newer revocation list", async () => {
+  const gone = await issue(root, "CN=gone");
+  vi.spyOn(Date, "now").mockReturnValueOnce(Date.now() - 9 * 86_400_000);
+  const lists = [await revoke(root, gone), await revoke(root, gone)];
+  const hoursLeft = async () => {
+    const { values } = await gateway.metrics.overdue.get();
+    return values.map(({ labels, value }) => [labels.file, Math.round((value - Date.now() / 1_000) / 3_600)]);
+  };
+  const before = await hoursLeft();
+  await writeToDisk(join(folder, "ca"), [root.cert, ...lists].join("\n"));
+  while (`${await hoursLeft()}` === `${before}`) await new Promise((resolve) => setImmediate(resolve));
+  expect([before, await hoursLeft()]).toEqual([
+    [
+      ["certificate", 363 * 24],
+      ["revocation-list", Number.POSITIVE_INFINITY],
+    ],
+    // Lists of these tests live for two days, of which one is over.
+    [
+      ["certificate", 363 * 24],
+      ["revocation-list", 22],
+    ],
+  ]);
+  // The older list, which has ended, keeps nobody out.
+  expect(await post(await issue(root, "CN=somebody"))).toBe(403);
+});
+
+test("a revoked certificate does not get in, and who is connected by it is cut off", async () => {
+  const [lost, kept] = await Promise.all([issue(root, "CN=QSWADEFFXXX"), issue(root, "CN=QSWDSESSXXX")]);
+  const { port } = server.address() as AddressInfo;
+  const connections = [lost, kept].map((issued) => connect({ host: "127.0.0.1", port, ca: root.cert, ...issued }));
+  await Promise.all(connections.map((socket) => once(socket, "secureConnect")));
+  const [cutOff, open] = connections as [TLSSocket, TLSSocket];
+  const ended = once(cutOff, "close");
+  await writeToDisk(join(folder, "ca"), `${root.cert}\n${await revoke(root, lost)}`);
+  await ended;
+  expect([await post(lost), await post(kept)]).toEqual(["refused", 422]);
+  expect(open.destroyed).toBe(false);
+  open.destroy();
+});

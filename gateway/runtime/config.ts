@@ -1,0 +1,126 @@
+/** The gateway's configuration: one JSON file, validated before anything starts. */
+import { readFile } from "node:fs/promises";
+import { z } from "zod";
+import { normalizeBic } from "../iso20022/fields.ts";
+
+const port = z.int().min(0).max(65_535);
+const path = z.string().min(1).max(4096);
+const bic = z.string().transform((text, context) => {
+  const normal = normalizeBic(text);
+  if (normal === undefined) context.addIssue({ code: "custom", message: "not a BIC of ISO 9362" });
+  return normal ?? z.NEVER;
+});
+
+const tlsFiles = {
+  /** Paths of PEM files. */
+  cert: path,
+  key: path,
+  /** PEM file with the authorities that peers' certificates are verified against. */
+  ca: path,
+};
+
+const schema = z.strictObject({
+  listen: z.strictObject({
+    host: z.string().min(1).default("127.0.0.1"),
+    port,
+    tls: z.strictObject({ ...tlsFiles, requireClientCertificate: z.boolean().default(true) }).optional(),
+  }),
+  /** Validators to submit to and to watch, in order of preference. */
+  validators: z
+    .array(
+      z.strictObject({
+        seat: z.string().min(1).max(253),
+        url: z.url({ protocol: /^https?$/ }),
+        /** The seat's voting power, by which the chain's directory is believed. Without it all seats count alike. */
+        power: z.int().min(1).optional(),
+      }),
+    )
+    .min(1)
+    .max(256),
+  /** Client certificate for connections to validators. */
+  validatorTls: z.strictObject(tlsFiles).optional(),
+  institutions: z
+    .array(
+      z.strictObject({
+        bic,
+        /** File with the institution's ed25519 key, or with the name of a key in a device (lib/keys/reference.ts). */
+        keyFile: path,
+        webhook: z.url({ protocol: /^https?$/ }).optional(),
+        /** Residency zone that the institution's payments are kept in. */
+        zone: z.string().min(1).max(63).optional(),
+      }),
+    )
+    .min(1)
+    .max(10_000),
+  /**
+   * File with the key, or the name of one in a device, that signs single payments together for the institutions that
+   * named it on the chain as their delegate. Without it each institution's own key signs each payment.
+   */
+  delegateKeyFile: path.optional(),
+  dataDir: path,
+  /** How long records of a chain are kept after the gateway left it for another one, days; absent: for good. */
+  earlierChainDays: z.int().min(1).max(36_500).optional(),
+  metrics: z.strictObject({ host: z.string().min(1).default("127.0.0.1"), port }).optional(),
+  /** Local development only: the header `x-institution: BIC` names a caller that shows no client certificate. */
+  allowInsecureInstitutionHeader: z.boolean().default(false),
+  limits: z
+    .strictObject({
+      maxFileBytes: z
+        .int()
+        .min(1024)
+        .max(1 << 30)
+        .default(64 * 1024 * 1024),
+      maxTransactions: z.int().min(1).max(1_000_000).default(200_000),
+      /** Files being received, until their answer has been read; one of up to 64 KiB is 1/32. Any more are answered 429. */
+      maxConcurrentFiles: z.int().min(1).max(1024).default(32),
+      /** Long polls and streams of feeds at once. */
+      maxWaiting: z.int().min(1).max(10_000).default(256),
+      /** Newest payments whose references are kept in memory, to know them again. */
+      maxRetainedPayments: z.int().min(1).default(500_000),
+      /** Bytes kept of each feed. */
+      feedBytes: z
+        .int()
+        .min(1024 * 1024)
+        .default(8 * 1024 * 1024 * 1024),
+    })
+    .prefault({}),
+  /** How long a message may wait for its block, ms; at most 90 % of the chain's expiry window. */
+  messageLifetime: z
+    .int()
+    .min(1000)
+    .default(60 * 60 * 1000),
+  /** Timeout of one submission, ms. */
+  submitTimeout: z.int().min(100).default(10_000),
+});
+
+export type GatewayConfig = z.output<typeof schema>;
+
+/** A configuration, or the reasons against it, one per line. */
+export type ConfigResult =
+  | { readonly kind: "ok"; readonly config: GatewayConfig }
+  | { readonly kind: "invalid"; readonly message: string };
+
+export function parseConfig(value: unknown, environment: NodeJS.ProcessEnv = {}): ConfigResult {
+  // The operator sets this variable in place of the field: earlier releases refuse a field that they do not know, and
+  // could not start any more after a rollback.
+  const days = environment["EARLIER_CHAIN_DAYS"];
+  const parsed = schema.safeParse(days === undefined ? value : { earlierChainDays: Number(days), ...Object(value) });
+  if (!parsed.success) return { kind: "invalid", message: z.prettifyError(parsed.error) };
+  const bics = parsed.data.institutions.map((institution) => institution.bic);
+  const twice = bics.find((one, at) => bics.indexOf(one) !== at);
+  if (twice !== undefined) return { kind: "invalid", message: `institution ${twice} is configured twice` };
+  const weighed = parsed.data.validators.filter(({ power }) => power !== undefined);
+  if (weighed.length > 0 && weighed.length < parsed.data.validators.length)
+    return { kind: "invalid", message: "validators: either all have a power or none" };
+  return { kind: "ok", config: parsed.data };
+}
+
+export async function readConfig(file: string): Promise<ConfigResult> {
+  let value: unknown;
+  try {
+    value = JSON.parse(await readFile(file, "utf8"));
+  } catch (error) {
+    return { kind: "invalid", message: `${file}: ${error instanceof Error ? error.message : String(error)}` };
+  }
+  return parseConfig(value, process.env);
+}

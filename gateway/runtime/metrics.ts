@@ -1,0 +1,177 @@
+/** The gateway's metrics: a table, from which the documentation is generated, and the instruments made from it. */
+import { Counter, Gauge, Histogram, Registry } from "prom-client";
+import { affordable } from "../../lib/net/scrapes.ts";
+
+const LATENCY = [0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30] as const;
+
+interface MetricRow {
+  readonly kind: "counter" | "gauge" | "histogram";
+  readonly name: string;
+  readonly help: string;
+  /** Label names with all their values, or "open" when institutions, seats or ISO's codes bound them. */
+  readonly labels: Readonly<Record<string, readonly string[] | "open">>;
+}
+
+export const METRICS = {
+  files: {
+    kind: "counter",
+    name: "gateway_files_total",
+    help: "Files received, by result",
+    labels: { result: ["accepted", "partial", "rejected", "repeated", "declined"] },
+  },
+  payments: {
+    kind: "counter",
+    name: "gateway_payments_total",
+    help: "Payments of received files, by result at intake",
+    labels: { result: ["accepted", "rejected"] },
+  },
+  reasons: {
+    kind: "counter",
+    name: "gateway_refusals_total",
+    help: "Refused files and payments, by ISO reason code",
+    labels: { code: "open" },
+  },
+  acceptance: {
+    kind: "histogram",
+    name: "gateway_acceptance_seconds",
+    help: "From the end of a file to its acceptance by validators",
+    labels: {},
+  },
+  settlement: {
+    kind: "histogram",
+    name: "gateway_settlement_seconds",
+    help: "From receiving a file to the agreed outcome of all its payments",
+    labels: {},
+  },
+  submissions: {
+    kind: "counter",
+    name: "gateway_submissions_total",
+    help: "Signed messages submitted, by outcome",
+    labels: { outcome: ["accepted", "refused", "busy", "unavailable"] },
+  },
+  missing: {
+    kind: "counter",
+    name: "gateway_missing_messages_total",
+    help: "Accepted messages that no other seat had and later blocks lacked, by the seat that had accepted them",
+    labels: { seat: "open" },
+  },
+  open: {
+    kind: "gauge",
+    name: "gateway_open_files",
+    help: "Files being received, until their answer has been read; one of up to 64 KiB counts as a thirty-second",
+    labels: {},
+  },
+  keyUsable: {
+    kind: "gauge",
+    name: "gateway_key_usable",
+    help: "1 while an institution's key can sign; 0 while the device that has it is away or refuses",
+    labels: { bic: "open" },
+  },
+  overdue: {
+    kind: "gauge",
+    name: "gateway_tls_overdue_timestamp_seconds",
+    help: "When a new certificate, for clients or for validators, or a revocation list is overdue: once the old one ends, nobody can pay",
+    labels: { file: ["certificate", "revocation-list", "validators"] },
+  },
+  height: {
+    kind: "gauge",
+    name: "gateway_settled_height",
+    help: "Newest height whose outcomes are agreed on and recorded",
+    labels: {},
+  },
+  streams: {
+    kind: "gauge",
+    name: "gateway_validator_streams",
+    help: "Settlement streams open, by seat",
+    labels: { seat: "open" },
+  },
+  deliveries: {
+    kind: "counter",
+    name: "gateway_deliveries_total",
+    help: "Entries appended to feeds, by kind",
+    labels: { kind: ["pacs.008", "pacs.002", "undeliverable"] },
+  },
+  webhooks: {
+    kind: "counter",
+    name: "gateway_webhooks_total",
+    help: "Webhook requests, by result",
+    labels: { result: ["delivered", "failed"] },
+  },
+  webhookLag: {
+    kind: "gauge",
+    name: "gateway_webhook_lag_bytes",
+    help: "Feed bytes not pushed yet, by institution",
+    labels: { bic: "open" },
+  },
+  earlierChains: {
+    kind: "gauge",
+    name: "gateway_earlier_chains_bytes",
+    help: "Room that records of earlier chains take on the volume",
+    labels: {},
+  },
+  volumeFree: {
+    kind: "gauge",
+    name: "gateway_volume_free_ratio",
+    help: "Free part of the volume with the gateway's records, from 0 to 1",
+    labels: {},
+  },
+} as const satisfies Readonly<Record<string, MetricRow>>;
+
+export interface Metrics {
+  /** Returns the exposition text and its content type. */
+  readonly scrape: () => Promise<{ readonly type: string; readonly body: string }>;
+  readonly files: Counter<"result">;
+  readonly payments: Counter<"result">;
+  readonly reasons: Counter<"code">;
+  readonly acceptance: Histogram;
+  readonly settlement: Histogram;
+  readonly submissions: Counter<"outcome">;
+  readonly missing: Counter<"seat">;
+  readonly open: Gauge;
+  readonly keyUsable: Gauge<"bic">;
+  readonly overdue: Gauge<"file">;
+  readonly height: Gauge;
+  readonly streams: Gauge<"seat">;
+  readonly deliveries: Counter<"kind">;
+  readonly webhooks: Counter<"result">;
+  readonly webhookLag: Gauge<"bic">;
+  readonly earlierChains: Gauge;
+  readonly volumeFree: Gauge;
+}
+
+/** Creates the instruments. Counters with a fixed set of labels start at 0, so that rates have a first point. */
+export function createMetrics(): Metrics {
+  const registry = new Registry();
+  const registers = [registry];
+  const of = (metric: keyof typeof METRICS): { name: string; help: string; registers: Registry[] } => ({
+    name: METRICS[metric].name,
+    help: METRICS[metric].help,
+    registers,
+  });
+  const counter = <Label extends string>(metric: keyof typeof METRICS, label: Label): Counter<Label> => {
+    const made = new Counter<string>({ ...of(metric), labelNames: [label] });
+    const { labels }: MetricRow = METRICS[metric];
+    for (const value of labels[label] === "open" ? [] : (labels[label] ?? [])) made.inc({ [label]: value }, 0);
+    return made;
+  };
+  return {
+    scrape: affordable(async () => ({ type: registry.contentType, body: await registry.metrics() })),
+    files: counter("files", "result"),
+    payments: counter("payments", "result"),
+    reasons: counter("reasons", "code"),
+    acceptance: new Histogram({ ...of("acceptance"), buckets: [...LATENCY] }),
+    settlement: new Histogram({ ...of("settlement"), buckets: [...LATENCY] }),
+    submissions: counter("submissions", "outcome"),
+    missing: counter("missing", "seat"),
+    open: new Gauge(of("open")),
+    keyUsable: new Gauge({ ...of("keyUsable"), labelNames: ["bic"] }),
+    overdue: new Gauge({ ...of("overdue"), labelNames: ["file"] }),
+    height: new Gauge(of("height")),
+    streams: new Gauge({ ...of("streams"), labelNames: ["seat"] }),
+    deliveries: counter("deliveries", "kind"),
+    webhooks: counter("webhooks", "result"),
+    webhookLag: new Gauge({ ...of("webhookLag"), labelNames: ["bic"] }),
+    earlierChains: new Gauge(of("earlierChains")),
+    volumeFree: new Gauge(of("volumeFree")),
+  };
+}

@@ -1,0 +1,165 @@
+/** Files that are large in any respect do not block a gateway's event loop, so nobody else waits for them. */
+import { type ChildProcess, fork } from "node:child_process";
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { mkdtemp, rm, writeFile as writeToDisk } from "node:fs/promises";
+import { createServer, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { uetrAt } from "../testing/files.ts";
+import { LARGE_FILES } from "../testing/large-files.ts";
+import { BANKS, startSwarm, type TestSwarm } from "../testing/swarm.ts";
+import { inTurns, jsonOf, workFor } from "./scheduler.ts";
+
+/** Longest allowed turn, ms of CPU time. */
+const LONGEST_TURN = 50;
+const ATTEMPTS = 8;
+/** Size of the file of payments, bytes. Gateways accept up to 64 MiB. */
+const given = process.env["LARGEST_FILE"];
+const largest = Number(given ?? 8 * 1024 * 1024);
+
+let folder: string;
+let swarm: TestSwarm;
+let gateway: ChildProcess;
+let base: string;
+/** Webhook that receives Stockholm's deliveries. */
+let hook: Server;
+let pushed = 0;
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), "turns-"));
+  swarm = await startSwarm();
+  const keyOf = (bic: string) => join(folder, bic);
+  for (const bic of BANKS) await writeToDisk(keyOf(bic), createHash("sha256").update(bic).digest("hex"));
+  hook = createServer((request, response) => {
+    request.resume().once("end", () => response.end());
+    pushed += 1;
+  });
+  await once(hook.listen(0, "127.0.0.1"), "listening");
+  const webhook = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/`;
+  const config = {
+    listen: { port: 0 },
+    validators: swarm.validators,
+    institutions: BANKS.map((bic) => ({ bic, keyFile: keyOf(bic), ...(bic === "QSWDSESSXXX" ? { webhook } : {}) })),
+    dataDir: join(folder, "data"),
+    allowInsecureInstitutionHeader: true,
+  };
+  await writeToDisk(join(folder, "config.json"), JSON.stringify(config));
+  gateway = fork(join(import.meta.dirname, "../main.ts"), ["--config", join(folder, "config.json")], {
+    execArgv: ["--import", join(import.meta.dirname, "../testing/turn-meter.ts")],
+    silent: true,
+  });
+  const logged = new Map<string, { readonly port?: number }>();
+  for await (const line of createInterface(gateway.stdout!)) {
+    const entry = JSON.parse(line);
+    logged.set(entry.msg, entry);
+    if (logged.has("listening") && logged.has("directory agreed")) break;
+  }
+  gateway.stdout!.resume();
+  base = `http://127.0.0.1:${logged.get("listening")?.port}`;
+});
+afterAll(async () => {
+  gateway.kill();
+  await once(gateway, "exit");
+  await swarm.close();
+  hook.close();
+  await rm(folder, { recursive: true, force: true });
+});
+
+const get = (path: string, bic = "QSWADEFFXXX") => fetch(`${base}${path}`, { headers: { "x-institution": bic } });
+
+/** Returns the longest turn since the last call. */
+async function longestTurn(): Promise<number> {
+  const answered = once(gateway, "message");
+  gateway.send("longest turn?");
+  const [longest] = await answered;
+  return longest;
+}
+
+/**
+ * Repeats the work: only a turn that is really too long is so each time. A virtual machine counts its host's pauses as
+ * CPU time, and under load even an empty loop had a turn of 100 ms every ten seconds, which one attempt may take.
+ */
+async function expectShortTurns(work: (attempt: number) => Promise<void>): Promise<void> {
+  const longest: number[] = [];
+  for (let attempt = 1; attempt <= ATTEMPTS && !longest.some((turn) => turn < LONGEST_TURN); attempt++) {
+    await longestTurn();
+    await work(attempt);
+    longest.push(await longestTurn());
+  }
+  expect(Math.min(...longest)).toBeLessThan(LONGEST_TURN);
+}
+
+/** Files of small elements take more work for their size, so they are made smaller unless a size is given. */
+const kinds = Object.entries(LARGE_FILES).map(([kind, make], at) => {
+  const bytes = given !== undefined || kind.startsWith("payments") ? largest : largest / 8;
+  return { kind, file: (attempt: number) => make(bytes, `LARGE-${at}-${attempt}`) };
+});
+
+async function post(body: Buffer<ArrayBuffer>): Promise<number> {
+  const headers = { "x-institution": "QSWADEFFXXX", "content-type": "application/xml" };
+  const answer = await fetch(`${base}/iso20022`, { method: "POST", body, headers });
+  await answer.text();
+  return answer.status;
+}
+
+test.each(kinds)("no turn is long for a file of: $kind", async ({ file }) => {
+  await expectShortTurns(async (attempt) => {
+    expect([202, 422]).toContain(await post(file(attempt)));
+  });
+});
+
+test("no turn is long while large files settle, are reported, delivered and asked for", async () => {
+  await expectShortTurns(async (attempt) => {
+    const messageId = `SETTLES-${attempt}`;
+    expect(await post(LARGE_FILES["payments"]!(largest, messageId))).toBe(202);
+    // The first block settles everything that was accepted above.
+    swarm.settle();
+    await expect.poll(async () => (await get("/metrics")).text()).toContain(`gateway_settled_height ${attempt}\n`);
+    const paths = ["/institutions/QSWADEFFXXX/reports", `/messages/${messageId}`, `/payments/${uetrAt(1)}`];
+    for (const path of paths) expect((await (await get(path)).text()).length).toBeGreaterThan(0);
+    const delivered = await (await get("/institutions/QSWDSESSXXX/feed", "QSWDSESSXXX")).text();
+    await expect.poll(() => pushed).toBe(delivered.trim().split("\n").length);
+  });
+});
+
+test("a failure of work is its own", async () => {
+  const work = function* (name: string): Generator<void, string> {
+    yield;
+    if (name === "b") throw new Error("b fails");
+    return name;
+  };
+  const all = await Promise.allSettled([inTurns(work("a")), inTurns(work("b"))]);
+  expect(all.map((one) => (one.status === "fulfilled" ? one.value : one.reason.message))).toEqual(["a", "b fails"]);
+});
+
+test("one institution's work waits for none of what another has piled up, nor a short request for long ones", async () => {
+  let steps = 0;
+  const clocks = [
+    vi.spyOn(performance, "now").mockImplementation(() => steps / 2),
+    vi.spyOn(process, "threadCpuUsage").mockImplementation(() => ({ user: 500 * steps, system: 0 })),
+  ];
+  const work = function* (count: number): Generator<void, number> {
+    for (let step = 0; step < count; step++) {
+      steps++;
+      yield;
+    }
+    return steps;
+  };
+  const piled = Array.from({ length: 40 }, () => workFor("A", () => inTurns(work(10))));
+  const short = workFor("A", () => inTurns(work(1)));
+  const others = workFor("B", () => inTurns(work(10)));
+  expect(await others).toBeLessThan(40);
+  expect(await short).toBeLessThan(200);
+  await Promise.all(piled);
+  for (const clock of clocks) clock.mockRestore();
+});
+
+test("JSON in pieces is the JSON of the whole", () => {
+  const value = { a: "ü", none: undefined, list: [1, { b: 'x"' }], empty: [], last: null };
+  expect([...jsonOf(value)].join("")).toBe(JSON.stringify(value));
+  expect([...jsonOf({})].join("")).toBe("{}");
+});

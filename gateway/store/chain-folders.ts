@@ -1,0 +1,112 @@
+/**
+ * Keeps what this gateway recorded of each chain in a folder of its own. A chain that was restored after a disaster
+ * uses heights, message ids and payments again that the chain before it had above the checkpoint. So records of the old
+ * chain say nothing about the new one: a file that is sent again is judged against the new ledger.
+ */
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { z } from "zod";
+import { replaceFile } from "../../lib/fs/durable-files.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
+import type { Directory } from "../chain/directory.ts";
+
+const chainSchema = z.object({
+  /** Hexadecimal; "" for records of releases that did not note it. */
+  id: z.string(),
+  /** The chain that this one continues, and the newest block that both have; absent if it began empty. */
+  restored: z.object({ id: z.string(), height: z.int() }).optional(),
+  /** Folder of its records, within the data folder. */
+  folder: z.string(),
+  /** First and last heights of blocks that validators no longer had: their payments are in no feed here. */
+  gaps: z.array(z.tuple([z.int(), z.int()])),
+  /** When this gateway left the chain for another one, ms since the Unix epoch; absent for the newest. */
+  left: z.int().optional(),
+});
+
+/** A chain, as far as this gateway's records know it. */
+export type RecordedChain = Readonly<z.infer<typeof chainSchema>>;
+
+export interface Records {
+  /** Folder of the records that are in use until the gateway stops. */
+  readonly folder: string;
+  /** The chain that they are of; undefined until validators have told. */
+  readonly chain: RecordedChain | undefined;
+  /** Records of the chain that this one continues, with their folder; undefined if there are none here. */
+  readonly former: RecordedChain | undefined;
+  /** Chains whose records are here and not in use, with their folders: `former` and those before it. */
+  readonly earlier: readonly RecordedChain[];
+  /** Notes that the records of an earlier chain were removed. */
+  forget(id: string): Promise<void>;
+  /** Returns whether the records are of this chain. If not, the gateway has to open them again, and finds the right ones. */
+  accept(directory: Pick<Directory, "chainId" | "restored">): Promise<boolean>;
+  /** Notes that the feeds lack these blocks. */
+  leaveOut(first: number, last: number): Promise<void>;
+}
+
+/** Opens the records of the chain that this gateway followed last. */
+export async function openRecords(dataDir: string, now = Date.now): Promise<Records> {
+  const file = join(dataDir, "chains.json");
+  // The newest is the last.
+  let chains: readonly RecordedChain[] = existsSync(file)
+    ? z.array(chainSchema).parse(JSON.parse(await readFile(file, "utf8")))
+    : [];
+  if (chains.length === 0 && existsSync(join(dataDir, "intake"))) chains = [{ id: "", folder: ".", gaps: [] }];
+  let changed = Promise.resolve();
+  /** Changes the list. Several tasks do, so one change waits for the other. */
+  const change = (of: (before: readonly RecordedChain[]) => readonly RecordedChain[]): Promise<void> => {
+    changed = changed
+      .catch(() => {})
+      .then(async () => {
+        const next = of(chains);
+        await replaceFile(file, JSON.stringify(next));
+        chains = next;
+      });
+    return changed;
+  };
+  const folder = chains.at(-1)?.folder ?? ".";
+  const current = () => chains.findLast((chain) => chain.folder === folder && chain.id !== "");
+  const located = (chain: RecordedChain) => ({ ...chain, folder: join(dataDir, chain.folder) });
+  const within = (chain: RecordedChain | undefined) => chain && located(chain);
+  return {
+    folder: join(dataDir, folder),
+    get chain() {
+      return within(current());
+    },
+    get former() {
+      return within(chains.find(({ id }) => id !== "" && id === current()?.restored?.id));
+    },
+    get earlier() {
+      const own = current();
+      // Until validators have told their chain, nothing here is known to be of another one.
+      return own === undefined ? [] : chains.filter((chain) => chain !== own).map(located);
+    },
+    async accept({ chainId, restored }) {
+      const id = toHex(chainId);
+      const origin = restored && { restored: { id: toHex(restored.chainId), height: restored.height } };
+      const known = chains.find((chain) => chain.id === id);
+      const isCurrent = known !== undefined && known === current();
+      // Validators of earlier releases do not tell where their chain comes from; gateways noted not when they left one.
+      const isComplete = chains.every((chain) => chain === known || chain.left !== undefined);
+      if (isCurrent && isComplete && (known.restored || !origin)) return true;
+      // Records of an earlier release are of this chain unless it was restored: then nobody knows.
+      const isFirst = chains.length === 0 || (chains.length === 1 && chains[0]?.id === "" && restored === undefined);
+      const fresh = { id, folder: isFirst ? "." : id.slice(0, 16), gaps: [] };
+      await change((before) => [
+        ...before
+          .filter((chain) => !isFirst && chain.id !== id)
+          .map((chain) => ({ ...chain, left: chain.left ?? now() })),
+        { ...(before.find((chain) => chain.id === id) ?? fresh), ...origin, left: undefined },
+      ]);
+      return isCurrent || isFirst;
+    },
+    leaveOut: (first, last) =>
+      change((before) =>
+        before.map((chain) =>
+          chain.id === current()?.id ? { ...chain, gaps: [...chain.gaps, [first, last]] } : chain,
+        ),
+      ),
+    // The validators may have come back to the chain meanwhile: then it is the newest again.
+    forget: (id) => change((before) => before.filter((chain) => chain.id !== id || chain.left === undefined)),
+  };
+}

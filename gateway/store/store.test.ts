@@ -1,0 +1,279 @@
+import { cp, mkdir, mkdtemp, readdir, readFile, readlink, rm, symlink, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import fc from "fast-check";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { toHex } from "../../protocol/codec/bytes.ts";
+import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { stateOf } from "./file-states.ts";
+import { JournalError } from "./journal.ts";
+import { openIntake } from "./journal-store.ts";
+import type { FileRecord } from "./records.ts";
+import type { Intake, SettledMessage } from "./store.ts";
+
+const HOUR = 3_600_000;
+const nothing = { creationTime: undefined, numberOfTransactions: undefined, controlSum: undefined };
+
+let folder: string;
+
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), "intake-"));
+});
+
+afterEach(() => rm(folder, { recursive: true, force: true }));
+
+/** A file of so many payments, each in a message of its own. */
+const fileOf = (i: number, count: number, received = 0): FileRecord => ({
+  institution: 0,
+  messageId: `M-${i}`,
+  digest: "",
+  version: 8,
+  received,
+  expiry: received + HOUR,
+  original: nothing,
+  payments: Array.from({ length: count }, (_, at) => ({
+    transactionId: `TX-${i}`,
+    uetr: `U-${i}-${at}`,
+    uetrGiven: true,
+  })),
+  messages: Array.from({ length: count }, (_, at) => ({
+    key: toHex(messageKey(`M-${i}`, at + 1)),
+    hash: `${i}-${at}-${received}`,
+    count: 1,
+  })),
+});
+
+/** Returns a file's messages as settled; with a reason, no payment was made. */
+const settled = ({ institution, messages }: FileRecord, ...reason: readonly number[]): readonly SettledMessage[] =>
+  messages.map(({ key, hash }) => ({ outcome: [institution, key, Uint8Array.from(reason)], hash }));
+
+test("the journal of a gateway that only hears of payments holds the newest, and the height", async () => {
+  // Retains sixteen payments, in segments of about two.
+  const intake = await openIntake(folder, 16, 256);
+  await intake.take(7, 1, [])?.record();
+  for (let i = 0; i < 500; i++) await intake.hear([fileOf(i, 1)]);
+  await intake.close();
+  expect((await readdir(folder)).length).toBeLessThan(50);
+
+  const again = await openIntake(folder, 16, 256);
+  expect([again.height, again.toldAs(0, "TX-499"), again.toldAs(0, "TX-484")]).toEqual([7, "U-499-0", "U-484-0"]);
+  expect(again.toldAs(0, "TX-0")).toBeUndefined();
+  await again.close();
+});
+
+test("a payment is known by TxId and debtor's agent, and one in an earlier release's journal by its TxId alone", async () => {
+  const intake = await openIntake(folder, 16);
+  await intake.add(fileOf(0, 1));
+  const file = fileOf(1, 1);
+  await intake.add({ ...file, payments: file.payments.map((one) => ({ ...one, debtorAgent: "KLNBDE33XXX" })) });
+  await intake.close();
+
+  const again = await openIntake(folder, 16);
+  const told = ["KLNBDE33", "QSWFCHZZ"].map((bank) => ["TX-0", "TX-1"].map((id) => again.toldAs(0, id, bank)));
+  expect(told).toEqual([
+    ["U-0-0", "U-1-0"],
+    ["U-0-0", undefined],
+  ]);
+  await again.close();
+});
+
+test("a message id is free again after a week, also if another gateway had it", async () => {
+  const intake = await openIntake(folder, 4);
+  const paid = "the same";
+  const sent = (received: number): FileRecord => {
+    const file = fileOf(0, 1, received);
+    return { ...file, messages: file.messages.map((message) => ({ ...message, paid })) };
+  };
+  const [before, again] = [sent(1e12), sent(1e12 + 8 * 24 * HOUR)];
+  const { key } = before.messages[0]!;
+  await intake.take(1, before.received, settled(before, 9))?.record();
+  const outcome = { key, paid, height: 1, time: before.received, reasons: Buffer.from([9]).toString("base64") };
+  await intake.hear([{ ...before, outcome }]);
+  expect(intake.isStranger(0, key)).toBe(true);
+  await intake.add(again);
+  expect(intake.isStranger(0, key)).toBe(false);
+  expect((await intake.find(0, again.messageId))?.parts).toEqual([{ kind: "pending" }]);
+  await intake.close();
+});
+
+test("a file with many payments and messages is the same after a restart", async () => {
+  const intake = await openIntake(folder, 1);
+  const files = [1, 256, 257, 1_000].map((count, i) => fileOf(i, count));
+  for (const one of files) await intake.add(one);
+  await intake.close();
+
+  const again = await openIntake(folder, 1);
+  for (const one of files) {
+    const found = await again.find(0, one.messageId);
+    expect(found && (await again.record(found))).toEqual({ kind: "file", ...one });
+  }
+  await again.close();
+});
+
+/** Settles sixty files of one payment each, of which an intake remembers four. */
+async function settleSixty(): Promise<void> {
+  const intake = await openIntake(folder, 4, 1_000);
+  for (let i = 0; i < 60; i++) {
+    await intake.add(fileOf(i, 1));
+    await intake.take(i + 1, i, settled(fileOf(i, 1)))?.record();
+  }
+  await intake.close();
+}
+
+test("a start reads the newest records alone, and those of older files are read when somebody asks", async () => {
+  await settleSixty();
+  const oldest = join(folder, `${"0".repeat(16)}.journal`);
+  await writeFile(oldest, Buffer.alloc((await readFile(oldest)).length, "\n"));
+
+  const again = await openIntake(folder, 4, 1_000);
+  expect(again.height).toBe(60);
+  for (const i of [20, 59]) expect((await again.find(0, `M-${i}`))?.parts).toMatchObject([{ height: i + 1 }]);
+  await expect(again.find(0, "M-0")).rejects.toThrow(JournalError);
+  expect(await again.find(0, "M-60")).toBeUndefined();
+  await again.close();
+});
+
+test("the index of a journal that is gone hides no file of the next one", async () => {
+  await settleSixty();
+  for (const name of await readdir(folder)) if (name.endsWith(".journal")) await rm(join(folder, name));
+  for (const _ of ["first", "again"]) {
+    const intake = await openIntake(folder, 4, 1_000);
+    if ((await intake.find(0, "M-0")) === undefined) await intake.add(fileOf(0, 1));
+    expect(intake.outlived(Number.POSITIVE_INFINITY)).toMatchObject([{ messageId: "M-0" }]);
+    await intake.close();
+  }
+});
+
+test("a damaged index is made anew, whichever of its bytes changed", async () => {
+  await settleSixty();
+  const [name = ""] = (await readdir(join(folder, "index"))).filter((one) => one.endsWith(".journal"));
+  const path = join(folder, "index", name);
+  const sound = await readFile(path);
+  for (const at of [0, sound.indexOf("\n"), Math.floor(sound.length / 2), sound.length - 1]) {
+    await writeFile(path, sound.with(at, sound[at]! ^ 1));
+    const intake = await openIntake(folder, 4, 1_000);
+    for (const i of [0, 20, 59]) expect((await intake.find(0, `M-${i}`))?.parts).toMatchObject([{ height: i + 1 }]);
+    await intake.close();
+  }
+});
+
+test("a journal that is damaged where it begins prevents the start, also when it has no index", async () => {
+  await settleSixty();
+  await rm(join(folder, "index"), { recursive: true });
+  const [name = ""] = (await readdir(folder)).filter((one) => one.endsWith(".journal")).sort();
+  const sound = await readFile(join(folder, name));
+  await writeFile(join(folder, name), sound.with(0, sound[0]! ^ 1));
+  await expect(openIntake(folder, 4, 1_000)).rejects.toThrow(JournalError);
+  const open = await Promise.all((await readdir("/dev/fd")).map((fd) => readlink(`/dev/fd/${fd}`).catch(() => "")));
+  expect(open.filter((path) => path.startsWith(folder))).toEqual([]);
+});
+
+test("without room for the index files are taken, and the next block ends the gateway, so that it starts again", async () => {
+  await mkdir(join(folder, "index"));
+  await symlink("/dev/full", join(folder, "index", `${"0".repeat(16)}.journal`));
+  const intake = await openIntake(folder, 4, 1_000);
+  const settleAll = async (): Promise<void> => {
+    for (let i = 0; i < 60; i++) {
+      await expect(intake.add(fileOf(i, 1))).resolves.toBeUndefined();
+      await intake.take(i + 1, i, settled(fileOf(i, 1)))?.record();
+    }
+  };
+  await expect(settleAll()).rejects.toMatchObject({ code: "ENOSPC" });
+  await intake.close();
+});
+
+test("after a file that the disk refused, the next block ends the gateway, though nothing settles", async () => {
+  await symlink("/dev/full", join(folder, `${"0".repeat(16)}.journal`));
+  const intake = await openIntake(folder, 4);
+  await intake.take(1, 1, [])?.record();
+  await expect(intake.add(fileOf(0, 1))).rejects.toMatchObject({ code: "ENOSPC" });
+  await expect(intake.take(2, 2, [])?.record()).rejects.toMatchObject({ code: "ENOSPC" });
+  await intake.close();
+});
+
+interface Block {
+  readonly height: number;
+  readonly time: number;
+  readonly messages: readonly SettledMessage[];
+}
+
+/** Takes a block as a gateway does, which then sees to messages whose files had left memory. */
+async function take(intake: Intake, { height, time, messages }: Block): Promise<void> {
+  const taken = intake.take(height, time, messages);
+  for (const { outcome, hash } of messages)
+    if ((await intake.part(outcome[0], outcome[1]))?.hash === hash) await intake.catchUp(height, time, outcome);
+  await taken?.record();
+}
+
+/** Returns all that an intake tells of a file. */
+async function told(intake: Intake, { messageId, messages }: FileRecord): Promise<unknown> {
+  const file = await intake.find(0, messageId);
+  const record = file && { kind: "file", ...(await intake.record(file)) };
+  const parts = await Promise.all(messages.map(({ key }) => intake.part(0, key)));
+  return [file?.answered, file?.parts, record, parts.map((part) => part && [part.hash, stateOf(part)])];
+}
+
+/** What happens to a gateway; most of it to one of eight files. */
+const steps = fc.array(
+  fc.tuple(
+    fc.constantFrom("send", "send", "answer", "refuse", "pay", "reject", "days", "stop", "kill", "cut", "old", "new"),
+    fc.nat(7),
+  ),
+  { minLength: 10, maxLength: 30 },
+);
+
+test("a gateway that remembers little answers as one that keeps everything, whatever happens", async () => {
+  let run = 0;
+  const live = async (most: number, segmentBytes: number, happened: readonly (readonly [string, number])[]) => {
+    const base = join(folder, String(run++));
+    const keeper = await openIntake(join(base, "keeper"), 1_000_000);
+    let starts = 0;
+    let intake = await openIntake(join(base, "0"), most, segmentBytes);
+    let now = 1e12;
+    const blocks: Block[] = [];
+    const files = Array.from({ length: 8 }, (_, i) => fileOf(i, 1 + (i % 3)));
+
+    const settle = async (messages: readonly SettledMessage[], ms = 1_000): Promise<void> => {
+      now += ms;
+      const block = { height: blocks.length + 1, time: now, messages };
+      blocks.push(block);
+      await take(keeper, block);
+    };
+    /** Starts from what is on disk, or from that with another index, and takes the blocks that are not recorded. */
+    const restart = async (how: string): Promise<void> => {
+      const [before, next] = [join(base, String(starts)), join(base, String(++starts))];
+      if (how === "stop") await intake.close();
+      await cp(before, next, { recursive: true });
+      if (how !== "stop") await intake.close();
+      if (how === "old" || how === "new") await rm(join(next, "index"), { recursive: true });
+      // An earlier release wrote for a while, and left the index as it was.
+      if (how === "old" && starts > 1)
+        await cp(join(base, String(starts - 2), "index"), join(next, "index"), { recursive: true });
+      intake = await openIntake(next, most, segmentBytes);
+      for (const block of blocks) if (block.height > intake.height) await take(intake, block);
+    };
+
+    for (const [what, i] of happened) {
+      const known = await keeper.find(0, files[i]!.messageId);
+      if (what === "send" && known === undefined) {
+        const file = fileOf(i, 1 + (i % 3), now);
+        files[i] = file;
+        for (const each of [keeper, intake]) await each.add(file);
+      } else if ((what === "answer" || what === "refuse") && known?.answered === false) {
+        const refusals = what === "answer" ? [] : [{ part: known.parts.length - 1, code: "AG01", message: "" }];
+        for (const each of [keeper, intake]) await each.answer(0, known.messageId, refusals);
+      } else if (what === "pay" || what === "cut") await settle(settled(files[i]!));
+      else if (what === "reject") await settle(settled(files[i]!, 9).slice(0, 1));
+      else if (what === "days") await settle([], 72 * HOUR);
+      if (what === "cut") intake.take(blocks.length, now, blocks.at(-1)!.messages);
+      if (["stop", "kill", "cut", "old", "new"].includes(what)) await restart(what);
+      for (const block of blocks) if (block.height > intake.taken) await take(intake, block);
+      expect(await told(intake, files[i]!)).toEqual(await told(keeper, files[i]!));
+    }
+    for (const file of files) expect(await told(intake, file)).toEqual(await told(keeper, file));
+    const open = (one: Intake) => one.outlived(Number.POSITIVE_INFINITY).map(({ hash }) => hash);
+    expect(open(intake)).toEqual(open(keeper));
+    for (const each of [keeper, intake]) await each.close();
+  };
+  await fc.assert(fc.asyncProperty(fc.constantFrom(1, 4), fc.constantFrom(600, 2 ** 20), steps, live), { numRuns: 25 });
+});

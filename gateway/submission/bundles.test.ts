@@ -1,0 +1,204 @@
+/** Single payments are signed by the key that banks named as their delegate. */
+import { readdir, writeFile as writeToDisk } from "node:fs/promises";
+import { join } from "node:path";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { beforeEach, expect, test } from "vitest";
+import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { seedSigner } from "../../lib/keys/signer.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
+import { checkMessage, creditSheet, creditTransfer, messageSignedBytes } from "../../protocol/codec/payment-message.ts";
+import { readRow } from "../../protocol/codec/sheet.ts";
+import { receiptCode } from "../../protocol/ledger/receipts.ts";
+import {
+  SubmitResponse_Outcome as Outcome,
+  GetMessageResponse_State as State,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
+import { type TestFile, uetrAt, writeFile } from "../testing/files.ts";
+import { harness, until } from "../testing/harness.ts";
+
+const it = harness();
+const seed = new Uint8Array(32).fill(7);
+
+const start = (more = {}) => it.start({ delegateKeyFile: join(it.folder, "delegate"), ...more });
+
+beforeEach(async () => {
+  await writeToDisk(join(it.folder, "delegate"), Buffer.from(seed).toString("hex"));
+  await it.stop();
+  it.swarm.delegate = seedSigner(seed).publicKey;
+  await start();
+});
+
+const isSheet = (message: Uint8Array): boolean => {
+  const checked = checkMessage(message);
+  return checked.kind === "ok" && checked.value.header.kind === creditSheet;
+};
+const notForThem = { outcome: Outcome.REFUSED, reasonCode: "DS0H", reason: "no" };
+const usedBefore = { outcome: Outcome.REFUSED, reasonCode: "DU01", reason: "another message has this message id" };
+const submitted = () =>
+  it.swarm.submissions.map(({ message }) => {
+    const checked = checkMessage(message);
+    if (checked.kind === "refused") throw new Error(checked.error.reason);
+    return checked.value;
+  });
+
+/** Each file has another payment, of another bank. */
+const files: readonly (TestFile & { readonly sender: string })[] = [
+  { sender: "QSWADEFFXXX", messageId: "ONE", payments: [{}] },
+  { sender: "QSWBUS33XXX", messageId: "TWO", payments: [{ uetr: uetrAt(2), amount: "20.00" }] },
+  { sender: "QSWCSGSGXXX", messageId: "THREE", payments: [{ uetr: uetrAt(3), amount: "30.00" }] },
+].map(({ sender, payments, ...file }) => ({
+  ...file,
+  sender,
+  instructingAgent: sender,
+  payments: payments.map((payment) => ({ ...payment, debtorAgent: sender })),
+}));
+
+test("payments of many banks go under one key, and each is settled, delivered and reported as if it had gone alone", async () => {
+  const answers = await Promise.all(files.map((file) => it.post(writeFile(file), { "x-institution": file.sender })));
+  expect(answers.map(({ status }) => status)).toEqual([202, 202, 202]);
+  const sheets = submitted();
+  expect(sheets.reduce((sum, { header }) => sum + header.count, 0)).toBe(3);
+  const { publicKey } = seedSigner(seed);
+  for (const { bytes, header } of sheets) {
+    expect([header.kind, header.messageKey]).toEqual([creditSheet, new Uint8Array(publicKey)]);
+    expect(verifyEd25519(publicKey, messageSignedBytes(bytes), header.signature)).toBe(true);
+  }
+
+  it.swarm.settle((_, message) => (message === 1 ? receiptCode("insufficient-funds") : 0));
+  await until(() => it.settledHeight() === 1);
+  const delivered = await it.feedOf("QSWDSESSXXX");
+  expect(delivered).toHaveLength(2);
+  for (const { xml } of delivered) expect(xml).toContain("Erika Mustermann");
+  const reports = await Promise.all(files.map(({ sender }) => it.feedOf(sender, "", "reports")));
+  const statuses = reports.map(([report]) => /<GrpSts>(\w+)/.exec(report?.xml ?? "")?.[1]);
+  expect(statuses.toSorted()).toEqual(["ACSC", "ACSC", "RJCT"]);
+  // The same file again gets its first answer and is not submitted.
+  const [first] = files;
+  expect((await it.post(writeFile(first), { "x-institution": first!.sender })).status).toBe(202);
+  expect(submitted()).toHaveLength(sheets.length);
+});
+
+test("hundreds of single payments at once are taken, and leave in few sheets", async () => {
+  const many = Array.from({ length: 400 }, (_, i) => {
+    const bank = files[i % files.length]!;
+    const payments = bank.payments!.map((payment) => ({ ...payment, uetr: uetrAt(100 + i) }));
+    return { ...bank, messageId: `M-${i}`, payments };
+  });
+  const answers = await Promise.all(many.map((file) => it.post(writeFile(file), { "x-institution": file.sender })));
+  expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([202]));
+  // On a busy machine a second validator may also get a sheet, or a payment may go into a second sheet.
+  const sheets = new Map(submitted().map((sheet) => [toHex(sheet.header.privateRoot), sheet]));
+  const payments = sheets.values().flatMap(({ header, records }) => {
+    return Array.from({ length: header.count }, (_, row) => toHex(readRow(records, row).messageKey));
+  });
+  expect(new Set(payments).size).toBe(400);
+  expect(sheets.size).toBeLessThan(200);
+});
+
+test("a bank's own key signs what is above the delegate's limit, or not one payment alone", async () => {
+  await it.post(writeFile({ payments: [{ amount: "1000.01" }] }));
+  await it.post(writeFile({ messageId: "DOLLARS", payments: [{ uetr: uetrAt(5), currency: "USD" }] }));
+  await it.post(writeFile({ messageId: "MANY", payments: [{ uetr: uetrAt(6) }, { uetr: uetrAt(7) }] }));
+  expect(submitted().map(({ header }) => header.kind)).toEqual([creditTransfer, creditTransfer, creditTransfer]);
+});
+
+test("a sheet that no validator takes leaves each payment to its bank's own key", async () => {
+  for (const { seat } of it.swarm.validators)
+    it.swarm.scripts.set(seat, { submit: (message) => (isSheet(message) ? notForThem : undefined) });
+  expect((await it.post(writeFile())).status).toBe(202);
+  it.swarm.settle();
+  await until(() => it.settledHeight() === 1);
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+  const sheets = it.swarm.validators.map(() => creditSheet);
+  expect(submitted().map(({ header }) => header.kind)).toEqual([...sheets, creditTransfer]);
+});
+
+test("payments are not signed one by one because one validator says that their sheet's id was used, while others are busy", async () => {
+  const busy = () => {
+    throw new ConnectError("full", Code.ResourceExhausted);
+  };
+  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { submit: busy });
+  it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => usedBefore });
+  expect((await it.post(writeFile())).status).toBe(429);
+  expect(new Set(submitted().map(({ header }) => header.kind))).toEqual(new Set([creditSheet]));
+});
+
+test.each([
+  { says: "its id was used", answer: usedBefore },
+  { says: "a block has it", answer: { outcome: Outcome.ACCEPTED, height: 1n } },
+])("no payment of a new sheet is looked up because one validator says that $says", async ({ answer }) => {
+  it.swarm.pass(Date.now());
+  await until(() => it.settledHeight() === 1);
+  let questions = 0;
+  const message = () => {
+    questions += 1;
+    return { state: State.UNKNOWN };
+  };
+  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { message });
+  it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => answer, message });
+  expect((await it.post(writeFile())).status).toBe(202);
+  expect([it.swarm.submissions.length, questions]).toEqual([2, 0]);
+});
+
+test("a sheet that one validator drops, and no other takes any more, leaves each payment to its bank's own key", async () => {
+  const [liar, ...others] = it.swarm.validators.map(({ seat }) => seat);
+  it.swarm.scripts.set(liar!, { submit: () => ({ outcome: Outcome.ACCEPTED }) });
+  for (const seat of others)
+    it.swarm.scripts.set(seat, { submit: (message) => (isSheet(message) ? notForThem : undefined) });
+  expect((await it.post(writeFile())).status).toBe(202);
+  it.swarm.scripts.delete(liar!);
+  it.swarm.pass(Date.now() + 5_000);
+  await expect.poll(() => submitted().at(-1)?.header.kind, { timeout: 4_000 }).toBe(creditTransfer);
+  it.swarm.settle();
+  await until(() => it.settledHeight() === 2);
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+});
+
+test("what the delegate may not pay today, as the chain finds, is paid by the bank's own key, and nobody hears otherwise", async () => {
+  expect((await it.post(writeFile())).status).toBe(202);
+  it.swarm.settle(() => receiptCode("delegate-limit"));
+  await until(() => it.swarm.submissions.length === 2);
+  expect(submitted().map(({ header }) => header.kind)).toEqual([creditSheet, creditTransfer]);
+  it.swarm.settle();
+  await until(() => it.settledHeight() === 2);
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+  const reports = await it.feedOf("QSWADEFFXXX", "", "reports");
+  expect(reports.map(({ xml }) => /<GrpSts>(\w+)/.exec(xml)?.[1])).toEqual(["ACSC"]);
+});
+
+test("after a restart, too, the bank's own key pays what the delegate may not, and the status is what the chain decides then", async () => {
+  expect((await it.post(writeFile())).status).toBe(202);
+  const folder = join(it.folder, "data", "open-messages");
+  expect(await readdir(folder)).toHaveLength(1);
+  await it.stop();
+  it.swarm.settle(() => receiptCode("delegate-limit"));
+  await start();
+  await until(() => it.swarm.submissions.length === 2);
+  expect(submitted().map(({ header }) => header.kind)).toEqual([creditSheet, creditTransfer]);
+  it.swarm.settle(() => receiptCode("insufficient-funds"));
+  await until(() => it.settledHeight() === 2);
+  expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AM04" } }] });
+  const [report] = await it.feedOf("QSWADEFFXXX", "", "reports");
+  expect(report?.xml).toContain("<Cd>AM04</Cd>");
+  // Private payloads stay no longer than they are needed.
+  while ((await readdir(folder)).length > 0);
+});
+
+test("a payment that another gateway settled long ago gets that outcome, though its new sheet leaves none", async () => {
+  await it.post(writeFile());
+  it.swarm.settle();
+  await it.stop();
+  const other = { dataDir: join(it.folder, "other") };
+  await start(other);
+  await it.post(writeFile({ messageId: "OWN", payments: [{ uetr: uetrAt(9) }] }));
+  it.swarm.settle();
+  await until(() => it.settledHeight() === 2);
+  // From here on the gateway relies on its record of blocks, which has nothing of other gateways' files.
+  await it.stop();
+  await start(other);
+  for (const { seat } of it.swarm.validators)
+    it.swarm.scripts.set(seat, { submit: (message) => (isSheet(message) ? undefined : usedBefore) });
+  expect((await it.post(writeFile())).status).toBe(202);
+  it.swarm.settle(undefined, Date.now() + 20_000);
+  await expect.poll(async () => (await it.statusOf()).status, { timeout: 4_500 }).toBe("ACSC");
+});

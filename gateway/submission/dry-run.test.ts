@@ -1,0 +1,132 @@
+/** Dry runs: a bank sees what would become of a file, and nothing is executed. */
+import { createHash } from "node:crypto";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test, vi } from "vitest";
+import { receiptCode } from "../../protocol/ledger/receipts.ts";
+import { type TestFile, uetrAt, writeFile } from "../testing/files.ts";
+import { asSender, harness, until } from "../testing/harness.ts";
+
+const it = harness();
+
+const inJson = { ...asSender, accept: "application/json" };
+const look = (file: TestFile, headers: Record<string, string> = inJson, query = "?dry-run") =>
+  it.post(writeFile(file), headers, query);
+/** Sets the bank's balance; by default it covers everything. */
+const balance = (amount: bigint, more: object = {}) => {
+  const accounts = [{ index: 0, currency: "EUR", balance: amount, ...more }];
+  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { accounts: () => ({ time: 0n, accounts }) });
+};
+/** Returns everything that the gateway has on disk. */
+const written = () => {
+  const folder = join(it.folder, "data");
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+  return files.map(({ parentPath, name }) => {
+    const content = readFileSync(join(parentPath, name));
+    return `${parentPath}/${name} ${createHash("sha256").update(content).digest("hex")}`;
+  });
+};
+
+test("a dry run gives the answer that the file gets when it is sent, and leaves nothing behind", async () => {
+  balance(1_000_000n);
+  const before = written();
+  const file = { payments: [{}, { debtorIban: "DE00370400440532013000" }, { creditorAgent: "DEUTDEFFXXX" }] };
+  const foreseen = await look(file);
+  expect(foreseen.status).toBe(200);
+  expect([foreseen.headers.get("location"), foreseen.headers.get("x-message-id")]).toEqual([null, null]);
+  const { time: _, ...seen } = (await foreseen.json()) as { time: string };
+  expect(it.swarm.submissions).toEqual([]);
+  expect(written()).toEqual(before);
+  expect((await it.get("/messages/FILE-1")).status).toBe(404);
+  expect(await (await it.get("/metrics")).text()).not.toMatch(/gateway_(files|payments|refusals)_total\{[^}]*\} [1-9]/);
+
+  const answer = await it.post(writeFile(file), inJson);
+  const { time: __, ...told } = (await answer.json()) as { time: string };
+  expect(seen).toEqual(told);
+  expect(seen).toMatchObject({
+    payments: [{ status: "ACTC" }, { reason: { code: "AC01" } }, { reason: { code: "AGNT" } }],
+  });
+});
+
+test("what the ledger would refuse now is told with its reason, payment by payment", async () => {
+  balance(25_000n, { paymentLimit: 15_000n });
+  const payments = [{}, { amount: "200.00" }, { amount: "140.00" }, { amount: "20.00" }, { amount: "40.00" }];
+  const answer = await look({ payments });
+  expect([answer.status, await answer.json()]).toMatchObject([
+    200,
+    {
+      status: "PART",
+      payments: [
+        { status: "ACTC" },
+        { status: "RJCT", reason: { code: "AM14" } },
+        { status: "ACTC" },
+        { status: "RJCT", reason: { code: "AM04" } },
+        { status: "RJCT", reason: { code: "AM04" } },
+      ],
+    },
+  ]);
+  const all = await look({ payments }, { ...inJson, "x-atomicity": "message" });
+  expect([all.status, await all.json()]).toMatchObject([
+    422,
+    {
+      payments: [
+        { reason: { code: "ED05" } },
+        { reason: { code: "AM14" } },
+        ...Array(3).fill({ reason: { code: "ED05" } }),
+      ],
+    },
+  ]);
+});
+
+test("a payment that was told before is a duplicate, unless it did not settle", async () => {
+  balance(1_000_000n);
+  await it.post(writeFile({ payments: [{}, {}] }));
+  const again = { messageId: "FILE-2", payments: [{}, {}, { uetr: uetrAt(3) }] };
+  const told = { payments: [{ reason: { code: "DU03" } }, { reason: { code: "DU03" } }, { status: "ACTC" }] };
+  expect(await (await look(again)).json()).toMatchObject(told);
+  it.swarm.settle((payment) => (payment === 1 ? receiptCode("insufficient-funds") : 0));
+  await until(() => it.settledHeight() === 1);
+  expect(await (await look(again)).json()).toMatchObject({
+    payments: [{ reason: { code: "DU03" } }, { status: "ACTC" }, { status: "ACTC" }],
+  });
+});
+
+test("an old file is not read again for each of its payments that another one repeats: it may be large", async () => {
+  balance(1_000_000n);
+  await it.post(writeFile({ payments: [{}, {}] }));
+  it.swarm.settle();
+  await until(() => it.settledHeight() === 1);
+  const find = vi.spyOn(it.gateway.intake, "find");
+  const duplicate = { reason: { code: "DU03" } };
+  const again = await look({ messageId: "FILE-2", payments: [{}, {}] });
+  expect(await again.json()).toMatchObject({ payments: [duplicate, duplicate] });
+  // Whether the file itself was sent before.
+  expect(find).toHaveBeenCalledTimes(1);
+});
+
+test("a file that was told before gets its first answer, also from another gateway", async () => {
+  balance(1_000_000n);
+  const first = await (await it.post(writeFile())).text();
+  const again = await look({}, asSender);
+  expect([again.status, again.headers.get("x-repeated"), await again.text()]).toEqual([200, "true", first]);
+  const other = await look({ payments: [{ amount: "1.00" }] });
+  expect(await other.json()).toMatchObject({ reasons: [{ code: "DU01" }] });
+
+  it.swarm.settle();
+  await it.stop();
+  await it.start({ dataDir: join(it.folder, "other") });
+  const elsewhere = await look({});
+  expect([elsewhere.headers.get("x-repeated"), await elsewhere.json()]).toMatchObject(["true", { status: "ACTC" }]);
+  expect(await (await look({ payments: [{ amount: "1.00" }] })).json()).toMatchObject({ reasons: [{ code: "DU01" }] });
+});
+
+test("whoever misspells it pays nothing", async () => {
+  for (const query of ["?dryrun", "?dry-run=yes", "?dry-run&x=1", "?dry-run=false"]) {
+    const answer = await look({}, asSender, query);
+    expect([answer.status, await answer.json()]).toMatchObject([
+      400,
+      { detail: expect.stringContaining("nothing was executed") },
+    ]);
+  }
+  expect(it.swarm.submissions).toEqual([]);
+});

@@ -1,0 +1,83 @@
+/** Answers a file as if it were sent, including what the ledger would say of its payments now. */
+import { parseMessage } from "../../protocol/codec/payment-message.ts";
+import { currencyOf } from "../../protocol/ledger/currencies.ts";
+import { createDryRun, dayOf } from "../../protocol/ledger/dry-run.ts";
+import { takenBefore } from "../chain/message-lookup.ts";
+import type { UnsignedMessage } from "../chain/messages.ts";
+import { agreedAccounts } from "../http/accounts.ts";
+import { inTurns, turnOfOthers } from "../runtime/scheduler.ts";
+import type { PartState } from "../store/message-state.ts";
+import { executedBefore } from "./duplicates.ts";
+import { answerOf, duplicate, type FileAnswer, refuseAtomic } from "./responses.ts";
+import { reportOn } from "./status.ts";
+import { type Attempt, keysOf, prepare, recordOf, unsignedOf } from "./validate.ts";
+
+export async function dryRun(attempt: Attempt): Promise<FileAnswer> {
+  const { options, directory, institution, messageId, transfer, file } = attempt;
+  const prepared = await prepare(attempt);
+  if (prepared.kind !== "prepared") return prepared;
+  const { checked } = prepared;
+  const [key] = keysOf(attempt);
+  if (key === undefined) return { kind: "unavailable", reason: "the institution's key cannot be used now" };
+  const messages = await inTurns(unsignedOf(attempt, prepared, key));
+  if (file.atomic && (messages.length > 1 || checked.refused.length > 0))
+    return refuseAtomic(options.now(), transfer, checked.refused);
+
+  const taken = await takenBefore(options.validators, directory, institution, messages[0]!, options.submitTimeout);
+  if (taken.kind === "other") return duplicate(options.now(), transfer);
+  const isRepeated = taken.kind === "settled";
+  const codes = isRepeated
+    ? messages.map(() => new Uint8Array(0))
+    : await foresee(attempt, messages, await executedBefore(attempt, checked.payments));
+  if (codes === undefined)
+    return { kind: "unavailable", reason: "too few validators agree on the balance of your accounts" };
+
+  const time = options.now();
+  const unhashed = messages.map((message) => ({ ...message, hash: new Uint8Array(0) }));
+  const record = await inTurns(recordOf(attempt, prepared, unhashed));
+  const parts = codes.map((reasons): PartState => ({ kind: "settled", height: 0, time, reasons }));
+  return answerOf(messageId, await inTurns(reportOn(record, { parts }, "foreseen")), isRepeated);
+}
+
+/** Returns the ledger's receipt code for each payment, message by message; undefined while balances are not known. */
+async function foresee(
+  { options, directory, institution }: Attempt,
+  messages: readonly UnsignedMessage[],
+  executed: ReadonlySet<number>,
+): Promise<readonly Uint8Array[] | undefined> {
+  const { validators, now } = options;
+  const states = await agreedAccounts({ validators, directory: () => directory }, institution);
+  if (states === undefined) return undefined;
+  const own = new Map(states.accounts.map((account) => [account.index, account]));
+  const day = dayOf(Number(states.time));
+  const accounts = Array.from({ length: Math.max(-1, ...directory.accounts.keys()) + 1 }, (_, index) => {
+    const { institution: owner = 0, currency = "" } = directory.accounts.get(index) ?? {};
+    const state = own.get(index);
+    return {
+      institution: owner,
+      currency: currencyOf(currency)?.numeric ?? 0,
+      balance: Number(state?.balance ?? 0),
+      debitCap: Number(state?.debitCap ?? 0),
+      perPaymentLimit: Number(state?.paymentLimit ?? Number.POSITIVE_INFINITY),
+      perDayLimit: Number(state?.dayLimit ?? Number.POSITIVE_INFINITY),
+      day,
+      dayTotal: Number(state?.paidToday ?? 0),
+      dayDelegated: 0,
+    };
+  });
+  const suspended = new Uint8Array(Math.max(-1, ...directory.institutions.keys()) + 1);
+  for (const { index, suspended: isSuspended } of directory.institutions.values())
+    if (isSuspended) suspended[index] = 1;
+  const ledger = createDryRun(accounts, suspended, now());
+  const codes: Uint8Array[] = [];
+  let first = 0;
+  for (const { message, count } of messages) {
+    const parsed = parseMessage(message);
+    if (parsed.kind === "refused") throw new Error(parsed.error.reason);
+    const from = first;
+    codes.push(ledger.execute(parsed.value, (payment) => executed.has(from + payment)));
+    first += count;
+    await turnOfOthers();
+  }
+  return codes;
+}

@@ -1,0 +1,164 @@
+/** "Accepted" is one validator's word, so the gateway sees to it that every accepted message gets into a block. */
+import { join } from "node:path";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { expect, test } from "vitest";
+import {
+  SubmitResponse_Outcome as Outcome,
+  GetMessageResponse_State as State,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { Validator } from "../chain/client.ts";
+import type { Directory } from "../chain/directory.ts";
+import type { Metrics } from "../runtime/metrics.ts";
+import type { SentMessage } from "../store/outbox.ts";
+import { uetrAt, writeFile } from "../testing/files.ts";
+import { harness, until } from "../testing/harness.ts";
+import { createFollowUp } from "./resubmission.ts";
+
+const it = harness();
+const files = ["ONE", "TWO", "THREE", "FOUR"];
+
+/** Sends files of one payment each. As many validators get one first. */
+async function postAll(): Promise<readonly number[]> {
+  const answers: number[] = [];
+  for (const [at, messageId] of files.entries())
+    answers.push((await it.post(writeFile({ messageId, payments: [{ uetr: uetrAt(at) }] }))).status);
+  return answers;
+}
+const statuses = () => Promise.all(files.map(async (id) => (await it.statusOf(id)).status));
+
+test.each(["", ", after a restart of the gateway, too"])(
+  "a payment that one validator accepts and drops gets into a block by another one%s",
+  async (restart) => {
+    const liar = it.swarm.validators[0]!.seat;
+    it.swarm.scripts.set(liar, { submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+    expect(await postAll()).toEqual([202, 202, 202, 202]);
+    if (restart !== "") {
+      it.swarm.scripts.clear();
+      await it.stop();
+      await it.start();
+    }
+    it.swarm.settle(() => 0, Date.now());
+    it.swarm.pass(Date.now() + 10_000);
+    await until(() => it.swarm.submissions.length === files.length + 1);
+    const [dropped, again] = [it.swarm.submissions.find(({ seat }) => seat === liar), it.swarm.submissions.at(-1)];
+    expect([again?.message, again?.private]).toEqual([dropped?.message, dropped?.private]);
+    await expect.poll(async () => it.swarm.settle() && (await statuses())).toEqual(["ACSC", "ACSC", "ACSC", "ACSC"]);
+  },
+);
+
+test("a payment is sent again only within the residency zone that it was made for, whatever zone its bank has now", async () => {
+  const { seat = "" } = it.swarm.validators.at(-1) ?? {};
+  await it.serve(["QSWADEFFXXX"], { zone: "EU" });
+  it.swarm.scripts.set(seat, { submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+  expect((await it.post(writeFile())).status).toBe(202);
+  await it.serve(["QSWADEFFXXX"]);
+  it.swarm.pass(Date.now() + 10_000);
+  await until(() => it.swarm.submissions.length > 1);
+  expect(it.swarm.submissions.slice(0, 2).map((each) => each.seat)).toEqual([seat, seat]);
+});
+
+test("a file that no validator took before its bank's residency zone changed is paid in the new one", async () => {
+  const submit = () => {
+    throw new ConnectError("full", Code.ResourceExhausted);
+  };
+  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { submit });
+  expect((await it.post(writeFile())).status).toBe(429);
+  it.swarm.scripts.clear();
+  await it.serve(["QSWADEFFXXX"], { zone: "EU" });
+  expect((await it.post(writeFile())).status).toBe(202);
+  expect(it.swarm.submissions.at(-1)?.seat).toBe(it.swarm.validators.at(-1)?.seat);
+  it.swarm.settle();
+  await until(() => it.settledHeight() === 1);
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+  expect(await it.feedOf("QSWADEFFXXX", "", "reports")).toHaveLength(1);
+});
+
+test.each([
+  { says: "another message has this message id", answer: { outcome: Outcome.REFUSED, reasonCode: "DU01" } },
+  { says: "a block has the message", answer: { outcome: Outcome.ACCEPTED, height: 1n } },
+])("a validator that alone says that $says stops no payment", async ({ answer }) => {
+  it.swarm.pass(Date.now());
+  await until(() => it.settledHeight() === 1);
+  it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => answer });
+  expect(await postAll()).toEqual([202, 202, 202, 202]);
+  it.swarm.settle();
+  await until(() => it.settledHeight() === 2);
+  expect(await statuses()).toEqual(["ACSC", "ACSC", "ACSC", "ACSC"]);
+});
+
+/** Follows messages to three validators that accept everything. `state`: what they say of any message. */
+function alone(state?: State) {
+  const [asked, blamed]: [string[], string[]] = [[], []];
+  const seen = { reached: 0, looks: 0, questions: 0 };
+  const seats = ["a", "b", "c"];
+  const validators = seats.map((seat) => {
+    const submit = async () => {
+      asked.push(seat);
+      return { outcome: Outcome.ACCEPTED, height: 0n };
+    };
+    const getMessage = async () => {
+      seen.questions += 1;
+      return { state };
+    };
+    return { seat, client: { submit, getMessage } } as unknown as Validator;
+  });
+  const directory = { powers: new Map(seats.map((seat) => [seat, 1])), faultPower: 1 } as unknown as Directory;
+  const stop = new AbortController();
+  const options = {
+    dataDir: join(it.folder, "other"),
+    directory: () => (state === undefined ? undefined : directory),
+    reached: () => seen.reached,
+    metrics: { missing: { inc: ({ seat }: { seat: string }) => blamed.push(seat) } } as unknown as Metrics,
+    submitTimeout: 1_000,
+    now: () => 0,
+    signal: stop.signal,
+  };
+  const followUp = createFollowUp(options, { first: 1, last: 1 });
+  const isPending = () => {
+    seen.looks += 1;
+    return true;
+  };
+  const adopt = async () => true;
+  const submit = (sent: SentMessage, contents = { validators, isPending, adopt }) =>
+    followUp.submit(sent, [contents], { traceparent: "", timeoutMs: 1_000, first: 1 });
+  return { asked, blamed, seen, validators, adopt, submit, stop: () => stop.abort() };
+}
+const anything = { message: new Uint8Array(288), privatePayload: new Uint8Array(9) };
+
+test("a message is sent again only when a later block lacks it, each time to a validator that has not accepted it", async () => {
+  const { asked, blamed, seen, submit, stop } = alone();
+  await submit(anything);
+  await until(() => seen.looks > 3);
+  expect(asked).toEqual(["b"]);
+  seen.reached = 1_000;
+  await until(() => asked.length >= 3);
+  stop();
+  expect(asked.slice(0, 3).toSorted()).toEqual(["a", "b", "c"]);
+  expect(blamed[0]).toBe("b");
+});
+
+test("a message that other validators have waits for blocks with room, and nobody is blamed", async () => {
+  await it.post(writeFile());
+  const { message, private: privatePayload } = it.swarm.submissions[0]!;
+  const { asked, blamed, seen, submit, stop } = alone(State.PENDING);
+  seen.reached = 5_000;
+  await submit({ message, privatePayload });
+  await until(() => seen.questions > 9 || asked.length > 1);
+  expect(asked).toEqual(["b"]);
+  // What they have may be a forgery with the message's id.
+  seen.reached = 10_000;
+  await until(() => asked.length > 1);
+  stop();
+  expect(blamed).toEqual([]);
+});
+
+test("a message that is accepted repeatedly is followed once", async () => {
+  const { seen, validators, adopt, submit, stop } = alone();
+  await submit(anything);
+  let looksOfSecond = 0;
+  await submit(anything, { validators, isPending: () => ++looksOfSecond > 0, adopt });
+  const { looks } = seen;
+  await until(() => seen.looks > looks + 5);
+  stop();
+  expect(looksOfSecond).toBe(0);
+});

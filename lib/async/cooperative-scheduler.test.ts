@@ -1,0 +1,98 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { createTurns } from "./cooperative-scheduler.ts";
+
+/** A clock that only work moves, and the time worked in each turn of the event loop, ms. */
+function world() {
+  const turns = [0];
+  const ends: (() => void)[] = [];
+  let now = 0;
+  return {
+    turns,
+    clock: {
+      now: () => ({ monotonic: now }),
+      yield: () => new Promise<void>((resolve) => void ends.push(resolve)),
+    },
+    /** Works in steps of these lengths, ms, and returns the turn in which it ended. */
+    *work(steps: readonly number[]): Generator<void, number> {
+      for (const step of steps) {
+        now += step;
+        turns[turns.length - 1]! += step;
+        yield;
+      }
+      return turns.length - 1;
+    },
+    /** Runs turns until nothing waits. */
+    async run() {
+      for (let end = ends.splice(0); end.length > 0; end = ends.splice(0)) {
+        turns.push(0);
+        for (const go of end) go();
+        await new Promise((resolve) => setImmediate(resolve));
+      }
+    },
+  };
+}
+
+const longestStep = 0.4;
+const steps = fc.array(fc.double({ min: 0.01, max: longestStep, noNaN: true }), { minLength: 1, maxLength: 100 });
+
+test("no turn of the loop is long, whatever there is to do, and everything is done", async () => {
+  const works = fc.array(fc.record({ sender: fc.constantFrom("a", "b", "c"), steps }), { maxLength: 30 });
+  await fc.assert(
+    fc.asyncProperty(works, async (all) => {
+      const { turns, clock, work, run } = world();
+      const inTurns = createTurns(clock);
+      const done = all.map(({ sender, steps }) => inTurns({ sender }, work(steps)));
+      await run();
+      await Promise.all(done);
+      const asked = turns.shift()!;
+      // Immediate work is limited to 2 ms per sender, plus the half millisecond that began within them.
+      expect(asked).toBeLessThan(3 * (2 + 0.5 + longestStep));
+      // What waits takes as long as all else at most.
+      for (const turn of turns) expect(turn).toBeLessThan(2 * (2 + 0.5 + longestStep));
+    }),
+  );
+});
+
+test("what is short is done at once, though others have piled up long work, and their own short work soon", async () => {
+  const { clock, work, run } = world();
+  const inTurns = createTurns(clock);
+  const long = Array.from({ length: 20 }, () => inTurns({ sender: "a" }, work(Array(100).fill(0.4))));
+  const short = inTurns({ sender: "b" }, work([0.2]));
+  const own = inTurns({ sender: "a" }, work([0.2]));
+  await run();
+  expect(await short).toBe(0);
+  // Each long request has had one piece before.
+  expect(await own).toBeLessThan(25);
+  expect(Math.max(...(await Promise.all(long)))).toBeGreaterThan(300);
+});
+
+test("long work goes on, however much short work of the same sender keeps coming", async () => {
+  const { clock, work, run, turns } = world();
+  const inTurns = createTurns(clock);
+  const [payments, files] = [{ sender: "a" }, { sender: "a" }];
+  const file = inTurns(files, work(Array(20).fill(0.4)));
+  const more = () => {
+    // Twice the work that there is time for.
+    for (let i = 0; i < 10; i++) void inTurns(payments, work([0.4]));
+    if (turns.length < 100) void clock.yield().then(more);
+  };
+  more();
+  await run();
+  expect(await file).toBeLessThan(60);
+});
+
+test("however many requests come, the earlier ones are not overtaken", async () => {
+  const { clock, work, run, turns } = world();
+  const inTurns = createTurns(clock);
+  const ask = () => inTurns({ sender: "a" }, work([0.2]));
+  const first = Array.from({ length: 100 }, ask);
+  const later: Promise<number>[] = [];
+  const more = () => {
+    later.push(...Array.from({ length: 10 }, ask));
+    if (turns.length < 50) void clock.yield().then(more);
+  };
+  void clock.yield().then(more);
+  await run();
+  expect(Math.max(...(await Promise.all(first)))).toBeLessThanOrEqual(Math.min(...(await Promise.all(later))));
+});

@@ -1,0 +1,12 @@
+import { X509Certificate } from "node:crypto";
+import { expect, test } from "vitest";
+import { type Authority, issue, makeAuthority, revoke } from "../testing/certificates.ts";
+import { revokedBy, trustedBy } from "./revocation.ts";
+
+test("an authority's list revokes its own certificates, and none of another's with the same number", async () => {
+  const [own, other] = await Promise.all([makeAuthority("CN=one, O=Bank"), makeAuthority("CN=other, O=Bank")]);
+  const issued = await issue(own, "CN=gateway");
+  const revokes = async (authority: Authority) =>
+    revokedBy(trustedBy(authority.cert + (await revoke(authority, issued))))(new X509Certificate(issued.cert));
+  expect([await revokes(own), await revokes(other)]).toEqual([true, false]);
+});

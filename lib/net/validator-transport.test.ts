@@ -1,0 +1,85 @@
+import { once } from "node:events";
+import { constants, createServer, type Http2ServerResponse } from "node:http2";
+import type { AddressInfo } from "node:net";
+import { Code, createClient } from "@connectrpc/connect";
+import { afterAll, expect, test } from "vitest";
+import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { startServerBeside } from "../testing/late-process.ts";
+import { createSession } from "./session.ts";
+import { validatorTransport } from "./validator-transport.ts";
+
+const largest = 1_000;
+const ends: (() => unknown)[] = [];
+afterAll(() => Promise.all(ends.map((end) => end())));
+
+function clientOf(url: string) {
+  const session = createSession(url, () => ({}));
+  ends.push(session.end);
+  return createClient(AdminService, validatorTransport(url, session, largest));
+}
+
+/** Calls a server with this answer and returns the outcome. */
+async function asked(answer: (response: Http2ServerResponse) => void) {
+  const server = createServer((_, response) => answer(response));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  ends.push(() => server.close());
+  return clientOf(`http://127.0.0.1:${(server.address() as AddressInfo).port}`).getStatus({});
+}
+
+const json = { "content-type": "application/json" };
+const proto = { "content-type": "application/proto" };
+
+test.each<[string, (response: Http2ServerResponse) => void, Code]>([
+  [
+    "an error of the service",
+    (response) => response.writeHead(429, json).end('{"code":"resource_exhausted","message":"full"}'),
+    Code.ResourceExhausted,
+  ],
+  ["a status that is none of the protocol's", (response) => response.writeHead(404).end(), Code.Unimplemented],
+  ["a page", (response) => response.writeHead(200, { "content-type": "text/html" }).end("hello"), Code.Unknown],
+  ["too much", (response) => response.writeHead(200, proto).end(Buffer.alloc(largest + 1)), Code.ResourceExhausted],
+  ["an end without an answer", (response) => response.stream.close(), Code.Unavailable],
+  [
+    "a call that is one too many for the connection",
+    (response) => response.stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM),
+    Code.ResourceExhausted,
+  ],
+  ["a cut", (response) => response.stream.session?.destroy(), Code.Unavailable],
+  [
+    "a part of an answer",
+    (response) => {
+      response.writeHead(200, { ...proto, "content-length": 4 });
+      response.write(Buffer.of(0x0a, 0), () => response.stream.close(constants.NGHTTP2_CANCEL));
+    },
+    Code.Unavailable,
+  ],
+])("%s is an error with its code", async (_, answer, code) => {
+  await expect(asked(answer)).rejects.toMatchObject({ code });
+});
+
+test("nobody there is an error, too", async () => {
+  await expect(clientOf("http://127.0.0.1:1").getStatus({})).rejects.toMatchObject({ code: Code.Unavailable });
+});
+
+test("an answer that came while the process was late is an answer; without one the call ends in time", async () => {
+  const server = await startServerBeside("http2", "application/proto", "");
+  ends.push(server.close);
+  const client = clientOf(server.url);
+  const timeoutMs = 300;
+  server.blockAtRequest(2 * timeoutMs);
+  expect(await client.getStatus({}, { timeoutMs })).toMatchObject({ notReady: "" });
+  const silent = await startServerBeside("http2", "application/proto", "");
+  ends.push(silent.close);
+  await expect(clientOf(silent.url).getStatus({}, { timeoutMs: 20 })).rejects.toMatchObject({
+    code: Code.DeadlineExceeded,
+  });
+});
+
+test("who gives a call up hears so", async () => {
+  const silent = await startServerBeside("http2", "application/proto", "");
+  ends.push(silent.close);
+  const stop = new AbortController();
+  const call = clientOf(silent.url).getStatus({}, { signal: stop.signal });
+  stop.abort();
+  await expect(call).rejects.toMatchObject({ code: Code.Canceled });
+});

@@ -1,0 +1,282 @@
+/**
+ * The part of an incident report that the chain can prove: payments that became final late, members that were silent,
+ * regions that settlement did not wait for, and what validators and people did in that time.
+ */
+import { decodeGossip } from "../codec/peer.ts";
+import type { Block } from "../consensus/types.ts";
+import { type FinalBlock, mostHeaders } from "./chain.ts";
+import { factsOf } from "./facts.ts";
+import { createRecent } from "./recent.ts";
+import { type Act, type AuditRecord, actOf } from "./record.ts";
+
+/** A period, in ms since the Unix epoch. */
+export interface Span {
+  readonly from: number;
+  readonly until: number;
+}
+
+export interface Incident extends Span {
+  /** End of the incident before, which is not included; 0 if there is none. */
+  readonly earlier: number;
+  /** UETRs (hexadecimal) of late payments; `from` is when the first was taken, `until` when the last was final. */
+  readonly late: readonly string[];
+  /** The same UETRs by the digest of the batch that settled each; of an open payment, the first batch that has it. */
+  readonly batches: ReadonlyMap<string, readonly string[]>;
+  /** Longest wait of a payment, ms. */
+  readonly longest: number;
+  /** UETRs of payments that were taken but are in no final block of these trails. */
+  readonly open: readonly string[];
+  /** Members from which no vote was heard while others were. */
+  readonly silent: readonly (Span & { readonly seat: string })[];
+  /** Regions that settlement did not wait for; `until` is 0 while that lasts. */
+  readonly degraded: readonly (Span & { readonly region: string })[];
+  readonly acts: readonly { readonly time: number; readonly seat: string; readonly party: string; readonly act: Act }[];
+}
+
+export interface IncidentOptions extends Span {
+  /** 0: only the last incident counts. */
+  readonly from: number;
+  /** Wait from which a payment counts as late, ms. */
+  readonly late: number;
+}
+
+export interface Incidents {
+  /** Reads a record of the trail of `seat`. Trails have to be read together, in order of time. */
+  heed(seat: string, record: AuditRecord): void;
+  /** Reads the next blocks that these trails prove. */
+  settle(blocks: readonly FinalBlock[]): void;
+  /** Returns undefined when no payment was late. Call this once, at the end. */
+  report(): Incident | undefined;
+}
+
+/** Seconds in which others were heard but not a member, before that member counts as silent. */
+const longestPause = 5;
+/** Acts from this long before the first late payment are included as possible causes, ms. */
+const before = 600_000;
+/** Time in which no payment waits, after which the next one belongs to another incident, ms. */
+const quiet = 600_000;
+/** Acts of the trail itself, and everyday ones, which are left out. */
+const routine = /^(trail-|handover$|epoch$|more(-messages)?$)/;
+
+export function createIncidents(options: IncidentOptions): Incidents {
+  const waits = createWaits(options);
+  const pauses = createPauses();
+  const bodies = createRecent<Block["body"]>(2 * mostHeaders);
+  const degraded: Incident["degraded"][number][] = [];
+  let acts: Incident["acts"][number][] = [];
+  /** Times of the newest block at the last two calls of `settle`. */
+  let reached: readonly [number, number] = [0, 0];
+  /** Time of the last message: until then the payments wait that are in no final block. */
+  let now = 0;
+
+  return {
+    heed(seat, record) {
+      const { kind, direction, party, time } = record;
+      if (kind === "act") {
+        const act = actOf(record);
+        if (act && !routine.test(act.act)) acts.push({ time, seat, party, act });
+        return;
+      }
+      if (kind === "batch") return waits.take(record);
+      now = Math.max(now, time);
+      const decoded = decodeGossip(record.content);
+      if (decoded.kind !== "ok") return;
+      const message = decoded.value;
+      if (message.kind === "proposal") {
+        const { hash, body } = message.proposal.block;
+        if (!bodies.get(hash)) bodies.set(hash, body);
+      }
+      if (message.kind !== "vote" && message.kind !== "region-vote") return;
+      pauses.hear(direction === "sent" ? seat : party, Math.floor(time / 1_000));
+    },
+    settle(blocks) {
+      const [since, last] = reached;
+      // Payments that were taken before then did not wait.
+      if (waits.isNone()) acts = acts.filter(({ time }) => time >= since - before);
+      for (const { hash, header } of blocks) {
+        const { batches, coverage } = bodies.get(hash) ?? { batches: [], coverage: [] };
+        for (const { digest } of batches) waits.settle(digest, header.time);
+        for (const change of coverage) heedChange(degraded, change, header.time);
+      }
+      reached = [last, Math.max(last, blocks.at(-1)?.header.time ?? 0)];
+      waits.turn();
+    },
+    report() {
+      const { waited, earlier } = waits.end(now);
+      if (waited.length === 0) return undefined;
+      const slow = waited.map((wait) => ({ ...wait, end: wait.end ?? now }));
+      // `reduce` because there are too many payments for the arguments of one call.
+      const span = {
+        from: slow.reduce((first, { time }) => Math.min(first, time), Number.POSITIVE_INFINITY),
+        until: slow.reduce((last, { end }) => Math.max(last, end), 0),
+      };
+      return {
+        ...span,
+        earlier,
+        late: slow.map(({ uetr }) => uetr),
+        batches: groupedByBatch(slow),
+        longest: slow.reduce((longest, { time, end }) => Math.max(longest, end - time), 0),
+        open: waited.flatMap(({ uetr, end }) => (end === undefined ? [uetr] : [])),
+        silent: pauses.within(span),
+        degraded: degraded.filter(({ from, until }) => from <= span.until && (until === 0 || until >= span.from)),
+        acts: acts
+          .filter(({ time }) => time >= span.from - before && time <= span.until)
+          .sort((a, b) => a.time - b.time),
+      };
+    },
+  };
+}
+
+function heedChange(
+  degraded: Incident["degraded"][number][],
+  { kind, region }: Block["body"]["coverage"][number],
+  time: number,
+): void {
+  const open = degraded.findIndex((span) => span.region === region && span.until === 0);
+  if (kind === "degrade-region") degraded.push({ region, from: time, until: 0 });
+  else if (open >= 0) degraded[open] = { ...degraded[open]!, until: time };
+}
+
+/** A batch that validators took. */
+interface Taken {
+  readonly record: AuditRecord;
+  /** When the first of them took it. */
+  time: number;
+  /** When it was final; undefined while it is open. */
+  end: number | undefined;
+}
+
+interface Wait {
+  /** When a validator first took the payment. */
+  readonly time: number;
+  /** When it was final; undefined while it is open. */
+  readonly end: number | undefined;
+  /** Digest. */
+  readonly batch: string;
+}
+
+/** Most batches whose end is remembered: by its validator's clock, a batch may have been taken after its block. */
+const mostEnds = 65_536;
+
+/**
+ * Finds the payments that wait, and forgets the others. One payment may be in several batches, because its gateway sends
+ * it to another validator when the first does not answer: it waits from the first on, until any of them is final.
+ */
+function createWaits({ from, until, late }: IncidentOptions) {
+  /** By payment. */
+  const waits = new Map<string, Wait>();
+  /** Batches by digest, taken between two calls of `turn` each, the oldest first. Those in the middle are judged. */
+  let turns = [new Map<string, Taken>(), new Map<string, Taken>(), new Map<string, Taken>()] as const;
+  /** Batches that were not final when they were judged. */
+  const open = new Map<string, Taken>();
+  const ends = createRecent<number>(mostEnds);
+
+  const find = (batch: string) => [open, ...turns].find((each) => each.has(batch))?.get(batch);
+  const mayWait = ({ time, end }: Taken) => time >= from && time <= until && (end === undefined || end - time >= late);
+
+  function add(batch: string, { record, time, end }: Taken, isLate: boolean): void {
+    for (const uetr of factsOf(record).payments ?? []) {
+      const known = waits.get(uetr);
+      if (!known && !isLate) continue;
+      const isFirst = !known || (end ?? Number.POSITIVE_INFINITY) < (known.end ?? Number.POSITIVE_INFINITY);
+      waits.set(uetr, { ...(isFirst ? { end, batch } : known), time: Math.min(time, known?.time ?? time) });
+    }
+  }
+
+  function turn(): void {
+    const [, judged, newest] = turns;
+    const known = waits.size;
+    for (const [batch, taken] of judged) if (mayWait(taken)) add(batch, taken, true);
+    // Other validators may have taken new ones a little earlier or later.
+    const others = waits.size > known ? turns : [judged];
+    if (waits.size > 0) for (const each of others) for (const [batch, taken] of each) add(batch, taken, false);
+    for (const [batch, taken] of judged) if (taken.end === undefined) open.set(batch, taken);
+    turns = [judged, newest, new Map()];
+  }
+
+  return {
+    turn,
+    isNone: () => waits.size === 0,
+    take(record: AuditRecord): void {
+      const { batches: [batch] = [] } = factsOf(record);
+      if (batch === undefined) return;
+      const { time } = record;
+      const known = find(batch);
+      // Copied, since a slice would keep the whole file in memory.
+      const copy = { ...record, content: Uint8Array.from(record.content) };
+      // Two validators that take the same messages make the same batch.
+      if (known) known.time = Math.min(known.time, time);
+      else turns[2].set(batch, { record: copy, time, end: ends.get(batch) });
+    },
+    settle(batch: string, time: number): void {
+      if (ends.get(batch) === undefined) ends.set(batch, time);
+      const taken = find(batch);
+      if (!taken || taken.end !== undefined) return;
+      taken.end = time;
+      if (open.delete(batch)) add(batch, taken, false);
+    },
+    /** Returns those that were late. Those that are open wait until the time `now`. */
+    end(now: number): Late {
+      turn();
+      turn();
+      const waited = [...waits].flatMap(([uetr, wait]) =>
+        (wait.end ?? now) - wait.time >= late ? [{ uetr, ...wait }] : [],
+      );
+      return from > 0 ? { waited, earlier: 0 } : lastOf(waited);
+    },
+  };
+}
+
+interface Late extends Pick<Incident, "earlier"> {
+  readonly waited: readonly (Wait & { readonly uetr: string })[];
+}
+
+/** Returns the payments of the last incident. */
+function lastOf(waits: Late["waited"]): Late {
+  const sorted = [...waits].sort((a, b) => a.time - b.time);
+  let [first, earlier, until] = [0, 0, 0];
+  for (const [i, { time, end = Number.POSITIVE_INFINITY }] of sorted.entries()) {
+    if (time > until + quiet) [first, earlier] = [i, until];
+    until = Math.max(until, end);
+  }
+  return { waited: sorted.slice(first), earlier };
+}
+
+function groupedByBatch(
+  payments: readonly { readonly uetr: string; readonly batch: string }[],
+): ReadonlyMap<string, readonly string[]> {
+  const batches = new Map<string, string[]>();
+  for (const { uetr, batch } of payments) {
+    const known = batches.get(batch);
+    if (known) known.push(uetr);
+    else batches.set(batch, [uetr]);
+  }
+  return batches;
+}
+
+/** Finds the times in which a member was not heard while others were. */
+function createPauses() {
+  /** The last second in which each member was heard, and in how many anybody was until then. */
+  const heard = new Map<string, { readonly second: number; readonly count: number }>();
+  const pauses: Incident["silent"][number][] = [];
+  let [now, count] = [0, 0];
+
+  return {
+    hear(seat: string, second: number): void {
+      if (second > now) [now, count] = [second, count + 1];
+      const last = heard.get(seat);
+      if (last && second <= last.second) return;
+      if (last && second - last.second > longestPause && count - last.count > longestPause)
+        pauses.push({ seat, from: last.second * 1_000, until: second * 1_000 });
+      heard.set(seat, { second, count });
+    },
+    within({ from, until }: Span): Incident["silent"] {
+      const lasting = [...heard].flatMap(([seat, last]) =>
+        count - last.count < longestPause ? [] : [{ seat, from: last.second * 1_000, until }],
+      );
+      return [...pauses, ...lasting]
+        .filter((pause) => pause.from <= until && pause.until >= from)
+        .map((pause) => ({ ...pause, until: Math.min(pause.until, until) }));
+    },
+  };
+}

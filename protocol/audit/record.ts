@@ -1,0 +1,101 @@
+/** Records that a validator keeps: who said what to whom, and when. A long record takes several entries. */
+import { maxEntryLength } from "./bundle.ts";
+
+export const recordKinds = ["message", "act", "batch"] as const;
+
+export interface AuditRecord {
+  /**
+   * `message`: a consensus message as sent on the network (`Broadcast` in protocol/proto/validator/v1/peer.proto). `act`: an
+   * action of an administrator, the chain or the process, in JSON. `batch`: the payments of a batch (`batch.ts`).
+   */
+  readonly kind: (typeof recordKinds)[number];
+  /** `taken` from the party, `sent` to all members, or `done` by this validator. */
+  readonly direction: "taken" | "sent" | "done";
+  /** Time by this validator's clock, ms since the Unix epoch. */
+  readonly time: number;
+  /** Seat or peer id of the sender, or the caller; "" for the validator itself. */
+  readonly party: string;
+  readonly content: Uint8Array;
+}
+
+const directions = ["taken", "sent", "done"] as const;
+
+/** First byte of an entry: a whole record; the first, a middle or the last part of a long one; or a bundle's seal. */
+export const entryKind = { whole: 0, first: 1, middle: 2, last: 3, seal: 4 } as const;
+const headLength = 10;
+const mostParty = 255;
+
+/** Returns the record's entries: one, unless the record is long. */
+export function encodeRecord({ kind, direction, time, party, content }: AuditRecord): readonly Uint8Array[] {
+  const name = Buffer.from(party).subarray(0, mostParty);
+  const bytes = Buffer.allocUnsafe(headLength + name.length + content.length);
+  bytes[0] = entryKind.whole;
+  bytes[1] = recordKinds.indexOf(kind);
+  bytes[2] = directions.indexOf(direction);
+  bytes.writeUIntBE(time, 3, 6);
+  bytes[9] = name.length;
+  bytes.set(name, headLength);
+  bytes.set(content, headLength + name.length);
+  if (bytes.length <= maxEntryLength) return [bytes];
+  const entries: Uint8Array[] = [];
+  for (let at = 1; at < bytes.length; at += maxEntryLength - 1) {
+    const end = at + maxEntryLength - 1;
+    const part = at === 1 ? entryKind.first : end < bytes.length ? entryKind.middle : entryKind.last;
+    entries.push(Buffer.concat([Buffer.of(part), bytes.subarray(at, end)]));
+  }
+  return entries;
+}
+
+/** Decodes a record from its entries in order; undefined when they are no record. */
+export function decodeRecord(entries: readonly Uint8Array[]): AuditRecord | undefined {
+  const [first] = entries;
+  if (!first) return undefined;
+  const bytes =
+    entries.length === 1
+      ? Buffer.from(first.buffer, first.byteOffset, first.length)
+      : Buffer.concat([Buffer.of(entryKind.whole), ...entries.map((entry) => entry.subarray(1))]);
+  const kind = recordKinds[bytes[1] ?? -1];
+  const direction = directions[bytes[2] ?? -1];
+  const end = headLength + (bytes[9] ?? 0);
+  if (!kind || !direction || bytes.length < end) return undefined;
+  const party = bytes.toString("utf8", headLength, end);
+  return { kind, direction, time: bytes.readUIntBE(3, 6), party, content: bytes.subarray(end) };
+}
+
+/** Returns the time of the record that begins with this entry; 0 for any other entry. */
+export const timeOf = (entry: Uint8Array): number =>
+  (entry[0] ?? entryKind.seal) <= entryKind.first ? Buffer.from(entry.subarray(3, 9)).readUIntBE(0, 6) : 0;
+
+/** Looks at the message's first byte only. */
+export const isProposal = ({ kind, content }: Pick<AuditRecord, "kind" | "content">): boolean =>
+  kind === "message" && content[0] === 0x0a;
+
+/** An action: `act` names it, the other fields describe it. */
+export interface Act {
+  readonly act: string;
+  readonly [fact: string]: string | number | boolean;
+}
+
+/** Names who did an act: the caller, or for an order to the operator who gave it, and how the operator knows that. */
+export function doerOf(party: string, { by, source }: Act): string {
+  if (source === undefined) return party;
+  return `${by === "" ? "somebody" : by} (${source}), as ${party} says`;
+}
+
+export const actRecord = (time: number, party: string, act: Act): AuditRecord => ({
+  kind: "act",
+  direction: party === "" ? "done" : "taken",
+  time,
+  party,
+  content: Buffer.from(JSON.stringify(act)),
+});
+
+/** Returns undefined when the content is no act. */
+export function actOf({ content }: Pick<AuditRecord, "content">): Act | undefined {
+  try {
+    const value: unknown = JSON.parse(Buffer.from(content).toString());
+    return typeof value === "object" && value !== null && "act" in value ? (value as Act) : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,107 @@
+/** Trails for tests: files in memory, with keys of their own. */
+
+import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
+import { messageHeaderLength } from "../../codec/payment-message.ts";
+import { encodeBundle } from "../bundle.ts";
+import { type NoteSigner, verifierKey } from "../checkpoint.ts";
+import { type AuditRecord, actOf, actRecord, encodeRecord } from "../record.ts";
+import { nameOfKey } from "../seal.ts";
+import { append, encodeHead, newTrail, publish, type Trail, type TrailFile } from "../trail.ts";
+import { type Verdict, verifyTrail } from "../verify.ts";
+
+export const origin = "validator-swarm/test/seat-0";
+export const signer = ed25519Signer(new Uint8Array(32).fill(1));
+export const firstKey = new Uint8Array(32).fill(2);
+
+export type Files = Map<string, Uint8Array>;
+
+export const note = (n: number, length = 20): AuditRecord => ({
+  kind: "message",
+  direction: "taken",
+  time: 1_700_000_000_000 + n,
+  party: "seat-1",
+  content: Buffer.alloc(length, `record ${n} `),
+});
+
+/** Returns the record of a batch with one payment. Digest and UETR are hexadecimal. */
+export function batchRecord(time: number, digest: string, uetr: string): AuditRecord {
+  const parts = [Buffer.from(digest, "hex"), Buffer.alloc(messageHeaderLength), Buffer.from(uetr, "hex")];
+  const content = Buffer.concat(parts);
+  // The number of payments in the message.
+  content.writeUInt32LE(1, 32 + 88);
+  return { kind: "batch", direction: "done", time, party: "", content };
+}
+
+export interface Growing {
+  add(entries: readonly Uint8Array[]): void;
+  /** What a checkpoint would sign now. */
+  readonly head: { readonly size: number; readonly root: Uint8Array };
+  readonly trail: Trail;
+  /** Returns the files that each publication replaces. */
+  open(): readonly TrailFile[];
+}
+
+/** Begins a trail without a volume. `write` gets the files that never change. */
+export function growTrail(write: (file: TrailFile) => void, name = origin, by: NoteSigner = signer): Growing {
+  const verifier = Buffer.from(`${verifierKey(name, by.publicKey)}\n`);
+  let trail = newTrail(firstKey);
+  let given = 0;
+  write({ path: "first.key", bytes: firstKey });
+  write({ path: "verifier", bytes: verifier });
+  return {
+    add(entries) {
+      const grown = append(trail, encodeBundle(entries));
+      trail = grown.trail;
+      given += entries.length;
+      for (const file of grown.files) write(file);
+    },
+    get trail() {
+      return trail;
+    },
+    get head() {
+      return publish(trail, name, by);
+    },
+    open() {
+      const { open, checkpoint } = publish(trail, name, by);
+      const head = encodeHead({ trail, given, lowest: 0, bytes: 0 });
+      return [...open, { path: "checkpoint", bytes: checkpoint }, { path: "head", bytes: head }];
+    },
+  };
+}
+
+/** Returns the first record of a trail. */
+export const beginning = (name: string, by: NoteSigner): AuditRecord =>
+  actRecord(1, "", { act: "trail-began", verifier: verifierKey(name, by.publicKey), firstKey: nameOfKey(firstKey) });
+
+/** Returns a trail with these records, published at the end; `cuts` are the numbers of records added at once. */
+export function trailOf(
+  records: readonly AuditRecord[],
+  cuts: readonly number[] = [],
+  name = origin,
+  by: NoteSigner = signer,
+): { files: Files; trail: Trail } {
+  const files: Files = new Map();
+  const growing = growTrail(({ path, bytes }) => files.set(path, bytes), name, by);
+  const began = records[0]?.kind === "act" && actOf(records[0])?.act === "trail-began";
+  if (!began) growing.add(encodeRecord(beginning(name, by)));
+  const entries = records.flatMap(encodeRecord);
+  for (let at = 0, turn = 0; at < entries.length; turn++) {
+    const count = Math.max(1, cuts[turn % Math.max(1, cuts.length)] ?? entries.length);
+    growing.add(entries.slice(at, at + count));
+    at += count;
+  }
+  for (const { path, bytes } of growing.open()) files.set(path, bytes);
+  return { files, trail: growing.trail };
+}
+
+/** Returns the verdict of an auditor who has the trail's first key, or of somebody without it, and the records read. */
+export function check(files: Files, as: "auditor" | "anybody" = "auditor"): Verdict & { records: AuditRecord[] } {
+  const records: AuditRecord[] = [];
+  const verdict = verifyTrail({
+    files: { read: (path) => files.get(path) },
+    firstKey: as === "auditor" ? files.get("first.key") : undefined,
+    verifySignature: verifyEd25519,
+    visit: (record) => records.push(record),
+  });
+  return { ...verdict, records };
+}

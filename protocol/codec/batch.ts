@@ -1,0 +1,131 @@
+/** Batches of payment messages, addressed by content (docs/reference/formats.md). */
+import { utf8ToBytes } from "@noble/hashes/utils.js";
+import { atOnce } from "../../lib/async/cooperative-scheduler.ts";
+import { type Digest, digest } from "../consensus/types.ts";
+import { bytesEqual, concat, plain, toHex, viewOf } from "./bytes.ts";
+import { merkleRoot } from "./merkle.ts";
+import {
+  checkMessage,
+  maxMessagePayments,
+  messageHash,
+  messageHeaderLength,
+  type PaymentMessage,
+  parseMessage,
+  pureSha256,
+  type Sha256,
+  strideOf,
+} from "./payment-message.ts";
+import { type Decoded, decoded, refused } from "./result.ts";
+
+export const batchHeaderLength = 16;
+export const maxBatchBytes = 512 * 1024;
+/** Equal to the most payments in one message: 8,000 records alone take 512,000 bytes. */
+export const maxBatchPayments = maxMessagePayments;
+/** Most bytes of a batch's private payloads. With the batch they fit a frame of the network (`network/limits.ts`). */
+export const maxBatchPrivateBytes = 7 * 1024 * 1024;
+const magic = utf8ToBytes("VSB1");
+
+export interface Batch {
+  readonly digest: Digest;
+  readonly bytes: Uint8Array;
+  /** Index of the zone on the chain, 0 for none. Equal for all messages of the batch. */
+  readonly zone: number;
+  readonly payments: number;
+  /** Bytes of its messages' private payloads together, as the maker states them; absent in version 1 of the layout. */
+  readonly privateBytes?: number | undefined;
+  readonly messages: readonly PaymentMessage[];
+  /** messageHash of each message, 32 bytes. */
+  readonly hashes: readonly Uint8Array[];
+}
+
+/**
+ * Packs checked messages of one zone, whose hashes may be known. The caller must stay within `maxBatchBytes`.
+ * `privateBytes`: absent before protocol version 8, because earlier releases cannot read a batch that states them.
+ */
+export function buildBatch(
+  zone: number,
+  messages: readonly PaymentMessage[],
+  hashes: readonly Uint8Array[] = messages.map(({ bytes }) => messageHash(bytes)),
+  privateBytes?: number,
+): Batch {
+  const payments = messages.reduce((sum, message) => sum + message.header.count, 0);
+  const header = new Uint8Array(batchHeaderLength);
+  const view = viewOf(header);
+  header.set(magic, 0);
+  view.setUint16(4, privateBytes === undefined ? 1 : 2, true);
+  view.setUint16(6, zone, true);
+  view.setUint32(8, messages.length, true);
+  view.setUint32(12, privateBytes ?? payments, true);
+  const bytes = concat(header, ...messages.map((message) => message.bytes));
+  return { digest: digestOf(header, hashes, pureSha256), bytes, zone, payments, privateBytes, messages, hashes };
+}
+
+/** Checks a batch from a peer: every layout, root and count, but no signatures. */
+export function checkBatch(bytes: Uint8Array, hash: Sha256 = pureSha256): Decoded<Batch> {
+  return atOnce(checkBatchInSteps(bytes, hash));
+}
+
+/** Like `checkBatch`, but yields after each message. */
+export function checkBatchInSteps(bytes: Uint8Array, hash: Sha256): Generator<void, Decoded<Batch>> {
+  return readBatch(bytes, checkMessage, hash);
+}
+
+/** Reads a batch that was checked before it was stored here. */
+export function parseBatch(bytes: Uint8Array): Decoded<Batch> {
+  return atOnce(parseBatchInSteps(bytes, pureSha256));
+}
+
+/** Like `parseBatch`, but yields after each message. */
+export function parseBatchInSteps(bytes: Uint8Array, hash: Sha256): Generator<void, Decoded<Batch>> {
+  return readBatch(bytes, parseMessage, hash);
+}
+
+function* readBatch(
+  source: Uint8Array,
+  read: (message: Uint8Array) => Decoded<PaymentMessage>,
+  hash: Sha256,
+): Generator<void, Decoded<Batch>> {
+  const bytes = plain(source);
+  if (bytes.length > maxBatchBytes) return refused("batch: too large", "too-large");
+  if (bytes.length < batchHeaderLength) return refused("batch: too short");
+  const view = viewOf(bytes);
+  const version = view.getUint16(4, true);
+  if (!bytesEqual(bytes.subarray(0, 4), magic) || (version !== 1 && version !== 2))
+    return refused("batch: magic or version");
+  const [zone, count, last] = [view.getUint16(6, true), view.getUint32(8, true), view.getUint32(12, true)];
+  const privateBytes = version === 2 ? last : undefined;
+  if (privateBytes !== undefined && privateBytes > maxBatchPrivateBytes)
+    return refused("batch: too many private bytes", "too-large");
+  const messages: PaymentMessage[] = [];
+  const hashes: Uint8Array[] = [];
+  let at = batchHeaderLength;
+  let payments = 0;
+  while (at < bytes.length) {
+    if (messages.length === count || bytes.length - at < messageHeaderLength)
+      return refused("batch: more than its messages");
+    const size = messageHeaderLength + view.getUint32(at + 88, true) * strideOf(view.getUint16(at + 6, true));
+    const message = read(bytes.subarray(at, at + size));
+    if (message.kind === "refused") return message;
+    if (message.value.header.zone !== zone) return refused("batch: a message of another zone");
+    messages.push(message.value);
+    hashes.push(messageHash(message.value.bytes, hash));
+    payments += message.value.header.count;
+    at += size;
+    yield;
+  }
+  const isWhole = messages.length === count && (version === 2 || payments === last);
+  if (count === 0 || !isWhole || payments > maxBatchPayments) return refused("batch: counts do not add up");
+  return decoded({
+    digest: digestOf(bytes.subarray(0, batchHeaderLength), hashes, hash),
+    bytes,
+    zone,
+    payments,
+    privateBytes,
+    messages,
+    hashes,
+  });
+}
+
+function digestOf(header: Uint8Array, hashes: readonly Uint8Array[], hash: Sha256): Digest {
+  return digest(toHex(hash(header, merkleRoot(concat(...hashes)))));
+}

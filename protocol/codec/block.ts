@@ -1,0 +1,213 @@
+/** Blocks: the fixed header that is hashed and signed, and the body it commits to (docs/reference/formats.md). */
+import { sha256 } from "@noble/hashes/sha2.js";
+import { utf8ToBytes } from "@noble/hashes/utils.js";
+import type {
+  BatchReference,
+  Block,
+  Body,
+  CoverageChange,
+  Digest,
+  GovernanceTransaction,
+  Header,
+} from "../consensus/types.ts";
+import { digest, epoch, height, seatIndex, view, zeroDigest } from "../consensus/types.ts";
+import { bytesEqual, isZero, type Reader, reader, toHex, type Writer, writer } from "./bytes.ts";
+import { readRegionCertificate, writeCertificate } from "./certificate.ts";
+import { type Decoded, decoded, refused } from "./result.ts";
+
+export const headerLength = 392;
+const revealLength = 96;
+/** Most bytes of a body, which keeps a block far below a gossip message's limit. */
+export const maxBodyLength = 192 * 1024;
+const version = 1;
+const headerMagic = utf8ToBytes("VSH1");
+const bodyMagic = utf8ToBytes("VSD1");
+const utf8 = new TextDecoder();
+const maxBatches = 1_024;
+const maxGovernance = 64;
+/** Most bytes of one governance transaction. */
+export const maxGovernanceBytes = 64 * 1024;
+const maxCoverage = 16;
+/** Most bytes of a zone's or region's name. */
+export const maxName = 64;
+
+export function encodeHeader(header: Header): Uint8Array {
+  const out = writer(headerLength);
+  out.bytes(headerMagic);
+  out.u16(version);
+  out.u16((header.closing ? 1 : 0) | (header.reveal ? 2 : 0) | (header.trail ? 4 : 0));
+  out.digest(header.chainId);
+  out.u64(header.epoch);
+  out.u64(header.view);
+  out.u64(header.height);
+  out.u64(header.parentView);
+  out.digest(header.parent);
+  out.u64(header.time);
+  out.u64(header.proposer);
+  out.u64(header.rootHeight);
+  out.digest(header.root);
+  out.digest(header.bodyHash);
+  out.bytes(header.reveal ?? new Uint8Array(revealLength));
+  out.u64(header.trail?.trail ?? 0);
+  out.u64(header.trail?.size ?? 0);
+  out.digest(header.trail?.root ?? zeroDigest);
+  out.zeros(headerLength - 336);
+  return out.finish();
+}
+
+export function decodeHeader(bytes: Uint8Array): Decoded<Header> {
+  const input = reader(bytes);
+  if (!readMagic(input, headerMagic)) return refused("header: magic or version");
+  const flags = input.u16();
+  const fields = {
+    chainId: input.digest(),
+    epoch: epoch(input.u64()),
+    view: view(input.u64()),
+    height: height(input.u64()),
+    parentView: view(input.u64()),
+    parent: input.digest(),
+    time: input.u64(),
+    proposer: seatIndex(input.u64()),
+    closing: (flags & 1) !== 0,
+    rootHeight: height(input.u64()),
+    root: input.digest(),
+    bodyHash: input.digest(),
+  };
+  const reveal = input.bytes(revealLength);
+  const trail = { trail: input.u64(), size: input.u64(), root: input.digest() };
+  input.zeros(headerLength - 336);
+  if (input.failed || input.left > 0) return refused("header: not its layout");
+  const [hasReveal, hasTrail] = [(flags & 2) !== 0, (flags & 4) !== 0];
+  const isTrailZero = trail.trail === 0 && trail.size === 0 && trail.root === zeroDigest;
+  // Every other field has only one spelling.
+  if (flags > 7 || (!hasReveal && !isZero(reveal)) || (!hasTrail && !isTrailZero))
+    return refused("header: another spelling", "not-canonical");
+  return decoded({ ...fields, reveal: hasReveal ? reveal.slice() : undefined, ...(hasTrail ? { trail } : {}) });
+}
+
+export function encodeBody(body: Body): Uint8Array {
+  const out = writer(32 + 64 * body.batches.length);
+  out.bytes(bodyMagic);
+  out.u16(version);
+  out.u16(0);
+  out.u32(body.batches.length);
+  out.u32(body.governance.length);
+  out.u32(body.coverage.length);
+  for (const batch of body.batches) {
+    out.digest(batch.digest);
+    out.u32(batch.payments);
+    out.u32(batch.bytes);
+    writeName(out, batch.zone);
+  }
+  for (const { bytes, closesEpoch } of body.governance) {
+    out.u8(closesEpoch ? 1 : 0);
+    out.u32(bytes.length);
+    out.bytes(bytes);
+  }
+  for (const change of body.coverage) {
+    out.u8(change.kind === "degrade-region" ? 1 : 2);
+    writeName(out, change.region);
+    writeCertificate(out, change.certificate);
+  }
+  return out.finish();
+}
+
+export function decodeBody(bytes: Uint8Array): Decoded<Body> {
+  if (bytes.length > maxBodyLength) return refused("body: too large", "too-large");
+  const input = reader(bytes);
+  if (!readMagic(input, bodyMagic)) return refused("body: magic or version");
+  input.zeros(2);
+  const [batches, governance, coverage] = [input.u32(), input.u32(), input.u32()];
+  if (batches > maxBatches || governance > maxGovernance || coverage > maxCoverage)
+    return refused("body: too many entries", "too-large");
+  const body: Body = {
+    batches: times(batches, () => readBatch(input)),
+    governance: times(governance, () => readGovernance(input)),
+    coverage: times(coverage, () => readCoverage(input)),
+  };
+  if (input.failed || input.left > 0 || body.coverage.length !== coverage) return refused("body: not its layout");
+  return bytesEqual(encodeBody(body), bytes) ? decoded(body) : refused("body: another spelling", "not-canonical");
+}
+
+/** Reads up to `count` entries, and stops at the first undefined one. */
+function times<T>(count: number, read: () => T | undefined): readonly T[] {
+  const values: T[] = [];
+  for (let i = 0; i < count; i++) {
+    const value = read();
+    if (value === undefined) break;
+    values.push(value);
+  }
+  return values;
+}
+
+function readBatch(input: Reader): BatchReference | undefined {
+  const batch = { digest: input.digest(), payments: input.u32(), bytes: input.u32(), zone: readName(input) };
+  return input.failed ? undefined : batch;
+}
+
+function readGovernance(input: Reader): GovernanceTransaction | undefined {
+  const closesEpoch = input.u8() === 1;
+  const length = input.u32();
+  if (length > maxGovernanceBytes) return undefined;
+  const bytes = input.bytes(length).slice();
+  return input.failed ? undefined : { closesEpoch, bytes };
+}
+
+function readCoverage(input: Reader): CoverageChange | undefined {
+  const kind = input.u8() === 1 ? "degrade-region" : "restore-region";
+  const region = readName(input);
+  const certificate = readRegionCertificate(input);
+  return certificate && { kind, region, certificate };
+}
+
+function writeName(out: Writer, name: string): void {
+  const bytes = utf8ToBytes(name);
+  out.u16(bytes.length);
+  out.bytes(bytes);
+}
+
+function readName(input: Reader): string {
+  const length = input.u16();
+  return length > maxName ? "" : utf8.decode(input.bytes(length));
+}
+
+function readMagic(input: Reader, magic: Uint8Array): boolean {
+  return bytesEqual(input.bytes(4), magic) && input.u16() === version;
+}
+
+export function blockHash(header: Header): Digest {
+  return digest(toHex(sha256(encodeHeader(header))));
+}
+
+function bodyHash(body: Body): Digest {
+  return digest(toHex(sha256(encodeBody(body))));
+}
+
+/** Adds the body's hash and the reveal to a header, and computes the block's hash. */
+export function sealBlock(
+  header: Omit<Header, "bodyHash" | "reveal">,
+  body: Body,
+  reveal: Uint8Array | undefined,
+): Block {
+  const whole: Header = { ...header, bodyHash: bodyHash(body), reveal };
+  return { hash: blockHash(whole), header: whole, body };
+}
+
+export interface BlockBytes {
+  readonly header: Uint8Array;
+  readonly body: Uint8Array;
+}
+
+export function encodeBlock(block: Block): BlockBytes {
+  return { header: encodeHeader(block.header), body: encodeBody(block.body) };
+}
+
+/** Decodes both parts. Refused if the header does not commit to the body. */
+export function decodeBlock({ header, body }: BlockBytes): Decoded<Block> {
+  const head = decodeHeader(header);
+  if (head.kind === "refused") return head;
+  const content = decodeBody(body);
+  if (content.kind === "refused") return content;
+  if (digest(toHex(sha256(body))) !== head.value.bodyHash) return refused("block: the header commits to another body");
+  return decoded({ hash: digest(toHex(sha256(header))), header: head.value, body: content.value });
+}

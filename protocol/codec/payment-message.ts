@@ -1,0 +1,267 @@
+/**
+ * Payment messages: a signed header and fixed-width records, which are read in place (docs/reference/formats.md). Nothing here
+ * allocates memory for each payment.
+ */
+import { sha256 } from "@noble/hashes/sha2.js";
+import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import type { Digest } from "../consensus/types.ts";
+import { bytesEqual, concat, plain, readU64, viewOf, writeU64 } from "./bytes.ts";
+import { domain } from "./certificate.ts";
+import { chunksRoot, hashChunks, hashRows, merkleRoot } from "./merkle.ts";
+import { type Decoded, decoded, refused } from "./result.ts";
+
+export const messageHeaderLength = 224;
+export const recordLength = 64;
+export const maxMessagePayments = 8_000;
+/** Customer credit transfers (pacs.008) of one institution, which signed them. */
+export const creditTransfer = 1;
+/** Messages with one payment each, of many institutions, signed by their common delegate (`sheet.ts`). */
+export const creditSheet = 2;
+/** Length of a sheet's row in bytes: the payment's record and the other fields of its message. */
+export const rowLength = 128;
+/** Most rows of a sheet, which then has as many bytes as the longest message. */
+export const maxSheetRows = 4_000;
+/** Value in a sheet's header in place of an institution. */
+export const ofMany = 0xffff_ffff;
+/** Flag for executing all payments of the message or none. */
+const atomicFlag = 1;
+const signedLength = 160;
+const magic = utf8ToBytes("VSM1");
+const signedDomain = domain("payment-message");
+
+/** Returns the sha256 of concatenated parts. Callers outside the cores may pass a native one, which is faster. */
+export type Sha256 = (...parts: readonly Uint8Array[]) => Uint8Array;
+export const pureSha256: Sha256 = (...parts) => sha256(parts.length === 1 ? parts[0]! : concat(...parts));
+
+/** Header fields of a message. Byte fields are views into the message. */
+export interface MessageHeader {
+  readonly kind: number;
+  readonly institution: number;
+  readonly zone: number;
+  readonly atomic: boolean;
+  readonly messageKey: Uint8Array;
+  readonly chainId: Uint8Array;
+  /** Milliseconds since the Unix epoch. In a sheet this is the time of signing. */
+  readonly expiry: number;
+  readonly count: number;
+  readonly recordsRoot: Uint8Array;
+  readonly privateRoot: Uint8Array;
+  readonly signature: Uint8Array;
+}
+
+/** A payment message as a view of its bytes, whose layout was checked. */
+export interface PaymentMessage {
+  readonly bytes: Uint8Array;
+  readonly header: MessageHeader;
+  /** The records, 64 bytes each, or a sheet's rows, 128 bytes each, as a view into the message. */
+  readonly records: Uint8Array;
+  /** Names of a sheet's rows, 32 bytes each, if checking the message has computed them (`namesOf`). */
+  readonly names?: Uint8Array;
+}
+
+/** Returns the id that is unique within the message's institution. A sheet has its hash; its rows have their own. */
+export const idOf = ({ kind, messageKey }: MessageHeader, hash: Uint8Array): Uint8Array =>
+  kind === creditSheet ? hash : messageKey;
+
+/** Returns the number of bytes for one payment in `records`. */
+export const strideOf = (kind: number): number => (kind === creditSheet ? rowLength : recordLength);
+
+/** Returns a leaf for each payment: the hash of its record, or the name of its row. */
+export function recordLeaves(kind: number, records: Uint8Array): Uint8Array {
+  return kind === creditSheet ? hashRows(records) : hashChunks(records);
+}
+
+/** Returns the names of a sheet's rows, 32 bytes each. */
+export const namesOf = ({ names, records }: Pick<PaymentMessage, "names" | "records">): Uint8Array =>
+  names ?? recordLeaves(creditSheet, records);
+
+/** One payment as a value, for gateways, tools and tests. Execution reads the bytes in place. */
+export interface PaymentRecord {
+  /** 16 bytes. */
+  readonly uetr: Uint8Array;
+  readonly debtor: number;
+  readonly creditor: number;
+  /** Minor units, a positive safe integer. */
+  readonly amount: number;
+  /** ISO 4217 numeric code. */
+  readonly currency: number;
+  readonly purpose: number;
+  /** Date as yyyymmdd. */
+  readonly valueDate: number;
+  /** 24 bytes. */
+  readonly commitment: Uint8Array;
+}
+
+/** Offsets inside a record. */
+export const recordOffset = {
+  uetr: 0,
+  debtor: 16,
+  creditor: 20,
+  amount: 24,
+  currency: 32,
+  purpose: 34,
+  valueDate: 36,
+  commitment: 40,
+} as const;
+
+export function writeRecord(target: Uint8Array, index: number, record: PaymentRecord): void {
+  const start = index * recordLength;
+  const view = viewOf(target);
+  target.set(record.uetr, start + recordOffset.uetr);
+  view.setUint32(start + recordOffset.debtor, record.debtor, true);
+  view.setUint32(start + recordOffset.creditor, record.creditor, true);
+  writeU64(view, start + recordOffset.amount, record.amount);
+  view.setUint16(start + recordOffset.currency, record.currency, true);
+  view.setUint16(start + recordOffset.purpose, record.purpose, true);
+  view.setUint32(start + recordOffset.valueDate, record.valueDate, true);
+  target.set(record.commitment.subarray(0, 24), start + recordOffset.commitment);
+}
+
+export function readRecord(records: Uint8Array, index: number): PaymentRecord {
+  const start = index * recordLength;
+  const view = viewOf(records);
+  return {
+    uetr: records.slice(start, start + 16),
+    debtor: view.getUint32(start + recordOffset.debtor, true),
+    creditor: view.getUint32(start + recordOffset.creditor, true),
+    amount: readU64(view, start + recordOffset.amount) ?? 0,
+    currency: view.getUint16(start + recordOffset.currency, true),
+    purpose: view.getUint16(start + recordOffset.purpose, true),
+    valueDate: view.getUint32(start + recordOffset.valueDate, true),
+    commitment: records.slice(start + recordOffset.commitment, start + recordLength),
+  };
+}
+
+/** Header fields for `buildMessage`. */
+export interface MessageFields {
+  readonly kind: number;
+  readonly institution: number;
+  readonly zone: number;
+  readonly atomic: boolean;
+  readonly messageKey: Uint8Array;
+  readonly chainId: Digest;
+  readonly expiry: number;
+  /** 32 bytes; zeros if there is no private payload. */
+  readonly privateRoot: Uint8Array;
+}
+
+/** Builds a message from its fields and its records or rows. `sign` gets the 32 bytes to sign. */
+export function buildMessage(
+  fields: MessageFields,
+  records: Uint8Array,
+  sign: (bytes: Uint8Array) => Uint8Array,
+): Uint8Array {
+  const bytes = buildUnsigned(fields, records);
+  setSignature(bytes, sign(messageSignedBytes(bytes)));
+  return bytes;
+}
+
+/** Builds the message with zeros in place of its signature. */
+export function buildUnsigned(fields: MessageFields, records: Uint8Array): Uint8Array {
+  const bytes = new Uint8Array(messageHeaderLength + records.length);
+  const view = viewOf(bytes);
+  bytes.set(magic, 0);
+  view.setUint16(4, 1, true);
+  view.setUint16(6, fields.kind, true);
+  view.setUint32(8, fields.institution, true);
+  view.setUint16(12, fields.zone, true);
+  view.setUint16(14, fields.atomic ? atomicFlag : 0, true);
+  bytes.set(fields.messageKey, 16);
+  bytes.set(hexToBytes(fields.chainId), 48);
+  writeU64(view, 80, fields.expiry);
+  view.setUint32(88, records.length / strideOf(fields.kind), true);
+  bytes.set(merkleRoot(recordLeaves(fields.kind, records)), 96);
+  bytes.set(fields.privateRoot, 128);
+  bytes.set(records, messageHeaderLength);
+  return bytes;
+}
+
+/** Writes the institution's signature over `messageSignedBytes`, 64 bytes, into the message. */
+export function setSignature(message: Uint8Array, signature: Uint8Array): void {
+  message.set(signature, signedLength);
+}
+
+/** Returns the 32 bytes that the institution signs. */
+export function messageSignedBytes(message: Uint8Array, hash: Sha256 = pureSha256): Uint8Array {
+  return hash(signedDomain, message.subarray(0, signedLength));
+}
+
+/**
+ * Returns the message's hash: sha256 of its header, which commits to the records. It is copied, because a native hash
+ * may be a view of memory that it shares with others, and this one is kept for long.
+ */
+export function messageHash(message: Uint8Array, hash: Sha256 = pureSha256): Uint8Array {
+  return new Uint8Array(hash(message.subarray(0, messageHeaderLength)));
+}
+
+/** Returns `sha256(MsgId)`, or that of `MsgId#n` for part n ≥ 2 of a split file. */
+export function messageKey(messageId: string, part = 1): Uint8Array {
+  return sha256(utf8ToBytes(part === 1 ? messageId : `${messageId}#${part}`));
+}
+
+/** Checks layout, reserved fields and the records' root, but not the signature. Reads in place. */
+export function checkMessage(bytes: Uint8Array): Decoded<PaymentMessage> {
+  const parsed = parseMessage(bytes);
+  if (parsed.kind === "refused") return parsed;
+  const { header, records } = parsed.value;
+  const names = header.kind === creditSheet ? recordLeaves(creditSheet, records) : undefined;
+  const root = names ? merkleRoot(names) : chunksRoot(records);
+  if (!bytesEqual(root, header.recordsRoot)) return refused("message: recordsRoot is not its records'");
+  if (!names) return parsed;
+  return hasReservedBits(records)
+    ? refused("message: reserved bits set in a row", "not-canonical")
+    : decoded({ ...parsed.value, names });
+}
+
+/** Returns whether any reserved byte of a row is set: 100 to 103, and from 112 on. */
+function hasReservedBits(rows: Uint8Array): boolean {
+  const view = viewOf(rows);
+  for (let at = 0; at < rows.length; at += rowLength)
+    for (const word of [100, 112, 116, 120, 124]) if (view.getUint32(at + word, true) !== 0) return true;
+  return false;
+}
+
+/** Reads a message inside a stored batch, whose records were checked before. */
+export function parseMessage(source: Uint8Array): Decoded<PaymentMessage> {
+  const bytes = plain(source);
+  const header = parseHeader(bytes, bytes.length);
+  if (header.kind === "refused") return header;
+  return decoded({ bytes, header: header.value, records: bytes.subarray(messageHeaderLength) });
+}
+
+/** Reads the header from the first bytes of a message of `length` bytes, with the checks of `parseMessage`. */
+export function parseHeader(bytes: Uint8Array, length: number): Decoded<MessageHeader> {
+  if (bytes.length < messageHeaderLength || length < messageHeaderLength + recordLength)
+    return refused("message: too short");
+  const view = viewOf(bytes);
+  if (!bytesEqual(bytes.subarray(0, 4), magic) || view.getUint16(4, true) !== 1)
+    return refused("message: magic or version");
+  const kind = view.getUint16(6, true);
+  if (kind !== creditTransfer && kind !== creditSheet) return refused("message: unknown kind");
+  const count = view.getUint32(88, true);
+  if (count === 0 || count > (kind === creditSheet ? maxSheetRows : maxMessagePayments))
+    return refused("message: count of payments out of bounds", "too-large");
+  if (length !== messageHeaderLength + count * strideOf(kind)) return refused("message: length is not its count's");
+  const flags = view.getUint16(14, true);
+  if (flags & ~atomicFlag || view.getUint32(92, true) !== 0)
+    return refused("message: reserved bits set", "not-canonical");
+  const expiry = readU64(view, 80);
+  if (expiry === undefined) return refused("message: expiry out of bounds");
+  // The rows of a sheet name their institutions themselves.
+  if (kind === creditSheet && (view.getUint32(8, true) !== ofMany || flags !== 0))
+    return refused("message: a sheet's header names an institution or flags", "not-canonical");
+  const header: MessageHeader = {
+    kind,
+    institution: view.getUint32(8, true),
+    zone: view.getUint16(12, true),
+    atomic: flags === atomicFlag,
+    messageKey: bytes.subarray(16, 48),
+    chainId: bytes.subarray(48, 80),
+    expiry,
+    count,
+    recordsRoot: bytes.subarray(96, 128),
+    privateRoot: bytes.subarray(128, 160),
+    signature: bytes.subarray(160, 224),
+  };
+  return decoded(header);
+}

@@ -1,0 +1,143 @@
+/**
+ * Every protocol parameter in one table. `docs/reference/parameters.md` is generated from it, and genesis takes its defaults from
+ * it.
+ */
+import type { Parameters } from "./types.ts";
+
+/**
+ * `local`: validators may differ. `rolling`: validators may differ while the value is being changed. `governed`: chain
+ * state, equal on all validators.
+ */
+export type ParameterScope = "local" | "rolling" | "governed";
+
+export interface ParameterRow {
+  readonly name: keyof Parameters;
+  /** Inclusive bounds of a number, or the allowed words. */
+  readonly range: readonly [number, number] | readonly string[];
+  readonly unit: "ms" | "blocks" | "views" | "batches" | "reveals" | "";
+  readonly scope: ParameterScope;
+  readonly help: string;
+}
+
+export const parameterTable: readonly ParameterRow[] = [
+  {
+    name: "timeoutPolicy",
+    range: ["ema", "jacobson", "learned"],
+    unit: "",
+    scope: "local",
+    help: "How a view's timeout adapts to measured round trips and view durations.",
+  },
+  { name: "minTimeout", range: [10, 60_000], unit: "ms", scope: "local", help: "Shortest timeout of a view." },
+  {
+    name: "maxTimeout",
+    range: [100, 600_000],
+    unit: "ms",
+    scope: "local",
+    help: "Longest timeout of a view, which doubles while no block becomes final.",
+  },
+  {
+    name: "idleInterval",
+    range: [50, 60_000],
+    unit: "ms",
+    scope: "rolling",
+    help: "How long an idle leader waits before it proposes an empty block.",
+  },
+  {
+    name: "settleInterval",
+    range: [10, 60_000],
+    unit: "ms",
+    scope: "rolling",
+    help: "How long an idle leader waits while a final block is not settled yet.",
+  },
+  {
+    name: "maxClockDrift",
+    range: [100, 60_000],
+    unit: "ms",
+    scope: "governed",
+    help: "How far a proposal's time may be ahead of a validator's clock.",
+  },
+  { name: "maxBlockBatches", range: [1, 320], unit: "batches", scope: "governed", help: "Most batches in one block." },
+  {
+    name: "hintTimeout",
+    range: [1, 10_000],
+    unit: "ms",
+    scope: "local",
+    help: "How long a leader waits for F + 1 power to report a batch of up to 64 KiB before it proposes the batch anyway; members that lack it then fetch it.",
+  },
+  {
+    name: "maxExecutionLag",
+    range: [1, 10_000],
+    unit: "blocks",
+    scope: "governed",
+    help: "Most blocks by which the state root in a block may lag behind. Beyond it, blocks carry no payments.",
+  },
+  {
+    name: "silentViews",
+    range: [1, 1_000],
+    unit: "views",
+    scope: "local",
+    help: "Members skip a leader at once if it has signed nothing for more than this many views, and for one timeout.",
+  },
+  {
+    name: "suspectBlocks",
+    range: [1, 10_000],
+    unit: "blocks",
+    scope: "governed",
+    help: "A region is suspected to be down when it is missing from this many finalizations, over at least `suspectAfter`, since one had every region.",
+  },
+  {
+    name: "suspectAfter",
+    range: [0, 3_600_000],
+    unit: "ms",
+    scope: "governed",
+    help: "Shortest time without a region's signature after which it is suspected.",
+  },
+  {
+    name: "epochBlocks",
+    range: [2, 100_000_000],
+    unit: "blocks",
+    scope: "governed",
+    help: "Most blocks in one epoch.",
+  },
+  {
+    name: "checkpointInterval",
+    range: [2, 1_000_000],
+    unit: "blocks",
+    scope: "governed",
+    help: "Blocks between checkpoints.",
+  },
+  {
+    name: "revealInterval",
+    range: [1, 10_000],
+    unit: "views",
+    scope: "governed",
+    help: "In every view divisible by this number, the leader's block contributes to the random beacon that draws leaders.",
+  },
+  {
+    name: "minReveals",
+    range: [1, 10_000],
+    unit: "reveals",
+    scope: "governed",
+    help: "Fewest contributions that make a new beacon. With fewer, the next beacon is a hash of the previous one.",
+  },
+];
+
+/** Values for genesis files that leave parameters out. */
+export const defaultParameters: Parameters = {
+  timeoutPolicy: "jacobson",
+  minTimeout: 150,
+  maxTimeout: 10_000,
+  idleInterval: 1_000,
+  settleInterval: 200,
+  maxClockDrift: 5_000,
+  maxBlockBatches: 256,
+  hintTimeout: 50,
+  maxExecutionLag: 64,
+  silentViews: 3,
+  suspectBlocks: 8,
+  suspectAfter: 1_500,
+  epochBlocks: 100_000,
+  checkpointInterval: 1_000,
+  revealInterval: 32,
+  minReveals: 4,
+};

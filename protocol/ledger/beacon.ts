@@ -1,0 +1,69 @@
+/** The beacon from which leaders are drawn (internals/consensus.md, Leaders). Leaders' reveals seed later epochs' beacons. */
+import { sha256 } from "@noble/hashes/sha2.js";
+import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import { concat, toHex } from "../codec/bytes.ts";
+import type { Digest, Header } from "../consensus/types.ts";
+import { digest } from "../consensus/types.ts";
+
+export interface BeaconState {
+  /** The beacon in force. `next` follows it. */
+  readonly current: Digest;
+  readonly next: Digest;
+  /** Hash over the reveals since `current` came into force, in block order. */
+  readonly mixed: Digest;
+  readonly reveals: number;
+  /**
+   * Number of views in earlier epochs whose leaders `current` drew. Absent before protocol version 2, where each epoch
+   * has its own beacon.
+   */
+  readonly drawn?: number | undefined;
+}
+
+export function firstBeacon(chainId: Digest): BeaconState {
+  const first = hashOf(chainId);
+  return { current: first, next: hashOf(first), mixed: first, reveals: 0 };
+}
+
+function hashOf(...parts: readonly Digest[]): Digest {
+  const bytes = parts.map((part) => hexToBytes(part));
+  return digest(toHex(sha256(concat(utf8ToBytes("validator-swarm/v1/beacon"), ...bytes))));
+}
+
+/** `mix` adds a block's reveal to the beacon. `turn` returns the beacon after an epoch's closing block. */
+export interface BeaconRules {
+  readonly mix: (beacon: BeaconState, header: Header) => BeaconState;
+  readonly turn: (beacon: BeaconState, closing: Header, minReveals: number) => BeaconState;
+}
+
+/** Each epoch has its own beacon. An epoch's reveals seed the beacon of the epoch after the next. */
+export const beaconOfEpoch: BeaconRules = {
+  mix(beacon, { reveal }) {
+    if (!reveal) return beacon;
+    const mixed = digest(toHex(sha256(concat(hexToBytes(beacon.mixed), reveal))));
+    return { ...beacon, mixed, reveals: beacon.reveals + 1 };
+  },
+  turn({ next, mixed, reveals }, _, minReveals) {
+    const after = reveals >= minReveals ? hashOf(next, mixed) : hashOf(next);
+    return { current: next, next: after, mixed: after, reveals: 0 };
+  },
+};
+
+/**
+ * Least number of views for one beacon. Otherwise a member that can end epochs could choose again and again between its
+ * remaining turns in this epoch and its first ones in the next. Once in this many views the choice gains it less than a
+ * hundredth of them.
+ */
+export const leastDraws = 4_096;
+
+/**
+ * A beacon serves several epochs if they end early, continuing its draws. Only reveals of the first `leastDraws` views
+ * count, so ending an epoch does not influence which reveals are used.
+ */
+export const beaconOfViews: BeaconRules = {
+  mix: (beacon, header) =>
+    (beacon.drawn ?? 0) + header.view > leastDraws ? beacon : beaconOfEpoch.mix(beacon, header),
+  turn(beacon, closing, minReveals) {
+    const drawn = (beacon.drawn ?? 0) + closing.view;
+    return drawn < leastDraws ? { ...beacon, drawn } : { ...beaconOfEpoch.turn(beacon, closing, minReveals), drawn: 0 };
+  },
+};

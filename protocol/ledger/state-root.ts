@@ -1,0 +1,148 @@
+/**
+ * Computes the state root: one Merkle root over eight components, so that a proof can show one without the others
+ * (docs/internals/state-root.md).
+ */
+import { sha256 } from "@noble/hashes/sha2.js";
+import { utf8ToBytes } from "@noble/hashes/utils.js";
+import { concat, reader, toHex, writer } from "../codec/bytes.ts";
+import { type MerkleTree, merklePath, merkleTree, mixedRoot, provesLeaf, treeRoot } from "../codec/merkle.ts";
+import type { Anchor, CoverageState, Digest } from "../consensus/types.ts";
+import { digest, zeroDigest } from "../consensus/types.ts";
+import type { ChainState, ValidatorSet } from "./chain-state.ts";
+import { canonicalJson } from "./genesis.ts";
+
+/** The components in order. */
+const components = [
+  "position",
+  "accounts",
+  "history",
+  "institutions",
+  "validators",
+  "governance",
+  "coverage",
+  "beacon",
+] as const;
+export type Component = (typeof components)[number];
+
+/** Position of the state on the chain. */
+export interface Position {
+  readonly height: number;
+  /** Time of the newest executed block, ms. */
+  readonly time: number;
+  /** Times of some heights, from which the window decides what may be forgotten. */
+  readonly times: readonly { readonly height: number; readonly time: number }[];
+  /** Anchor of the current epoch. At the anchor's own height its root is not known yet and counts as zero. */
+  readonly anchor: Anchor;
+}
+
+const cached = new WeakMap<object, Uint8Array>();
+
+/** Returns an object's hash, computed once: large parts change rarely, and are replaced and never mutated. */
+function hashOf(value: object): Uint8Array {
+  const known = cached.get(value);
+  if (known) return known;
+  const made = sha256(utf8ToBytes(canonicalJson(value)));
+  cached.set(value, made);
+  return made;
+}
+
+/** The regions that settlement waits for, and the names of zones: position i holds the zone of index i + 1. */
+export interface ProvenCoverage {
+  readonly coverage: CoverageState;
+  readonly zones: readonly string[];
+}
+
+export function coverageLeaf(proven: ProvenCoverage): Uint8Array {
+  return sha256(encodeCoverage(proven));
+}
+
+/** Encodes modeSeq u64, then two lists, degraded regions and zones: count u16, then length u16 and UTF-8 of each. */
+export function encodeCoverage({ coverage, zones }: ProvenCoverage): Uint8Array {
+  const out = writer();
+  out.u64(coverage.modeSeq);
+  for (const names of [coverage.degraded, zones]) {
+    out.u16(names.length);
+    for (const name of names) {
+      const bytes = utf8ToBytes(name);
+      out.u16(bytes.length);
+      out.bytes(bytes);
+    }
+  }
+  return out.finish();
+}
+
+/**
+ * Decodes the bytes of `encodeCoverage`; undefined if they are none. Other encodings of the same value may pass, so
+ * callers encode the result again and compare.
+ */
+export function decodeCoverage(bytes: Uint8Array): ProvenCoverage | undefined {
+  const input = reader(bytes);
+  const modeSeq = input.u64();
+  const names = (): readonly string[] => {
+    const count = input.u16();
+    const list: string[] = [];
+    for (let i = 0; i < count && !input.failed; i++) list.push(new TextDecoder().decode(input.bytes(input.u16())));
+    return list;
+  };
+  const [degraded, zones] = [names(), names()];
+  return input.failed || input.left > 0 ? undefined : { coverage: { modeSeq, degraded }, zones };
+}
+
+/**
+ * Returns the leaf over height u64, time u64, expiryWindow u64, chainId 32, settled payments u64, sha256 of issued 32,
+ * of times 32, anchor: hash 32, height u64, time u64, rootHeight u64, root 32.
+ */
+function positionLeaf(state: ChainState, { height, time, times, anchor }: Position): Uint8Array {
+  const out = writer(256);
+  out.u64(height);
+  out.u64(time);
+  out.u64(state.expiryWindow);
+  out.digest(state.chainId);
+  out.u64(state.settledPayments);
+  out.bytes(hashOf(state.issued));
+  out.bytes(hashOf(times));
+  out.digest(anchor.hash);
+  out.u64(anchor.height);
+  out.u64(anchor.time);
+  out.u64(anchor.rootHeight);
+  out.digest(anchor.height === height ? zeroDigest : anchor.root);
+  return sha256(out.finish());
+}
+
+/** Returns the validator set in the bytes to which its component commits: canonical JSON. */
+export function encodeSet(set: ValidatorSet): Uint8Array {
+  return utf8ToBytes(canonicalJson(set));
+}
+
+export function stateTree(
+  state: ChainState,
+  position: Position,
+  accountsRoot: Uint8Array,
+  historyRoot: Uint8Array,
+): MerkleTree {
+  const leaves: Record<Component, Uint8Array> = {
+    position: positionLeaf(state, position),
+    accounts: accountsRoot,
+    history: historyRoot,
+    institutions: hashOf(state.institutions),
+    validators: hashOf(state.set),
+    governance: hashOf(state.governance),
+    coverage: coverageLeaf(state),
+    beacon: hashOf(state.beacon),
+  };
+  return merkleTree(concat(...components.map((component) => leaves[component])));
+}
+
+export function rootOf(tree: MerkleTree): Digest {
+  return digest(toHex(mixedRoot(treeRoot(tree), components.length)));
+}
+
+export function componentPath(tree: MerkleTree, component: Component): Uint8Array {
+  return merklePath(tree, components.indexOf(component));
+}
+
+export const componentPathLength = 96;
+
+export function provesComponent(root: Uint8Array, component: Component, leaf: Uint8Array, path: Uint8Array): boolean {
+  return provesLeaf(root, components.length, leaf, components.indexOf(component), path);
+}

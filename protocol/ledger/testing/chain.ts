@@ -1,0 +1,253 @@
+/** A small chain for tests and benchmarks: institutions with keys, accounts, blocks of payment messages. */
+import { hexToBytes } from "@noble/hashes/utils.js";
+import { atOnce } from "../../../lib/async/cooperative-scheduler.ts";
+import { type Batch, buildBatch } from "../../codec/batch.ts";
+import { sealBlock } from "../../codec/block.ts";
+import { concat } from "../../codec/bytes.ts";
+import {
+  buildMessage,
+  checkMessage,
+  creditTransfer,
+  messageKey,
+  type PaymentRecord,
+  readRecord,
+  recordLength,
+  writeRecord,
+} from "../../codec/payment-message.ts";
+import { buildSheet, writeRow } from "../../codec/sheet.ts";
+import type { Block, Body, Digest } from "../../consensus/types.ts";
+import { epoch, height, seatIndex, view } from "../../consensus/types.ts";
+import { createLedger, type LedgerCrypto, type SettlementLedger } from "../execute.ts";
+import { type Genesis, type GenesisDocument, parseGenesis } from "../genesis.ts";
+import { createMemoryKeys } from "../memory-keys.ts";
+import { type RuleBook, ruleBook } from "../rules.ts";
+import { transferAll } from "../transfers.ts";
+import type { ExecutedBlock, ExecutedKeys } from "../types.ts";
+
+const bics = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;
+const seed = (n: number, bytes: number) => n.toString(16).padStart(2 * bytes, "0");
+
+export function testGenesis(changes: Partial<GenesisDocument> = {}): {
+  readonly genesis: Genesis;
+  readonly chainId: Digest;
+} {
+  const parsed = parseGenesis({
+    chainName: "test",
+    time: 1_767_225_600_000,
+    members: ["eu-west", "us-east", "ap-south", "eu-north"].map((region, i) => ({
+      id: `test-${region}`,
+      power: 1,
+      region,
+      zones: region.startsWith("eu") ? ["EU"] : [],
+      blsKey: seed(i + 1, 48),
+      peerKey: seed(i + 1, 32),
+      proofOfPossession: seed(i + 1, 96),
+    })),
+    governance: { threshold: 1, keys: [seed(99, 32)] },
+    zones: ["EU"],
+    institutions: bics.map((bic, i) => ({ bic, key: seed(200 + i, 32) })),
+    accounts: bics.flatMap((institution) => [
+      { institution, currency: "EUR", openingBalance: 1_000_000_00 },
+      {
+        institution,
+        currency: "USD",
+        openingBalance: 1_000_000_00,
+        debitCap: 500_00,
+        perPaymentLimit: 10_000_00,
+        perDayLimit: 15_000_00,
+      },
+    ]),
+    ...changes,
+  });
+  if (parsed.kind === "refused") throw new Error(parsed.reasons.join("\n"));
+  return parsed;
+}
+
+/** The rules of a release that knows only protocol version 1. */
+export const rulesOfOne: RuleBook = new Map([...ruleBook].slice(0, 1));
+/** The same rules with a second version that differs in one point: every message is all or nothing. */
+export const rulesOfTwo: RuleBook = new Map([
+  ...rulesOfOne,
+  ...[...rulesOfOne.values()].map((rules) => [2, { ...rules, transferEach: transferAll }] as const),
+]);
+
+export interface TestChain {
+  readonly ledger: SettlementLedger;
+  readonly genesis: Genesis;
+  readonly chainId: Digest;
+  /** Executes the next block with these batches. */
+  execute(
+    batches: readonly Batch[],
+    body?: Partial<Body>,
+    options?: {
+      readonly minutes?: number;
+      readonly reveal?: Uint8Array;
+      readonly closing?: boolean;
+      /** Whether messages are signed, or a function that is asked for each. */
+      readonly authentic?: boolean | (() => boolean);
+    },
+  ): ExecutedBlock;
+  readonly blocks: readonly Block[];
+}
+
+/** Creates a chain for tests. `verify` accepts every signature by default: cryptography has its own tests. */
+export function testChain(
+  changes: Partial<GenesisDocument> = {},
+  options: {
+    readonly keys?: ExecutedKeys;
+    readonly verify?: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
+    readonly crypto?: LedgerCrypto;
+    readonly rules?: RuleBook;
+  } = {},
+): TestChain {
+  const { genesis, chainId } = testGenesis(changes);
+  const accepting = {
+    verifyEd25519: options.verify ?? (() => true),
+    verifyBls: () => true,
+    provesPossession: () => true,
+  };
+  const crypto = options.crypto ?? accepting;
+  const ledger = createLedger({
+    genesis,
+    chainId,
+    keys: options.keys ?? createMemoryKeys(),
+    crypto,
+    rules: options.rules,
+  });
+  const blocks: Block[] = [];
+  let time = genesis.time;
+  return {
+    ledger,
+    genesis,
+    chainId,
+    blocks,
+    execute(batches, body = {}, { minutes = 1, reveal, closing = false, authentic = true } = {}) {
+      time += minutes * 60_000;
+      const previous = blocks.at(-1);
+      const references = batches.map((batch) => ({
+        digest: batch.digest,
+        payments: batch.payments,
+        bytes: batch.bytes.length,
+        zone: "",
+      }));
+      const header = {
+        chainId,
+        epoch: epoch(ledger.epochConfig.epoch),
+        view: view(blocks.length + 1),
+        height: height(blocks.length + 1),
+        parentView: view(blocks.length),
+        parent: previous?.hash ?? chainId,
+        time,
+        proposer: seatIndex(0),
+        closing,
+        rootHeight: height(0),
+        root: chainId,
+      };
+      const block = sealBlock(header, { batches: references, governance: [], coverage: [], ...body }, reveal);
+      blocks.push(block);
+      ledger.begin(block);
+      for (const batch of batches)
+        atOnce(ledger.apply(batch, () => (typeof authentic === "function" ? authentic() : authentic)));
+      return ledger.end();
+    },
+  };
+}
+
+export interface PaymentFields extends Partial<Omit<PaymentRecord, "uetr">> {
+  /** Any number, from which the payment's 16-byte UETR is made. */
+  readonly id: number;
+}
+
+/** Returns records of payments, by default from account 0 to 2 (both EUR). */
+function records(payments: readonly PaymentFields[]): Uint8Array {
+  const bytes = new Uint8Array(payments.length * recordLength);
+  for (const [i, { id, ...fields }] of payments.entries()) {
+    const record = {
+      debtor: 0,
+      creditor: 2,
+      amount: 100,
+      currency: 978,
+      purpose: 0,
+      valueDate: 20_260_101,
+      commitment: new Uint8Array(24),
+      ...fields,
+    };
+    writeRecord(bytes, i, { ...record, uetr: hexToBytes(seed(id, 16)) });
+  }
+  return bytes;
+}
+
+export function message(
+  chain: Pick<TestChain, "chainId" | "genesis">,
+  id: string,
+  payments: readonly PaymentFields[],
+  changes: {
+    readonly institution?: number;
+    readonly atomic?: boolean;
+    readonly expiry?: number;
+    readonly chainId?: Digest;
+    readonly zone?: number;
+  } = {},
+) {
+  const fields = {
+    kind: creditTransfer,
+    institution: 0,
+    zone: 0,
+    atomic: false,
+    messageKey: messageKey(id),
+    chainId: chain.chainId,
+    expiry: chain.genesis.time + 3_600_000,
+    privateRoot: new Uint8Array(32),
+    ...changes,
+  };
+  const checked = checkMessage(buildMessage(fields, records(payments), () => new Uint8Array(64)));
+  if (checked.kind === "refused") throw new Error(checked.error.reason);
+  return checked.value;
+}
+
+/** Signs for every institution of a chain made with `delegating`. */
+export const delegate = seed(77, 32);
+
+/** Returns the genesis fields that give all institutions one delegate with these limits for a payment and a day. */
+export function delegating(perPaymentLimit = 1_000_000_000, perDayLimit?: number): Partial<GenesisDocument> {
+  const limits = ["EUR", "USD"].map((currency) => ({ currency, perPaymentLimit, perDayLimit }));
+  const institutions = bics.map((bic, i) => ({ bic, key: seed(200 + i, 32), delegate: { key: delegate, limits } }));
+  return { protocolVersion: 4, institutions };
+}
+
+/** A payment in a message of its own. */
+export interface RowFields extends PaymentFields {
+  readonly message: string;
+  readonly institution?: number;
+  readonly expiry?: number;
+}
+
+/** Returns a sheet of these rows, signed by `delegate` by default. */
+export function sheet(
+  chain: Pick<TestChain, "chainId" | "genesis">,
+  rows: readonly RowFields[],
+  changes: {
+    readonly delegate?: string;
+    readonly chainId?: Digest;
+    readonly zone?: number;
+    readonly signedAt?: number;
+  } = {},
+) {
+  const made = rows.map(({ message: id, institution = 0, expiry = chain.genesis.time + 3_600_000, ...payment }) => {
+    return writeRow({ record: readRecord(records([payment]), 0), messageKey: messageKey(id), institution, expiry });
+  });
+  const { chainId = chain.chainId, zone = 0, signedAt = chain.genesis.time } = changes;
+  const fields = {
+    chainId,
+    zone,
+    signedAt,
+    delegate: hexToBytes(changes.delegate ?? delegate),
+    privateRoot: new Uint8Array(32),
+  };
+  const checked = checkMessage(buildSheet(fields, concat(...made), () => new Uint8Array(64)));
+  if (checked.kind === "refused") throw new Error(checked.error.reason);
+  return checked.value;
+}
+
+export const batchOf = (...messages: Parameters<typeof buildBatch>[1]): Batch =>
+  buildBatch(messages[0]?.header.zone ?? 0, messages);

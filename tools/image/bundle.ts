@@ -1,0 +1,99 @@
+/** Bundles programs for images: one JavaScript file each, and the native modules that they load. */
+import { writeFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { build, type Metafile, type Plugin } from "esbuild";
+
+export const root = join(import.meta.dirname, "../..");
+
+/** Folders of the programs that have no top-level folder of their name. */
+const nestedPrograms: Readonly<Record<string, string>> = { checkpoint: "validator/checkpoint", keys: "lib/keys" };
+
+export interface Bundle {
+  readonly files: readonly { readonly name: string; readonly contents: Uint8Array }[];
+  /** Folders of the bundled packages, relative to the repository's root: `node_modules/yaml`. */
+  readonly packages: readonly string[];
+}
+
+export interface BundleOptions {
+  /** Directory with the programs' folders; absent: this repository. */
+  readonly sources?: string;
+  readonly plugins?: Plugin[];
+  /** Expressions that are replaced by constants. */
+  readonly define?: Record<string, string>;
+}
+
+/** Replaces the path of Koffi's native module, which it computes at run time, by that for this machine. */
+export const koffi: Plugin = {
+  name: "koffi",
+  setup({ onLoad, onResolve }) {
+    onResolve({ filter: /^koffi$/ }, () => ({ path: join(root, "node_modules/koffi/index.cjs") }));
+    onLoad({ filter: /@koromix\/koffi-[\w-]+\/index\.js$/ }, () => ({
+      contents: `module.exports = require("./${process.platform}_${process.arch}/koffi.node");`,
+    }));
+  },
+};
+
+/** `programs` are folders with a `main.ts`. The same sources give the same bytes. Throws when a build fails. */
+export async function bundle(
+  programs: readonly string[],
+  { sources = root, plugins = [], define = {} }: BundleOptions = {},
+): Promise<Bundle> {
+  const outdir = join(root, "dist");
+  const { outputFiles, metafile } = await build({
+    absWorkingDir: root,
+    entryPoints: programs.map((program) => ({
+      in: join(sources, nestedPrograms[program] ?? program, "main.ts"),
+      out: program,
+    })),
+    nodePaths: [join(root, "node_modules")],
+    outdir,
+    outExtension: { ".js": ".mjs" },
+    bundle: true,
+    platform: "node",
+    format: "esm",
+    target: "node24",
+    write: false,
+    metafile: true,
+    logLevel: "silent",
+    plugins: [koffi, ...plugins],
+    define,
+    loader: { ".node": "copy" },
+    assetNames: "[name]",
+    // CommonJS dependencies expect `require`, `__dirname` and `__filename`.
+    banner: {
+      js: `import { createRequire as require_ } from "node:module";
+const require = require_(import.meta.url), { dirname: __dirname, filename: __filename } = import.meta;`,
+    },
+  });
+  return {
+    files: outputFiles.map((file) => ({
+      name: relative(outdir, file.path),
+      contents: file.path.endsWith(".mjs") ? narrow(file.text) : file.contents,
+    })),
+    packages: packagesOf(metafile),
+  };
+}
+
+/**
+ * Replaces characters beyond Latin-1 in comments. V8 keeps a program's text in memory, with two bytes for each character
+ * if there is one of these. esbuild has escaped those of strings, so a line with one cannot be a string's.
+ */
+function narrow(program: string): Uint8Array {
+  return Buffer.from(program.replace(/^ *(?:\/\/|\* ).*$/gm, (comment) => comment.replace(/[\u0100-\uffff]/g, "?")));
+}
+
+/** Returns the folders of the bundled packages, relative to the repository's root. */
+export function packagesOf({ inputs }: Metafile): readonly string[] {
+  const folders = Object.keys(inputs).flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []);
+  return [...new Set(folders)].sort();
+}
+
+/** Writes each program to `NAME.mjs` in an existing directory, with the native modules that it loads. */
+export async function bundleInto(
+  directory: string,
+  programs: readonly string[],
+  options: BundleOptions = {},
+): Promise<void> {
+  const { files } = await bundle(programs, options);
+  for (const { name, contents } of files) writeFileSync(join(directory, name), contents);
+}

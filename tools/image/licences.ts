@@ -1,0 +1,79 @@
+/** The licences of everything in the image in one text, which must be passed on with the image. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import packageJson from "../../package.json" with { type: "json" };
+import { debianPackage } from "./bill-of-materials.ts";
+import { root } from "./bundle.ts";
+
+interface Part {
+  readonly name: string;
+  readonly terms: string;
+}
+
+const own = "LICENSE";
+/** Licence files, from the repository's root, of packages that bring none and are not under Apache-2.0 alone. */
+const elsewhere: Readonly<Record<string, readonly string[]>> = {
+  "@bufbuild/protobuf": [own, "node_modules/@bufbuild/protobuf/dist/esm/wire/varint.js"],
+  [`@chainsafe/hashtree-${process.platform}-${process.arch}-gnu`]: ["node_modules/@chainsafe/hashtree/LICENSE"],
+  [`@koromix/koffi-${process.platform}-${process.arch}`]: ["node_modules/koffi/LICENSE.txt"],
+  saxes: ["tools/image/saxes.licence.txt"],
+};
+
+/** Takes `packages` and `libraries` like `billOfMaterials`. Throws when a package's licence is not known. */
+export function licences(packages: readonly string[], libraries: readonly string[]): string {
+  const parts = [
+    { name: `${packageJson.name} ${packageJson.version}`, terms: read(own) },
+    { name: `node ${process.versions.node}`, terms: read(nodeLicence) },
+    ...packages.map(packagePart),
+    ...librariesParts(libraries),
+  ];
+  // Many packages have exactly the same text.
+  const named = Map.groupBy(parts, ({ terms }) => terms);
+  return [...named].map(([terms, of]) => `${rule}\n${namesOf(of)}\n${rule}\n\n${terms}\n`).join("\n");
+}
+
+const rule = "=".repeat(80);
+const namesOf = (parts: readonly Part[]) => [...new Set(parts.map(({ name }) => name))].join("\n");
+const read = (path: string) => readFileSync(resolve(root, path), "utf8").trim();
+/** The npm package `node` installs another package with the binary for this machine. */
+const nodeLicence = `node_modules/node/node_modules/node-${process.platform}-${process.arch}/LICENSE`;
+
+function packagePart(folder: string): Part {
+  const { name, version, license } = JSON.parse(read(join(folder, "package.json")));
+  const brought = readdirSync(join(root, folder))
+    .filter((file) => /^((un)?licen[cs]e|copying|notice)/i.test(file))
+    .sort()
+    .map((file) => join(folder, file));
+  const files =
+    brought.length > 0 ? brought : (elsewhere[name] ?? (/^Apache-2.0( OR MIT)?$/.test(license) ? [own] : []));
+  if (files.length === 0)
+    throw new Error(`${name} is under ${license} and brings no text of it: tools/image/licences.ts needs one`);
+  // The name as in the bill of materials: a package may be installed under an alias.
+  const installed = folder.split("node_modules/").at(-1);
+  return { name: `${installed} ${version}`, terms: files.map((file) => withoutCode(file, read(file))).join("\n\n") };
+}
+
+/** Returns only the leading comment of a program that begins with its licence. */
+function withoutCode(file: string, text: string): string {
+  if (!file.endsWith(".js")) return text;
+  const lines = text.split("\n");
+  return lines
+    .slice(
+      0,
+      lines.findIndex((line) => !line.startsWith("//")),
+    )
+    .map((line) => line.slice(3))
+    .join("\n");
+}
+
+/** Debian refers to licence texts that several packages share by their path. */
+function librariesParts(libraries: readonly string[]): readonly Part[] {
+  const parts = libraries.map((path) => {
+    const found = debianPackage(path);
+    return found
+      ? { name: `${found.name} ${found.version}`, terms: read(`/usr/share/doc/${found.name}/copyright`) }
+      : { name: path, terms: "Taken from the system that built this image: its documentation has the terms." };
+  });
+  const shared = parts.flatMap(({ terms }) => terms.match(/\/usr\/share\/common-licenses\/[\w.-]*\w/g) ?? []);
+  return [...parts, ...[...new Set(shared)].sort().map((path) => ({ name: path, terms: read(path) }))];
+}

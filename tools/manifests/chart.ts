@@ -1,0 +1,214 @@
+/**
+ * Generates parts of the Helm chart from code: its description, its values with their schema, and the operator's
+ * rights.
+ */
+import { Document, isMap, isScalar, type Node, stringify, type YAMLMap } from "yaml";
+import { z } from "zod";
+import { choiceValidations, choiceVariables } from "../../operator/cluster/editor-policy.ts";
+import { orderPolicySpec } from "../../operator/cluster/order-policy.ts";
+import { clusterRights, ownRights, rights, rulesOf } from "../../operator/cluster/rights.ts";
+import packageJson from "../../package.json" with { type: "json" };
+
+const anything = () => z.record(z.string(), z.unknown());
+const texts = () => z.record(z.string(), z.string()).default({});
+
+/**
+ * Resources of the operator's container. An upgrade of eight seats uses a tenth of a processor, but with a request of
+ * only that much the operator failed to renew its Lease in time on a busy node.
+ */
+export const operatorResources = { requests: { cpu: "250m", memory: "192Mi" }, limits: { memory: "768Mi" } };
+
+/** Values of one release. Charts that include this one add `global`, and `enabled` to leave it out. */
+export const chartValues = z.strictObject({
+  image: z
+    .strictObject({
+      repository: z.string().min(1).default(packageJson.name).meta({ description: "Includes the registry." }),
+      tag: z.string().default("").meta({ description: "Empty: the chart's own version." }),
+      digest: z
+        .string()
+        .regex(/^(sha256:[0-9a-f]{64})?$/)
+        .default("")
+        .meta({ description: "`sha256:…`: pins exactly this image, whatever the tag says." }),
+      pullPolicy: z.enum(["Always", "IfNotPresent", "Never"]).default("IfNotPresent"),
+    })
+    .prefault({})
+    .meta({ description: "Image of the operator, and of swarms whose spec names none." }),
+  imagePullSecrets: z
+    .array(z.strictObject({ name: z.string().min(1) }))
+    .default([])
+    .meta({ description: "Pull secrets of the operator's pods; each swarm's spec has its own." }),
+  crds: z
+    .strictObject({
+      enabled: z.boolean().default(true).meta({
+        description:
+          "Installs and upgrades the definitions (CRDs) with this release. They stay when it is uninstalled. Only one release of a cluster can own them.",
+      }),
+    })
+    .prefault({}),
+  namespaces: z
+    .array(z.string().regex(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/))
+    .default([])
+    .meta({
+      description:
+        "Namespaces of the swarms: the operator gets rights only there. Empty: the whole cluster. Each namespace must exist.",
+    }),
+  replicas: z
+    .int()
+    .min(1)
+    .max(5)
+    .default(2)
+    .meta({ description: "Number of operators: one leads, the others wait to take over." }),
+  leaseName: z.string().max(253).default("").meta({
+    description:
+      "Name of the Lease that the leader holds. Empty: `<release>-operator`, so that releases never share one.",
+  }),
+  logLevel: z.enum(["trace", "debug", "info", "warn", "error"]).default("info"),
+  certificateSecret: z.string().default("").meta({
+    description:
+      "Secret with `ca.crt`, `tls.crt` and `tls.key` from an authority of your own. Empty: the operator issues all certificates.",
+  }),
+  extraEnv: z.array(anything()).default([]).meta({
+    description:
+      "Additional variables of the operator's container, such as `HTTPS_PROXY`, in the format of a pod's spec.",
+  }),
+  podLabels: texts(),
+  podAnnotations: texts(),
+  serviceAccount: z.strictObject({ annotations: texts() }).prefault({}),
+  resources: anything().default(operatorResources),
+  nodeSelector: z.record(z.string(), z.string()).default({}),
+  tolerations: z.array(anything()).default([]),
+  affinity: anything().default({}),
+  priorityClassName: z.string().default(""),
+  networkPolicy: z
+    .strictObject({ enabled: z.boolean().default(true) })
+    .prefault({})
+    .meta({ description: "Closes all ports of the operator except the one for probes and metrics." }),
+  imagePolicy: z
+    .strictObject({
+      enabled: z.boolean().default(true),
+      repositories: z.array(z.string().min(1)).default([]).meta({
+        description: "For example `registry.bank.example/validator-swarm`. Empty: only the repository of `image`.",
+      }),
+    })
+    .prefault({})
+    .meta({
+      description:
+        "Restricts the repositories of swarms' images. An image runs with the swarm's keys, so people who may edit a swarm must not choose any image. Swarms that already have another image keep it.",
+    }),
+  editorPolicy: z
+    .strictObject({
+      endpoints: z
+        .array(z.string().regex(/^(\*|https?:\/\/[^/?#@\s]+)$/))
+        .default([])
+        .meta({
+          description:
+            "Stores for checkpoints other than AWS, and receivers of traces that need a Secret, such as `https://s3.bank.example`.",
+        }),
+      clusterIssuers: z.array(z.string().min(1)).default([]).meta({
+        description:
+          "ClusterIssuers of cert-manager for `tls.issuerRef`. Whoever gets a certificate in a bank's name from one of them can act for this bank, so name only issuers that limit the names.",
+      }),
+      podAnnotations: z
+        .array(z.string().min(1))
+        .default([
+          "prometheus.io",
+          "cluster-autoscaler.kubernetes.io",
+          "karpenter.sh",
+          "sidecar.istio.io/inject",
+          "linkerd.io/inject",
+        ])
+        .meta({
+          description:
+            "Annotations for `podTemplate`, or their prefixes up to the slash. With others, programs such as Istio mount any Secret.",
+        }),
+    })
+    .prefault({})
+    .meta({
+      description:
+        "Restricts what else people who may edit a swarm can choose; `*` allows everything. Swarms keep what they already have.",
+    }),
+  monitoring: z
+    .strictObject({
+      enabled: z.boolean().default(false).meta({
+        description:
+          "Installs scrape jobs and alerts for Prometheus, and dashboards for Grafana. Needs the Prometheus Operator's definitions. Enable it in one release per cluster.",
+      }),
+      runbooks: z.string().min(1).default("/d/swarm-runbooks").meta({
+        description:
+          "Address of the runbooks, to which alerts and dashboards link: by default a dashboard, by its path in Grafana. For links in mails prepend Grafana's address, or use a page of your own.",
+      }),
+      labels: z.record(z.string(), z.string()).default({ release: "kube-prometheus-stack" }).meta({
+        description:
+          "Labels by which your Prometheus selects the scrape jobs and alerts: kube-prometheus-stack looks for the name of its own release.",
+      }),
+    })
+    .prefault({}),
+  enabled: z.boolean().optional(),
+  global: anything().optional(),
+});
+
+const folder = "charts/validator-swarm";
+const made = "Made by `npm run generate` from tools/manifests/chart.ts.";
+
+export function chartDocuments(): readonly { readonly path: string; readonly content: string }[] {
+  const { name, version, description } = packageJson;
+  const chart = {
+    apiVersion: "v2",
+    name,
+    version,
+    appVersion: version,
+    description,
+    type: "application",
+    // Validation rules of the CRDs need this version.
+    kubeVersion: ">=1.30.0-0",
+  };
+  const schema = z.toJSONSchema(chartValues, { io: "input", target: "draft-7" });
+  return [
+    { path: `${folder}/Chart.yaml`, content: `# ${made}\n${stringify(chart)}` },
+    { path: `${folder}/values.yaml`, content: `# ${made}\n${valuesFile(schema)}` },
+    { path: `${folder}/values.schema.json`, content: `${JSON.stringify(schema, undefined, 2)}\n` },
+    { path: `${folder}/templates/_rights.tpl`, content: rightsTemplate() },
+    { path: `${folder}/templates/_choices.tpl`, content: choicesTemplate() },
+    { path: `${folder}/templates/_orders.tpl`, content: ordersTemplate() },
+  ];
+}
+
+/** Writes the default values, each with its description as a comment. */
+function valuesFile(schema: z.core.JSONSchema.BaseSchema): string {
+  const document = new Document(chartValues.parse({}));
+  if (isMap(document.contents)) comment(document.contents, schema);
+  return document.toString({ lineWidth: 0 });
+}
+
+function comment(map: YAMLMap, { properties = {} }: z.core.JSONSchema.BaseSchema): void {
+  for (const { key, value } of map.items) {
+    const schema = isScalar(key) ? properties[String(key.value)] : undefined;
+    if (!isScalar(key) || typeof schema !== "object") continue;
+    if (schema.description !== undefined) key.commentBefore = ` ${schema.description}`;
+    if (isMap(value as Node)) comment(value as YAMLMap, schema);
+  }
+}
+
+function rightsTemplate(): string {
+  const sets = {
+    swarms: ["Where swarms are.", rights],
+    cluster: ["In the cluster, for an operator of all of it.", clusterRights],
+    own: ["In the operator's own namespace.", ownRights],
+  } as const;
+  const definitions = Object.entries(sets).map(
+    ([set, [where, wanted]]) =>
+      `{{- /* ${where} */}}\n{{- define "validator-swarm.rights.${set}" -}}\n${stringify(rulesOf(wanted), { aliasDuplicateObjects: false })}{{- end }}\n`,
+  );
+  return `{{- /* Made by npm run generate from operator/cluster/rights.ts. */}}\n${definitions.join("")}`;
+}
+
+const ordersTemplate = () =>
+  `{{- /* Made by npm run generate from operator/cluster/order-policy.ts. */}}\n{{- define "validator-swarm.orders" -}}\n${stringify(orderPolicySpec, { lineWidth: 0 })}{{- end }}\n`;
+
+function choicesTemplate(): string {
+  const definitions = Object.entries({ variables: choiceVariables, validations: choiceValidations }).map(
+    ([part, entries]) =>
+      `{{- define "validator-swarm.choices.${part}" -}}\n${stringify(entries, { lineWidth: 0 })}{{- end }}\n`,
+  );
+  return `{{- /* Made by npm run generate from operator/cluster/editor-policy.ts. */}}\n${definitions.join("")}`;
+}

@@ -1,0 +1,220 @@
+/**
+ * Alert rules. `critical`: payments do not settle, the next failure stops them, or a validator lies; it pages somebody.
+ * `warning`: it can wait until the morning. Each alert has a section in docs/operations/runbooks.md.
+ */
+import { missingSeats, seatsToSpare, settledPayments, settlementLatency, trailRoom } from "./figures.ts";
+import { selectors } from "./metrics.ts";
+
+const series = selectors("");
+const { of } = series;
+
+export interface Recording {
+  readonly record: string;
+  readonly expr: string;
+}
+
+export interface Alert {
+  readonly alert: string;
+  readonly severity: "critical" | "warning";
+  readonly expr: string;
+  /** How long the condition has to hold, minutes. */
+  readonly forMinutes: number;
+  /** One line. Summary and description may use Prometheus' templates. */
+  readonly summary: string;
+  readonly description: string;
+}
+
+/** Recording rules per swarm, for alerts and for longer retention than the underlying series. */
+export const recordings: readonly Recording[] = [
+  { record: "swarm:payments_settled:rate5m", expr: settledPayments(series, "5m") },
+  { record: "swarm:settlement_latency_seconds:p99_5m", expr: settlementLatency(series, 0.99, "5m") },
+  // Only the newest height of all seats counts: one that starts again shows 0 for a moment.
+  { record: "swarm:settled_height", expr: `max by (swarm) (${of("consensus_height", { state: "settled" })}) > 0` },
+  { record: "swarm:settled_height:changes2m", expr: "changes(swarm:settled_height[2m])" },
+  { record: "swarm:seats_to_spare", expr: seatsToSpare(series) },
+];
+
+const swarm = "{{ $labels.swarm }}";
+const turnedAway = of("gateway_submissions_total", { outcome: ["busy", "unavailable"] });
+const condition = (name: string) =>
+  `max by (swarm) (${of("operator_swarm_condition", { condition: name, status: "False" })})`;
+const noQuorum = of("operator_swarm_condition", { condition: "QuorumAvailable", status: ["False", "Unknown"] });
+
+export const alerts: readonly Alert[] = [
+  {
+    alert: "SwarmForked",
+    severity: "critical",
+    expr: `max by (swarm) (${of("operator_swarm_forked_height")})`,
+    forMinutes: 0,
+    summary: `The chain of ${swarm} has forked`,
+    description:
+      "Two different blocks are final at height {{ $value }}. Stop accepting payments; `swarm verify-chain` shows both blocks.",
+  },
+  {
+    alert: "SwarmNotSettling",
+    severity: "critical",
+    // A block settles at least once a minute, even without payments (`idleInterval`), except before the first one,
+    // while a swarm waits for its genesis. The operator's metrics count only where no validator reports, because the
+    // operator itself may be cut off.
+    expr: `swarm:settled_height:changes2m == 0 and on (swarm) swarm:settled_height
+or
+swarm:seats_to_spare < 0 unless on (swarm) swarm:settled_height:changes2m > 0`,
+    forMinutes: 1,
+    summary: `${swarm} settles no payments`,
+    description: "No accepted payment is lost: payments settle once a quorum of validators votes again.",
+  },
+  {
+    alert: "SwarmOneFailureFromStopping",
+    severity: "critical",
+    expr: `${missingSeats(series)} > 0 and on (swarm) swarm:seats_to_spare == 0`,
+    forMinutes: 15,
+    summary: `${swarm} stops settling with the next failure`,
+    description: "{{ $labels.seat }} in {{ $labels.region }} does not vote, and the operator has not replaced it.",
+  },
+  {
+    alert: "ValidatorMisbehaves",
+    severity: "critical",
+    // A release that is being proven may compute another state beside the validator that votes: its rollout goes back.
+    expr: `sum by (swarm) (increase(${of("consensus_equivocations_total")}[10m])) > 0
+or
+max by (swarm) (${of("consensus_quarantined")} unless on (swarm, seat) ${of("operator_seat_power", { voting: "yes" })}) > 0`,
+    forMinutes: 0,
+    summary: `A validator of ${swarm} signed contradictory messages, or computed a wrong state`,
+    description:
+      "Settled payments are safe as long as validators with at most F power do this. Somebody may have stolen a key.",
+  },
+  {
+    alert: "SignatureRefused",
+    severity: "critical",
+    expr: `sum by (swarm, seat) (increase(${of("signing_refused_total")}[10m])) > 0
+or
+max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
+    forMinutes: 0,
+    summary: `{{ $labels.seat }} of ${swarm} tried to contradict its own signatures, and was stopped`,
+    description:
+      "No wrong signature left the validator. Its release has a bug, or its volume was restored from an old copy.",
+  },
+  {
+    alert: "GatewayTurnsPaymentsAway",
+    severity: "critical",
+    expr: `sum by (swarm) (rate(${turnedAway}[5m])) > 0.5 * sum by (swarm) (rate(${of("gateway_submissions_total")}[5m])) and on (swarm) swarm:settled_height:changes2m > 0`,
+    forMinutes: 5,
+    summary: `Gateways of ${swarm} refuse most payments`,
+    description: "Clients are told to try again later, because queues are full or no validator answers the gateway.",
+  },
+  {
+    alert: "GatewaysUnavailable",
+    severity: "critical",
+    // Without a quorum gateways refuse everyone; that has an alert of its own, and must not page twice. While blocks
+    // settle there is a quorum, even if neither the operator nor the gateways reach a validator.
+    expr: `${condition("GatewaysAvailable")} unless on (swarm) (${noQuorum} unless on (swarm) swarm:settled_height:changes2m > 0)`,
+    forMinutes: 2,
+    summary: `No gateway of ${swarm} takes payments`,
+    description: "Accepted payments still settle, but banks cannot send new ones.",
+  },
+  {
+    alert: "InstitutionKeyUnusable",
+    severity: "critical",
+    expr: `min by (swarm, bic) (${of("gateway_key_usable")}) == 0`,
+    forMinutes: 2,
+    summary: `{{ $labels.bic }} cannot send payments through ${swarm}`,
+    description: "A gateway cannot use the device with this bank's key. Other banks can still send payments.",
+  },
+  {
+    alert: "GatewayCertificateOverdue",
+    severity: "critical",
+    expr: `min by (swarm) (${of("gateway_tls_overdue_timestamp_seconds")}) < time()`,
+    forMinutes: 15,
+    summary: `Soon nobody can pay through the gateways of ${swarm}`,
+    description: "Their certificate, for clients or for validators, or a revocation list is about to expire.",
+  },
+  {
+    alert: "VolumeFillsUp",
+    severity: "critical",
+    // From a third on the log drops settled blocks early, so it gets to a half only if that does not help.
+    expr: `min by (swarm, seat) (${of("storage_left_bytes")} < ${of("storage_log_bytes")})`,
+    forMinutes: 5,
+    summary: `The volume of {{ $labels.seat }} of ${swarm} fills up`,
+    description:
+      "It has room for {{ $value | humanize1024 }}B more, and then stops voting. The other volumes hold the same blocks.",
+  },
+  {
+    alert: "GatewayVolumeFillsUp",
+    severity: "critical",
+    // The feeds of two chains may take five sixths.
+    expr: `min by (swarm, pod) (${of("gateway_volume_free_ratio")}) < 0.1`,
+    forMinutes: 5,
+    summary: `The volume of {{ $labels.pod }} of ${swarm} fills up`,
+    description:
+      "Of its room {{ $value | humanizePercentage }} is left. A gateway with a full volume takes no payments, and the others hold much the same records.",
+  },
+  {
+    alert: "SwarmSeatMissing",
+    severity: "warning",
+    expr: `${missingSeats(series)} > 0 and on (swarm) swarm:seats_to_spare > 0`,
+    forMinutes: 15,
+    summary: `{{ $labels.seat }} of ${swarm} does not vote`,
+    description:
+      "The operator has not replaced it yet. Until then the swarm can lose {{ $value }} less voting power than planned.",
+  },
+  {
+    alert: "SettlementSlow",
+    severity: "warning",
+    expr: "swarm:settlement_latency_seconds:p99_5m > 5",
+    forMinutes: 10,
+    summary: `Payments of ${swarm} settle slowly`,
+    description:
+      "One payment in a hundred takes {{ $value | humanizeDuration }} or longer from acceptance to settlement.",
+  },
+  {
+    alert: "SwarmRolloutHalted",
+    severity: "warning",
+    expr: condition("RolloutHealthy"),
+    forMinutes: 15,
+    summary: `The rollout of ${swarm} has stopped or was rolled back`,
+    description: "All seats still vote. `swarm explain` says why the rollout does not continue.",
+  },
+  {
+    alert: "SwarmCheckpointStale",
+    severity: "warning",
+    expr: condition("CheckpointFresh"),
+    forMinutes: 60,
+    summary: `${swarm} has no recent verified checkpoint, or its newest run left work undone`,
+    description: "The condition CheckpointFresh says why. What the store lacks would be lost with all volumes.",
+  },
+  {
+    alert: "AuditTrailNotFiled",
+    severity: "warning",
+    expr: `${trailRoom(series)} and on (swarm, seat) ${of("audit_trail_unfiled_bytes")} > 0.5 * ${of("audit_trail_limit_bytes")}`,
+    forMinutes: 15,
+    summary: `The audit trail of {{ $labels.seat }} of ${swarm} is not archived`,
+    description:
+      "In {{ $value | humanizeDuration }} its oldest records will be deleted, although no other copy of them exists.",
+  },
+  {
+    alert: "AuditDayUnsigned",
+    severity: "warning",
+    // The limit is two days, so that the missing day ended a day ago.
+    expr: `time() - (max by (swarm) (${of("audit_signed_until_timestamp_seconds")}) > 0) > 172800`,
+    forMinutes: 15,
+    summary: `No auditor has signed a day's totals of ${swarm}`,
+    description: "The oldest unsigned day began {{ $value | humanizeDuration }} ago.",
+  },
+  {
+    alert: "OperatorNotActing",
+    severity: "warning",
+    // Operators of different namespaces each have their own lease. One that is gone has no series, and while another
+    // leads, only swarms without a status tell.
+    expr: `sum by (lease) (${of("operator_leader")}) != 1
+or
+absent(${of("operator_leader")})
+or
+max by (swarm) (${of("validator_info")}) unless on (swarm) ${of("operator_swarm_condition")} and on () ${of("operator_leader")} == 1
+or
+max(${of("operator_reconcile_longest_running_seconds")}) > 120`,
+    forMinutes: 5,
+    summary: "No operator repairs, scales or updates swarms",
+    description:
+      "Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.",
+  },
+];

@@ -1,0 +1,125 @@
+/** Dashboard for people who look for a cause: every seat beside the others. */
+import { loopSampleMs } from "../../../validator/rpc/metrics-table.ts";
+import { type Dashboard, ofSwarm, quantile, rate } from "../panel.ts";
+
+const { of, buckets } = ofSwarm;
+const bySeat = (expr: string) => [{ expr, legend: "{{seat}}" }];
+
+export const validator: Dashboard = {
+  name: "validator",
+  title: "Validators",
+  description: "All seats side by side: look at the one that differs.",
+  panels: [
+    {
+      title: "May sign",
+      description: "0 while the validator catches up, has a disk failure or is quarantined. Its log says which.",
+      view: "states",
+      unit: "none",
+      queries: bySeat(`max by (seat) (${of("consensus_voting")})`),
+      bad: { below: 1 },
+      runbook: "SwarmSeatMissing",
+    },
+    {
+      title: "Blocks behind the newest",
+      description: "Blocks that are final, but not executed on this validator yet.",
+      view: "lines",
+      unit: "short",
+      queries: bySeat(
+        `scalar(max(${of("consensus_height", { state: "final" })})) - max by (seat) (${of("consensus_height", { state: "executed" })})`,
+      ),
+    },
+    {
+      title: "Views that timed out",
+      description:
+        "Timeouts per second. On one seat only: check its machine. On all seats: check the leader that is missing.",
+      view: "lines",
+      unit: "ops",
+      queries: bySeat(rate(of("consensus_timeouts_total"), "seat")),
+    },
+    {
+      title: "Phases of a view",
+      description:
+        "Half of the views take less. propose includes the wait for payments; commit is a vote's way there and back.",
+      view: "lines",
+      unit: "s",
+      queries: [{ expr: quantile(0.5, buckets("consensus_round_duration_seconds"), "phase"), legend: "{{phase}}" }],
+    },
+    {
+      title: "Round trip to a member",
+      description: "Median of what the other members measure.",
+      view: "lines",
+      unit: "s",
+      queries: [{ expr: `quantile by (peer) (0.5, ${of("peer_rtt_seconds")})`, legend: "{{peer}}" }],
+    },
+    {
+      title: "Waiting for the disk",
+      description: "Share of the time. Every vote waits for the disk, so a disk near 100 % slows the swarm down.",
+      view: "lines",
+      unit: "percentunit",
+      queries: bySeat(rate(of("stage_seconds_total", { stage: "persist" }), "seat")),
+    },
+    {
+      title: "Disk takes writes",
+      description: "0: a write failed, and the validator does not vote until one succeeds.",
+      view: "states",
+      unit: "none",
+      queries: bySeat(`min by (seat) (${of("storage_healthy")})`),
+      bad: { below: 1 },
+      runbook: "SwarmSeatMissing",
+    },
+    {
+      title: "Audit trail",
+      description:
+        "Records that the newest signed checkpoint of the trail covers. Blocks contain its hash, and so prove it.",
+      view: "lines",
+      unit: "short",
+      queries: bySeat(`max by (seat) (${of("audit_trail_records")})`),
+    },
+    {
+      title: "Audit trail without an archived copy",
+      description: "Share of the space that the trail may take. At 100 % the oldest records are deleted.",
+      view: "lines",
+      unit: "percentunit",
+      queries: bySeat(`max by (seat) (${of("audit_trail_unfiled_bytes")} / ${of("audit_trail_limit_bytes")})`),
+      runbook: "AuditTrailNotFiled",
+    },
+    {
+      title: "Payments that wait",
+      description: "Payments in no final block yet, by the validator that holds them.",
+      view: "lines",
+      unit: "short",
+      queries: bySeat(`max by (seat) (${of("ingress_queue_payments")})`),
+    },
+    {
+      title: "Submissions",
+      description: "Submissions by answer. overloaded: the queue is full, and clients try again later.",
+      view: "lines",
+      unit: "ops",
+      queries: [{ expr: rate(of("ingress_messages_total"), "outcome"), legend: "{{outcome}}" }],
+    },
+    {
+      title: "Memory",
+      description: "Resident memory. It grows with the record of executed payments.",
+      view: "lines",
+      unit: "bytes",
+      queries: bySeat(`max by (seat) (${of("process_resident_memory_bytes")})`),
+    },
+    {
+      title: "Cores in use",
+      description: "CPU cores that the process uses; rarely much more than one.",
+      view: "lines",
+      unit: "none",
+      queries: bySeat(rate(of("process_cpu_seconds_total"), "seat")),
+    },
+    {
+      title: "Event loop delay",
+      description: "99 % of the waits for the event loop are shorter. Above 0.1 s votes come late.",
+      view: "lines",
+      unit: "s",
+      queries: bySeat(
+        `clamp_min(max by (seat) (${of("nodejs_eventloop_lag_p99_seconds")}) - ${loopSampleMs / 1000}, 0)`,
+      ),
+      bad: { from: 0.1 },
+    },
+  ],
+};

@@ -1,0 +1,189 @@
+# Made by `npm run generate` from tools/monitoring/.
+groups:
+  - name: validator-swarm
+    rules:
+      - record: swarm:payments_settled:rate5m
+        expr: max by (swarm) (rate(ledger_payments_total{result="settled"}[5m]))
+      - record: swarm:settlement_latency_seconds:p99_5m
+        expr: histogram_quantile(0.99, sum by (swarm, le) (rate(settlement_latency_seconds_bucket[5m])))
+      - record: swarm:settled_height
+        expr: max by (swarm) (consensus_height{state="settled"}) > 0
+      - record: swarm:settled_height:changes2m
+        expr: changes(swarm:settled_height[2m])
+      - record: swarm:seats_to_spare
+        expr: min by (swarm) (floor((max by (swarm) (operator_swarm_power{state="available"}) - max by (swarm) (operator_swarm_power{state="quorum"})) / max by (swarm) (operator_seat_power)) or operator_swarm_spare_seats)
+      - alert: SwarmForked
+        expr: max by (swarm) (operator_swarm_forked_height)
+        labels:
+          severity: critical
+        annotations:
+          summary: The chain of {{ $labels.swarm }} has forked
+          description: Two different blocks are final at height {{ $value }}. Stop accepting payments; `swarm verify-chain` shows both blocks.
+          runbook_url: /d/swarm-runbooks#swarmforked
+      - alert: SwarmNotSettling
+        expr: |-
+          swarm:settled_height:changes2m == 0 and on (swarm) swarm:settled_height
+          or
+          swarm:seats_to_spare < 0 unless on (swarm) swarm:settled_height:changes2m > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.swarm }} settles no payments"
+          description: "No accepted payment is lost: payments settle once a quorum of validators votes again."
+          runbook_url: /d/swarm-runbooks#swarmnotsettling
+      - alert: SwarmOneFailureFromStopping
+        expr: sum by (swarm, seat, region) (operator_seat_power{voting=~"no|unknown"}) > 0 and on (swarm) swarm:seats_to_spare == 0
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.swarm }} stops settling with the next failure"
+          description: "{{ $labels.seat }} in {{ $labels.region }} does not vote, and the operator has not replaced it."
+          runbook_url: /d/swarm-runbooks#swarmonefailurefromstopping
+      - alert: ValidatorMisbehaves
+        expr: |-
+          sum by (swarm) (increase(consensus_equivocations_total[10m])) > 0
+          or
+          max by (swarm) (consensus_quarantined unless on (swarm, seat) operator_seat_power{voting="yes"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: A validator of {{ $labels.swarm }} signed contradictory messages, or computed a wrong state
+          description: Settled payments are safe as long as validators with at most F power do this. Somebody may have stolen a key.
+          runbook_url: /d/swarm-runbooks#validatormisbehaves
+      - alert: SignatureRefused
+        expr: |-
+          sum by (swarm, seat) (increase(signing_refused_total[10m])) > 0
+          or
+          max by (swarm, seat) (signing_record_outdated) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.seat }} of {{ $labels.swarm }} tried to contradict its own signatures, and was stopped"
+          description: No wrong signature left the validator. Its release has a bug, or its volume was restored from an old copy.
+          runbook_url: /d/swarm-runbooks#signaturerefused
+      - alert: GatewayTurnsPaymentsAway
+        expr: sum by (swarm) (rate(gateway_submissions_total{outcome=~"busy|unavailable"}[5m])) > 0.5 * sum by (swarm) (rate(gateway_submissions_total[5m])) and on (swarm) swarm:settled_height:changes2m > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: Gateways of {{ $labels.swarm }} refuse most payments
+          description: Clients are told to try again later, because queues are full or no validator answers the gateway.
+          runbook_url: /d/swarm-runbooks#gatewayturnspaymentsaway
+      - alert: GatewaysUnavailable
+        expr: max by (swarm) (operator_swarm_condition{condition="GatewaysAvailable",status="False"}) unless on (swarm) (operator_swarm_condition{condition="QuorumAvailable",status=~"False|Unknown"} unless on (swarm) swarm:settled_height:changes2m > 0)
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: No gateway of {{ $labels.swarm }} takes payments
+          description: Accepted payments still settle, but banks cannot send new ones.
+          runbook_url: /d/swarm-runbooks#gatewaysunavailable
+      - alert: InstitutionKeyUnusable
+        expr: min by (swarm, bic) (gateway_key_usable) == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.bic }} cannot send payments through {{ $labels.swarm }}"
+          description: A gateway cannot use the device with this bank's key. Other banks can still send payments.
+          runbook_url: /d/swarm-runbooks#institutionkeyunusable
+      - alert: GatewayCertificateOverdue
+        expr: min by (swarm) (gateway_tls_overdue_timestamp_seconds) < time()
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: Soon nobody can pay through the gateways of {{ $labels.swarm }}
+          description: Their certificate, for clients or for validators, or a revocation list is about to expire.
+          runbook_url: /d/swarm-runbooks#gatewaycertificateoverdue
+      - alert: VolumeFillsUp
+        expr: min by (swarm, seat) (storage_left_bytes < storage_log_bytes)
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: The volume of {{ $labels.seat }} of {{ $labels.swarm }} fills up
+          description: It has room for {{ $value | humanize1024 }}B more, and then stops voting. The other volumes hold the same blocks.
+          runbook_url: /d/swarm-runbooks#volumefillsup
+      - alert: GatewayVolumeFillsUp
+        expr: min by (swarm, pod) (gateway_volume_free_ratio) < 0.1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: The volume of {{ $labels.pod }} of {{ $labels.swarm }} fills up
+          description: Of its room {{ $value | humanizePercentage }} is left. A gateway with a full volume takes no payments, and the others hold much the same records.
+          runbook_url: /d/swarm-runbooks#gatewayvolumefillsup
+      - alert: SwarmSeatMissing
+        expr: sum by (swarm, seat, region) (operator_seat_power{voting=~"no|unknown"}) > 0 and on (swarm) swarm:seats_to_spare > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.seat }} of {{ $labels.swarm }} does not vote"
+          description: The operator has not replaced it yet. Until then the swarm can lose {{ $value }} less voting power than planned.
+          runbook_url: /d/swarm-runbooks#swarmseatmissing
+      - alert: SettlementSlow
+        expr: swarm:settlement_latency_seconds:p99_5m > 5
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Payments of {{ $labels.swarm }} settle slowly
+          description: One payment in a hundred takes {{ $value | humanizeDuration }} or longer from acceptance to settlement.
+          runbook_url: /d/swarm-runbooks#settlementslow
+      - alert: SwarmRolloutHalted
+        expr: max by (swarm) (operator_swarm_condition{condition="RolloutHealthy",status="False"})
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The rollout of {{ $labels.swarm }} has stopped or was rolled back
+          description: All seats still vote. `swarm explain` says why the rollout does not continue.
+          runbook_url: /d/swarm-runbooks#swarmrollouthalted
+      - alert: SwarmCheckpointStale
+        expr: max by (swarm) (operator_swarm_condition{condition="CheckpointFresh",status="False"})
+        for: 60m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.swarm }} has no recent verified checkpoint, or its newest run left work undone"
+          description: The condition CheckpointFresh says why. What the store lacks would be lost with all volumes.
+          runbook_url: /d/swarm-runbooks#swarmcheckpointstale
+      - alert: AuditTrailNotFiled
+        expr: min by (swarm, seat) ((audit_trail_limit_bytes - audit_trail_unfiled_bytes) / rate(audit_trail_written_bytes_total[10m])) and on (swarm, seat) audit_trail_unfiled_bytes > 0.5 * audit_trail_limit_bytes
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The audit trail of {{ $labels.seat }} of {{ $labels.swarm }} is not archived
+          description: In {{ $value | humanizeDuration }} its oldest records will be deleted, although no other copy of them exists.
+          runbook_url: /d/swarm-runbooks#audittrailnotfiled
+      - alert: AuditDayUnsigned
+        expr: time() - (max by (swarm) (audit_signed_until_timestamp_seconds) > 0) > 172800
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: No auditor has signed a day's totals of {{ $labels.swarm }}
+          description: The oldest unsigned day began {{ $value | humanizeDuration }} ago.
+          runbook_url: /d/swarm-runbooks#auditdayunsigned
+      - alert: OperatorNotActing
+        expr: |-
+          sum by (lease) (operator_leader) != 1
+          or
+          absent(operator_leader)
+          or
+          max by (swarm) (validator_info) unless on (swarm) operator_swarm_condition and on () operator_leader == 1
+          or
+          max(operator_reconcile_longest_running_seconds) > 120
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: No operator repairs, scales or updates swarms
+          description: Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.
+          runbook_url: /d/swarm-runbooks#operatornotacting

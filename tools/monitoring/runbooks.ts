@@ -1,0 +1,39 @@
+/** Puts the runbooks into Grafana, where people on call already look: a dashboard with the text of docs/operations/runbooks.md. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { DashboardBuilder, type Dashboard as GrafanaDashboard } from "@grafana/grafana-foundation-sdk/dashboard";
+import { PanelBuilder as Text, TextMode } from "@grafana/grafana-foundation-sdk/text";
+
+const name = "swarm-runbooks";
+/** Address within Grafana; the Helm chart can replace it. */
+const page = `/d/${name}`;
+
+/** Address of an alert's section. */
+export const runbookOf = (alert: string) => `${page}#${alert.toLowerCase()}`;
+
+/** Builds a panel for each section, titled with its alert. */
+export function runbooksDashboard(): GrafanaDashboard {
+  const text = readFileSync(join(import.meta.dirname, "../../docs/operations/runbooks.md"), "utf8");
+  const [, ...sections] = text.split(/^## /m);
+  const dashboard = new DashboardBuilder("Validator Swarm / Runbooks")
+    .uid(name)
+    .description("What to do when an alert calls: docs/operations/runbooks.md.")
+    .tags(["validator-swarm"])
+    .readonly();
+  for (const section of sections) {
+    const title = section.slice(0, section.indexOf("\n"));
+    const content = withoutLinks(section.slice(title.length)).trim();
+    const height = Math.ceil(content.split("\n").length * 0.9) + 4;
+    dashboard.withPanel(new Text().title(title).mode(TextMode.Markdown).content(content).span(24).height(height));
+  }
+  return dashboard.build();
+}
+
+/** Replaces links by names, because the other pages do not exist in Grafana. */
+const withoutLinks = (markdown: string) =>
+  markdown
+    .replace(/\[([^\]]+)\]\(#[^)]*\)/g, "$1")
+    .replace(/\[([^\]]+)\]\(([\w./-]+\.md)[^)]*\)/g, (_, label: string, file: string) => {
+      const path = join("docs/operations", file);
+      return label.endsWith(".md") ? path : `${label} (${path})`;
+    });

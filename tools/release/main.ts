@@ -1,0 +1,96 @@
+/**
+ * `npm run release [-- --key FILE] [DIRECTORY]`: builds everything that a bank downloads from the checked-out commit,
+ * into dist/release by default. The same commit on the same machine gives the same bytes, including the signature.
+ */
+import { execFileSync, spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { parseArgs } from "node:util";
+import packageJson from "../../package.json" with { type: "json" };
+import { architecture, archiveOf } from "../image/archive.ts";
+import { root } from "../image/bundle.ts";
+import { imageName } from "../image/config.ts";
+import { imageLayers } from "../image/layers.ts";
+import { folderArchive } from "./folders.ts";
+import { krewManifest, plugin, pluginName } from "./plugin.ts";
+import { provenance } from "./provenance.ts";
+
+const { name, version } = packageJson;
+const here = `${version}-${architecture}`;
+const checksums = "SHA256SUMS";
+
+const { values, positionals } = parseArgs({
+  options: { key: { type: "string" }, help: { type: "boolean", default: false } },
+  allowPositionals: true,
+});
+if (values.help) {
+  console.log(`npm run release [-- --key FILE] [DIRECTORY]
+
+  --key FILE   minisign's secret key, which signs the checksums. Without it the release is not signed.`);
+  process.exit();
+}
+const commit = committed();
+const out = resolve(positionals[0] ?? join(root, "dist/release"));
+mkdirSync(out, { recursive: true });
+const files = await release(commit);
+for (const [file, bytes] of Object.entries(files)) writeFileSync(join(out, file), bytes);
+if (values.key !== undefined) sign(values.key);
+console.log([out, ...readdirSync(out).map((file) => `  ${file}`)].join("\n"));
+
+/** Returns the checked-out commit. Exits if there are other changes, since that release could not be reproduced. */
+function committed(): string {
+  const git = (...args: readonly string[]) => execFileSync("git", args, { cwd: root, encoding: "utf8" }).trim();
+  const changes = git("status", "--porcelain");
+  if (changes === "") return git("rev-parse", "HEAD");
+  console.error(`A release is made from a commit, and this is in none:\n${changes}`);
+  process.exit(2);
+}
+
+/** Returns the release's files by name; the last one has the checksums of all others. */
+async function release(commit: string): Promise<Readonly<Record<string, Uint8Array>>> {
+  const layers = await imageLayers();
+  const image = archiveOf(layers);
+  const bill = layers.programs.find(({ path }) => path.endsWith(".cdx.json"))?.contents ?? new Uint8Array();
+  const { archive, bill: pluginBill } = await plugin();
+  const archiveName = `${pluginName}-${here}.tar.gz`;
+  const made = {
+    [`${name}-${here}.oci.tar`]: image.bytes,
+    [`${name}-${here}.cdx.json`]: bill,
+    [`${name}-${version}.tgz`]: folderArchive("charts/validator-swarm"),
+    [`${name}-${version}-manifests.tgz`]: folderArchive("manifests"),
+    [`${name}-${version}-crds.yaml`]: definitions(),
+    [archiveName]: archive,
+    [`${pluginName}-${here}.cdx.json`]: pluginBill,
+    [`${pluginName}-${here}.krew.yaml`]: krewManifest(archiveName, digestOf(archive)),
+  };
+  const subjects = { ...digestsOf(made), [imageName]: image.digest.replace("sha256:", "") };
+  const all = { ...made, [`${name}-${here}.provenance.json`]: provenance({ commit, subjects, bill }) };
+  const lines = Object.entries(digestsOf(all)).map(([file, digest]) => `${digest}  ${file}\n`);
+  return { ...all, [checksums]: Buffer.from(lines.join("")) };
+}
+
+function digestOf(bytes: Uint8Array): string {
+  return createHash("sha256").update(bytes).digest("hex");
+}
+
+function digestsOf(files: Readonly<Record<string, Uint8Array>>): Readonly<Record<string, string>> {
+  return Object.fromEntries(Object.entries(files).map(([file, bytes]) => [file, digestOf(bytes)]));
+}
+
+function definitions(): Uint8Array {
+  const folder = join(root, "crds");
+  const texts = readdirSync(folder)
+    .toSorted()
+    .map((file) => readFileSync(join(folder, file), "utf8"));
+  return Buffer.from(texts.join("---\n"));
+}
+
+/** Signs the checksums, and the comment that names the release. Asks for the key's password if it has one. */
+function sign(key: string): void {
+  const args = ["-S", "-s", resolve(key), "-m", join(out, checksums), "-t", `${name} ${version}, commit ${commit}`];
+  const { status, error } = spawnSync("minisign", args, { stdio: ["inherit", "ignore", "inherit"] });
+  if (status === 0) return;
+  console.error(error ? `minisign does not run: ${error.message}` : "The release is not signed.");
+  process.exit(1);
+}

@@ -1,0 +1,131 @@
+/** A store in a directory, such as a mounted volume. */
+import { type FileHandle, open, readdir, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { makeFolder, syncFolder } from "../../lib/fs/durable-files.ts";
+import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
+import { StoreError } from "../../protocol/checkpoint/result.ts";
+import type { ObjectStore, StoredObject } from "./store.ts";
+
+/** Suffix of files being written. A crash leaves them behind, and nothing reads them. */
+const partial = ".partial";
+
+export function openDirectoryStore(root: string): ObjectStore {
+  const at = (key: string) => join(root, key);
+
+  async function write(key: string, bytes: Uint8Array): Promise<void> {
+    const path = at(key);
+    await makeFolder(dirname(path), 0o750);
+    try {
+      await writeFile(`${path}${partial}`, bytes, { mode: 0o640, flush: true });
+      await rename(`${path}${partial}`, path);
+    } catch (error) {
+      // Nothing else removes it, and the volume may be full.
+      await rm(`${path}${partial}`, { force: true });
+      throw error;
+    }
+    await syncFolder(dirname(path));
+  }
+
+  const get = (key: string, most: number): Promise<Uint8Array | undefined> =>
+    guarded(
+      (async () => {
+        const file = await orNothing(open(at(key), "r"));
+        if (!file) return undefined;
+        try {
+          return await readUpTo(file, most);
+        } finally {
+          await file.close();
+        }
+      })(),
+    );
+
+  async function* walk(folder: string): AsyncGenerator<StoredObject> {
+    const entries = (await orNothing(readdir(at(folder), { withFileTypes: true }))) ?? [];
+    for (const entry of entries.sort((a, b) => (a.name < b.name ? -1 : 1))) {
+      const key = folder === "" ? entry.name : `${folder}/${entry.name}`;
+      if (entry.isDirectory()) yield* walk(key);
+      else if (entry.isFile() && !key.endsWith(partial)) {
+        const found = await orNothing(stat(at(key)));
+        if (found) yield { key, size: found.size, modified: found.mtimeMs };
+      }
+    }
+  }
+
+  return {
+    name: `directory ${root}`,
+    put: (key, bytes) => guarded(write(key, bytes)),
+    get,
+    async *versions() {},
+    async ensure(key, bytes) {
+      const found = await get(key, bytes.length + 1);
+      const isThere = found !== undefined && Buffer.compare(found, bytes) === 0;
+      if (isThere) await guarded(touch(at(key)));
+      else await guarded(write(key, bytes));
+      return !isThere;
+    },
+    async keep(key, digest, size) {
+      const bytes = await get(key, size + 1);
+      return bytes !== undefined && sha256Hex(bytes) === digest;
+    },
+    list: (prefix) => guardedAll(walk(prefix.replace(/\/$/, ""))),
+    remove: async (key, before = Number.POSITIVE_INFINITY) => {
+      const found = await guarded(orNothing(stat(at(key))));
+      if (found && found.mtimeMs > before) return { kind: "held", until: undefined };
+      await guarded(rm(at(key), { force: true }));
+      return { kind: "removed" };
+    },
+  };
+}
+
+/** Makes a file look new, because a reused chunk may be old and named by no manifest yet. */
+async function touch(path: string): Promise<void> {
+  const now = new Date();
+  await utimes(path, now, now);
+}
+
+async function readUpTo(file: FileHandle, most: number): Promise<Uint8Array> {
+  const { size } = await file.stat();
+  const into = new Uint8Array(Math.min(size, most));
+  let done = 0;
+  while (done < into.length) {
+    const { bytesRead } = await file.read(into, done, into.length - done, done);
+    if (bytesRead === 0) break;
+    done += bytesRead;
+  }
+  return into.subarray(0, done);
+}
+
+async function orNothing<T>(work: Promise<T>): Promise<T | undefined> {
+  try {
+    return await work;
+  } catch (error) {
+    if (errno(error) === "ENOENT") return undefined;
+    throw error;
+  }
+}
+
+async function guarded<T>(work: Promise<T>): Promise<T> {
+  try {
+    return await work;
+  } catch (error) {
+    throw storeError(error);
+  }
+}
+
+async function* guardedAll<T>(items: AsyncIterable<T>): AsyncGenerator<T> {
+  try {
+    yield* items;
+  } catch (error) {
+    throw storeError(error);
+  }
+}
+
+/** Converts errors of the system; anything else is a bug and returned unchanged. */
+function storeError(error: unknown): unknown {
+  const code = errno(error);
+  return code === undefined ? error : new StoreError(`the directory: ${code}`, { cause: error });
+}
+
+function errno(error: unknown): string | undefined {
+  return error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : undefined;
+}

@@ -1,0 +1,89 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { expect, onTestFinished, test } from "vitest";
+import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
+import { parseRecovery } from "../../protocol/checkpoint/recovery.ts";
+import { startBucket } from "./testing/bucket.ts";
+import { fileCheckpoint } from "./testing/recorded.ts";
+
+const main = join(import.meta.dirname, "main.ts");
+const chainId = "ab".repeat(32);
+
+function makeFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), "checkpoint-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+/** Runs the program in this folder, with a configuration there. */
+async function run(cwd: string, config: object, ...args: readonly string[]) {
+  writeFileSync(join(cwd, "config.json"), JSON.stringify({ chainId, scratch: "scratch", ...config }));
+  const program = spawn(process.execPath, [main, ...args, "--config", "config.json"], {
+    cwd,
+    stdio: ["ignore", "pipe", "pipe"],
+  });
+  const ended = once(program, "close");
+  const [out, said] = await Promise.all([text(program.stdout), text(program.stderr)]);
+  const [code] = await ended;
+  return { code, out, said };
+}
+
+test("without its cluster a checkpoint is found in the store, and a statement about it is signed", async () => {
+  const folder = makeFolder();
+  const genesis = await fileCheckpoint(join(folder, "store"), join(folder, "scratch"));
+  const config = { chainId: sha256Hex(genesis), destination: { directory: "store" } };
+  const { manifest, manifestDigest, height } = JSON.parse((await run(folder, config, "list")).out);
+  for (const key of ["1", "2"]) writeFileSync(join(folder, `${key}.hex`), key.repeat(64));
+  const statement = ["--settled-height", `${height}`, "--chain-name", "next"];
+  const keys = ["--sign", "0:1.hex", "--sign", "1:2.hex"];
+  const { out } = await run(folder, { ...config, manifest, manifestDigest }, "recovery", ...statement, ...keys);
+  expect(parseRecovery(out)).toMatchObject({
+    statement: { chainId: config.chainId, height, settledHeight: height, chainName: "next" },
+    signatures: [{ key: 0 }, { key: 1 }],
+  });
+});
+
+test("who signs a statement and names no checkpoint is told so", async () => {
+  const args = ["recovery", "--settled-height", "8", "--chain-name", "next"];
+  expect(await run(makeFolder(), { destination: { directory: "store" } }, ...args)).toMatchObject({
+    code: 1,
+    said: expect.stringContaining("names no manifest"),
+  });
+});
+
+test("a file that the configuration names and that is not there ends the program with a sentence", async () => {
+  const directory = { destination: { directory: "store" } };
+  const tls = { cert: "tls.crt", key: "tls.key", ca: "ca.crt" };
+  for (const [config, file] of [
+    [{ destination: { s3: { bucket: "bucket", credentials: "keys" } } }, "keys/accessKeyId"],
+    [{ ...directory, validators: [{ identity: "seat-0", url: "https://seat-0" }], tls }, "tls.crt"],
+  ] as const) {
+    expect(await run(makeFolder(), config, "list")).toMatchObject({ code: 78, said: expect.stringContaining(file) });
+  }
+});
+
+test("the program ends on SIGTERM while the store does not answer, and says so", async () => {
+  const asked = Promise.withResolvers<void>();
+  const { endpoint } = await startBucket({
+    intercept() {
+      asked.resolve();
+      return new Promise(() => {});
+    },
+  });
+  const folder = makeFolder();
+  for (const name of ["accessKeyId", "secretAccessKey"]) writeFileSync(join(folder, name), "key");
+  const s3 = { bucket: "bucket", endpoint, region: "us-east-1", credentials: folder };
+  const config = join(folder, "config.json");
+  writeFileSync(config, JSON.stringify({ chainId, destination: { s3 }, scratch: folder, timeout: 3_600_000 }));
+
+  const program = spawn(process.execPath, [main, "list", "--config", config], { stdio: ["ignore", "ignore", "pipe"] });
+  const said = text(program.stderr);
+  await asked.promise;
+  program.kill("SIGTERM");
+  expect(await once(program, "close")).toEqual([1, null]);
+  expect(await said).toContain("it did not answer until this was ended");
+});

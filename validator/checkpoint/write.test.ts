@@ -1,0 +1,319 @@
+import { once } from "node:events";
+import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Code, ConnectError } from "@connectrpc/connect";
+import fc from "fast-check";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { createPatience } from "../../lib/async/transfer-deadline.ts";
+import { chunkKey, encodeManifest, manifestKey } from "../../protocol/checkpoint/manifest.ts";
+import type { RunOutcome } from "../../protocol/checkpoint/outcome.ts";
+import { StoreError } from "../../protocol/checkpoint/result.ts";
+import { openManifest } from "./check.ts";
+import { readConfig } from "./config.ts";
+import { openDirectoryStore } from "./directory-store.ts";
+import { inVolume, rehearse } from "./rehearse.ts";
+import { restore } from "./restore.ts";
+import type { Restorable, Source, SourcePart } from "./source.ts";
+import type { ObjectStore } from "./store.ts";
+import { take } from "./take.ts";
+import { type Recorded, recordCheckpoint, recordedSource } from "./testing/recorded.ts";
+import { type Written, writeCheckpoint } from "./write.ts";
+
+let recorded: Recorded;
+let root: string;
+let folders = 0;
+const folder = () => join(root, String(folders++));
+
+beforeAll(async () => {
+  recorded = await recordCheckpoint();
+  root = await mkdtemp(join(tmpdir(), "checkpoint-"));
+});
+afterAll(() => rm(root, { recursive: true, force: true }));
+
+async function write(parts: readonly SourcePart[], directory = folder(), chainId = recorded.chainId, notBelow = 0) {
+  const store = openDirectoryStore(directory);
+  const result = await inVolume(folder(), (volume) =>
+    writeCheckpoint({
+      store,
+      source: recordedSource(parts),
+      chainId,
+      height: 0,
+      notBelow,
+      replay: 1,
+      volume,
+      onProgress: () => {},
+      signal: new AbortController().signal,
+    }),
+  );
+  return { result, store, directory };
+}
+
+async function written(): Promise<{ readonly result: Written; readonly directory: string }> {
+  const { result, directory } = await write(recorded.parts);
+  if (result.kind === "failed") throw new Error(`${result.reason}: ${result.message}`);
+  return { result, directory };
+}
+
+async function verify(directory: string, key: string) {
+  const store = openDirectoryStore(directory);
+  const opened = await openManifest(store, key, { chainId: recorded.chainId });
+  if (opened.kind === "failed") return opened;
+  return rehearse({ store, opened, scratch: folder(), onProgress: () => {} });
+}
+
+describe("writing", () => {
+  test("what a validator gives is written, read back, restored and replayed to a certified root", async () => {
+    const { result, directory } = await written();
+    expect(result.manifest).toMatchObject({ chainId: recorded.chainId, epoch: 1 });
+    expect(result.manifest.handovers).toHaveLength(1);
+    const rehearsed = await verify(directory, result.key);
+    expect(rehearsed).toMatchObject({ kind: "rehearsed", replayedTo: result.manifest.replay.to });
+    expect(result.manifest.replay.to).toBeGreaterThanOrEqual(result.manifest.height + 4);
+  });
+
+  test("again, nothing is written twice", async () => {
+    const { result, directory } = await written();
+    const again = await write(recorded.parts, directory);
+    expect(again.result).toMatchObject({
+      kind: "written",
+      key: result.key,
+      digest: result.digest,
+      reused: result.chunks,
+    });
+  });
+
+  test("a chunk over which somebody wrote as many other bytes is written again", async () => {
+    const { result, directory } = await written();
+    const path = join(directory, chunkKey(result.manifest.state[0]!.digest));
+    const bytes = await readFile(path);
+    await writeFile(path, Buffer.alloc(bytes.length));
+    const again = await write(recorded.parts, directory);
+    expect(again.result).toMatchObject({ kind: "written", reused: result.chunks - 1 });
+    expect(await readFile(path)).toEqual(bytes);
+  });
+
+  test("broken off at any part, there is no manifest, and the next attempt goes on", async () => {
+    const { result: whole } = await written();
+    for (const at of [1, 2, Math.floor(recorded.parts.length / 2), recorded.parts.length - 1]) {
+      const broken = { kind: "failed", reason: "NoSource", message: "gone" } as const;
+      const { result, directory } = await write([...recorded.parts.slice(0, at), broken]);
+      expect(result).toEqual(broken);
+      expect(await readdir(directory).catch(() => [])).not.toContain("manifests");
+      const next = await write(recorded.parts, directory);
+      expect(next.result).toMatchObject({ kind: "written", digest: whole.digest });
+    }
+  });
+
+  test("another chain, and one older than what is known, are refused", async () => {
+    expect((await write(recorded.parts, folder(), "ab".repeat(32))).result).toMatchObject({ reason: "AnotherChain" });
+    expect((await write(recorded.parts, folder(), recorded.chainId, 1_000_000)).result).toMatchObject({
+      reason: "Stale",
+    });
+  });
+
+  test("a validator that changes a byte of what it gives out writes no manifest", async () => {
+    const at = recorded.parts.findIndex(({ kind }) => kind === "state");
+    const changed = recorded.parts.map((part, i) => (i === at && part.kind === "state" ? flipped(part) : part));
+    expect((await write(changed)).result).toMatchObject({ kind: "failed", reason: "Forged" });
+  });
+});
+
+const flipped = (part: Extract<SourcePart, { kind: "batch" | "state" | "keys" }>): SourcePart => {
+  const content = part.content.slice();
+  content[content.length >> 1]! ^= 1;
+  return { ...part, content };
+};
+
+describe("reading", () => {
+  test("a flipped byte anywhere is refused: in the manifest and in every chunk", async () => {
+    const { result, directory } = await written();
+    const files = (await readdir(directory, { recursive: true, withFileTypes: true }))
+      .filter((entry) => entry.isFile())
+      .map((entry) => join(entry.parentPath, entry.name));
+    await fc.assert(
+      fc.asyncProperty(
+        fc.nat(files.length - 1),
+        fc.double({ min: 0, max: 0.999, noNaN: true }),
+        fc.nat(7),
+        async (file, where, bit) => {
+          const path = files[file]!;
+          const bytes = await readFile(path);
+          const changed = Buffer.from(bytes);
+          changed[Math.floor(where * bytes.length)]! ^= 1 << bit;
+          await writeFile(path, changed);
+          const outcome = await verify(directory, result.key);
+          await writeFile(path, bytes);
+          expect(outcome.kind).toBe("failed");
+        },
+      ),
+      { numRuns: 10 },
+    );
+    expect(await verify(directory, result.key)).toMatchObject({ kind: "rehearsed" });
+  });
+
+  test("a chunk that ends too soon, or is gone, is truncated", async () => {
+    const { result, directory } = await written();
+    const path = join(directory, chunkKey(result.manifest.state[0]!.digest));
+    const bytes = await readFile(path);
+    await writeFile(path, bytes.subarray(0, bytes.length - 1));
+    expect(await verify(directory, result.key)).toMatchObject({ reason: "Truncated" });
+    await rm(path);
+    expect(await verify(directory, result.key)).toMatchObject({ reason: "Truncated" });
+  });
+});
+
+/** Returns the options of a run with these settings. */
+async function runOf(store: ObjectStore, settings: object) {
+  const file = join(root, "config.json");
+  const places = { destination: { directory: root }, scratch: folder() };
+  await writeFile(file, JSON.stringify({ chainId: recorded.chainId, ...places, ...settings }));
+  const read = readConfig(file);
+  if (read.kind === "invalid") throw new Error(read.message);
+  return {
+    config: read.config,
+    store,
+    sources: [recordedSource(recorded.parts)],
+    witnesses: [],
+    members: [],
+    now: Date.now,
+    onProgress: () => {},
+    onProblem: () => {},
+    signal: new AbortController().signal,
+  };
+}
+
+test("a checkpoint can be restored after another run for its height replaced the manifest", async () => {
+  const { result, directory } = await written();
+  const { key, digest, manifest } = result;
+  const { height, stateRoot } = manifest;
+  const store = openDirectoryStore(directory);
+  await store.put(key, encodeManifest({ ...manifest, time: manifest.time + 1 }));
+  const asked = { manifest: key, manifestDigest: digest, restore: { height, stateRoot } };
+  expect(await restore(await runOf(store, asked))).toMatchObject({ written: { height, stateRoot } });
+});
+
+test("a full volume has room for a checkpoint again once fewer are to be kept", async () => {
+  const { result, directory } = await written();
+  const old = { ...result.manifest, height: 1 };
+  const store = openDirectoryStore(directory);
+  await store.put(manifestKey(old), encodeManifest(old));
+  const full: ObjectStore = {
+    ...store,
+    async ensure(key, bytes) {
+      if (await store.get(manifestKey(old), 1)) throw new StoreError("the directory: ENOSPC");
+      return store.ensure(key, bytes);
+    },
+  };
+  const run = (retention: number) => runOf(full, { retention, verify: false }).then(take);
+  for (const retention of [2, 2, 1]) await expect(run(retention)).rejects.toThrow("ENOSPC");
+  expect(await run(1)).toMatchObject({ written: { height: result.manifest.height } });
+});
+
+test("a run that is killed leaves what it has done, so that a good checkpoint counts", async () => {
+  const left: RunOutcome[] = [];
+  const run = await runOf(openDirectoryStore(folder()), { replay: 1, retention: 1 });
+  const { written, verification, filed } = await take({ ...run, onStep: (outcome) => left.push(outcome) });
+  const killed = (work: string) => ({ reason: "RunFailed", message: `The run was killed while it ${work}.` });
+  expect(verification).toBeDefined();
+  expect(left).toEqual([
+    { written, failure: killed("restored the checkpoint") },
+    { written, verification, failure: killed("stored the audit trails") },
+    { written, verification, filed, failure: killed("removed old checkpoints") },
+  ]);
+});
+
+test("a member that restarts while it gets a restored state gets it from the beginning", async () => {
+  const { result, directory } = await written();
+  const { height, stateRoot } = result.manifest;
+  const given: number[] = [];
+  const member: Restorable = {
+    name: "seat-0",
+    standing: async () => "waits-for-state",
+    async provide(index) {
+      given.push(index);
+      // What came before the second part went with the first process.
+      if (given.length === 2) throw new ConnectError("part 1 came where 0 belongs", Code.FailedPrecondition);
+    },
+  };
+  const run = await runOf(openDirectoryStore(directory), { manifest: result.key, restore: { height, stateRoot } });
+  expect(await restore({ ...run, members: [member] })).toMatchObject({ written: { height, stateRoot } });
+  expect(given.slice(0, 4)).toEqual([0, 1, 0, 1]);
+});
+
+test("every member gets its whole state from a slow store, however long that takes", async () => {
+  const { result, directory } = await written();
+  const { height, stateRoot } = result.manifest;
+  const run = await runOf(openDirectoryStore(directory), { manifest: result.key, restore: { height, stateRoot } });
+  const config = { ...run.config, timeout: 1 };
+  const members = ["seat-0", "seat-1"].map(
+    (name): Restorable => ({
+      name,
+      standing: async () => "waits-for-state",
+      async provide(index, _, signal) {
+        // This time begins later than the run's, and is as long.
+        if (index === 0) await once(createPatience(config.timeout).signal, "abort");
+        signal.throwIfAborted();
+      },
+    }),
+  );
+  expect(await restore({ ...run, config, members })).toMatchObject({ written: { height, stateRoot } });
+});
+
+test("a store that is away for a moment does not end a restoration", async () => {
+  const { result, directory } = await written();
+  const { height, stateRoot } = result.manifest;
+  const run = await runOf(openDirectoryStore(directory), { manifest: result.key, restore: { height, stateRoot } });
+  let asked = 0;
+  const store: ObjectStore = {
+    ...run.store,
+    async get(key, most) {
+      if (asked === 1) throw new StoreError("the store is away");
+      return run.store.get(key, most);
+    },
+  };
+  const standing = async () => {
+    asked += 1;
+    return "waits-for-state" as const;
+  };
+  const members = [{ name: "seat-0", standing, provide: async () => {} }];
+  expect(await restore({ ...run, store, members })).toMatchObject({ written: { height, stateRoot } });
+  expect(asked).toBe(2);
+});
+
+test("chunks are written and read back side by side, and only some at a time", async () => {
+  const store = openDirectoryStore(folder());
+  const most = { ensure: 0, keep: 0 };
+  const busy = { ensure: 0, keep: 0 };
+  async function count<Value>(call: keyof typeof busy, work: () => Promise<Value>): Promise<Value> {
+    busy[call] += 1;
+    most[call] = Math.max(most[call], busy[call]);
+    return work().finally(() => {
+      busy[call] -= 1;
+    });
+  }
+  const counted: ObjectStore = {
+    ...store,
+    ensure: (key, bytes) => count("ensure", () => store.ensure(key, bytes)),
+    keep: (key, digest, size) => count("keep", () => store.keep(key, digest, size)),
+  };
+  expect(await take(await runOf(counted, { verify: false }))).toMatchObject({ written: { chainId: recorded.chainId } });
+  for (const each of Object.values(most)) {
+    expect(each).toBeGreaterThan(1);
+    expect(each).toBeLessThanOrEqual(8);
+  }
+});
+
+test("a validator that gives nothing does not keep the others from being asked", async () => {
+  const silent: Source = {
+    name: "silent",
+    async *read(_, signal) {
+      await once(signal, "abort");
+      yield { kind: "failed", reason: "NoSource", message: "it gave nothing" };
+    },
+  };
+  const run = await runOf(openDirectoryStore(folder()), { verify: false, timeout: 1_000 });
+  expect(await take({ ...run, sources: [silent, ...run.sources] })).toMatchObject({
+    written: { chainId: recorded.chainId },
+  });
+});

@@ -1,0 +1,265 @@
+/**
+ * Writes a checkpoint: each part from the validator is stored as a chunk and checked as it arrives, everything is read
+ * back, and only then the manifest is written. Chunks that the store has are read instead of written, so an interrupted
+ * run can continue.
+ */
+
+import {
+  type Chunk,
+  chunkKey,
+  chunksOf,
+  encodeManifest,
+  type Manifest,
+  manifestKey,
+  sha256Hex,
+} from "../../protocol/checkpoint/manifest.ts";
+import { type Failure, failed } from "../../protocol/checkpoint/result.ts";
+import { encodeBlock, encodeHeader } from "../../protocol/codec/block.ts";
+import { encodeCertificate } from "../../protocol/codec/certificate.ts";
+import type { Block } from "../../protocol/consensus/types.ts";
+import { height as toHeight } from "../../protocol/consensus/types.ts";
+import { type CheckpointPart, takeCheckpoint } from "../driver/catch-up/checkpoint-check.ts";
+import { encodeHandovers } from "../driver/catch-up/handover-transfer.ts";
+import type { Store } from "../storage/types.ts";
+import { chainOf, genesisKeys, readChunk, refusalOf } from "./check.ts";
+import type { Source, SourceHead, SourcePart } from "./source.ts";
+import { atOnce, type ObjectStore, together, writeChecked } from "./store.ts";
+import { checkTail, isBatchOf } from "./tail.ts";
+
+/** Progress for logs: bytes and chunks so far. */
+export interface Progress {
+  readonly step: "writing" | "reading-back" | "restoring" | "replaying";
+  readonly chunks: number;
+  readonly bytes: number;
+}
+
+export interface WriteOptions {
+  readonly store: ObjectStore;
+  readonly source: Source;
+  /** Hexadecimal. */
+  readonly chainId: string;
+  /** Height of the checkpoint; 0: the newest. */
+  readonly height: number;
+  /** A checkpoint below this height is stale. */
+  readonly notBelow: number;
+  /** Least number of later blocks to include. */
+  readonly replay: number;
+  /** An empty volume, used only for the check. */
+  readonly volume: Pick<Store, "keys" | "stageKeys">;
+  readonly onProgress: (progress: Progress) => void;
+  readonly signal: AbortSignal;
+}
+
+export interface Written {
+  readonly kind: "written";
+  readonly manifest: Manifest;
+  /** Key of the manifest at the destination. */
+  readonly key: string;
+  /** SHA-256 of the manifest, hexadecimal. */
+  readonly digest: string;
+  /** Size of the manifest and all distinct chunks. */
+  readonly bytes: number;
+  readonly chunks: number;
+  /** Number of chunks that were there already. */
+  readonly reused: number;
+}
+
+/** Writes a checkpoint. Rejects with `StoreError` or `StorageFaultError` when the destination or the volume fails. */
+export async function writeCheckpoint(options: WriteOptions): Promise<Written | Failure> {
+  const { store, source, volume, signal } = options;
+  const chunks = createChunks(store, options.onProgress);
+  const stream = source.read({ height: options.height, replay: options.replay }, signal)[Symbol.asyncIterator]();
+  try {
+    const head = await nextOf(stream, source.name);
+    if (head.kind === "failed") return head;
+    if (head.kind !== "head") return failed("Forged", `${source.name} sent no head`);
+    const chain = chainOf(head.genesis);
+    if (!chain) return failed("Forged", `${source.name} sent a genesis document that is none`);
+    if (chain.chainId !== options.chainId)
+      return failed("AnotherChain", `${source.name} is of the chain ${chain.chainId}, not of ${options.chainId}`);
+    if (head.height < options.notBelow)
+      return failed("Stale", `${source.name} has height ${head.height}; ${options.notBelow} is known already`);
+
+    const above = await writeAbove(stream, head, chunks, source.name);
+    if (above.kind === "failed") return above;
+    const content = contentOf(above.next, stream, chunks, source.name);
+    const checked = await takeCheckpoint(
+      { chain, keys: genesisKeys(chain), store: volume },
+      {
+        height: toHeight(head.height),
+        proof: head,
+        handovers: () => Promise.resolve(encodeHandovers(head.handovers)),
+        parts: content.parts(),
+      },
+    );
+    if (content.broken()) return content.broken()!;
+    if (checked.kind !== "believed") return refusalOf(checked);
+    const tail = { blocks: above.blocks, certificate: head.lastFinalization, to: toHeight(head.replayTo) };
+    const checkedTail = checkTail(checked.keys, checked.checkpoint.height, tail);
+    if (checkedTail.kind === "forged") return failed("Forged", checkedTail.reason);
+
+    const { header } = head.block;
+    const handovers: Chunk[] = [];
+    for (const { bytes } of checked.handovers) handovers.push(await chunks.write(bytes));
+    const manifest = {
+      chainId: chain.chainId,
+      height: head.height,
+      epoch: header.epoch,
+      stateRoot: header.root,
+      time: header.time,
+      header: hex(encodeHeader(header)),
+      certificate: hex(encodeCertificate(head.finalization)),
+      body: await chunks.write(encodeBlock(head.block).body),
+      genesis: await chunks.write(head.genesis),
+      handovers,
+      ...content.written,
+      replay: { to: head.replayTo, blocks: above.written, certificate: hex(encodeCertificate(head.lastFinalization)) },
+    };
+    await chunks.flush();
+    return await finish(options, encodeManifest(manifest), chunks.written);
+  } finally {
+    await stream.return?.();
+  }
+}
+
+/** Reads back the chunks that were written, whose digests are given, then writes the manifest and reads it back. */
+async function finish(
+  { store, onProgress }: WriteOptions,
+  bytes: Uint8Array,
+  written: ReadonlySet<string>,
+): Promise<Written | Failure> {
+  const manifest = JSON.parse(new TextDecoder().decode(bytes)) as Manifest;
+  const different = [...new Map(chunksOf(manifest).map((chunk) => [chunk.digest, chunk])).values()];
+  let read = 0;
+  let size = 0;
+  async function check(chunk: Chunk): Promise<Failure | undefined> {
+    if (written.has(chunk.digest) && !(await store.keep(chunkKey(chunk.digest), chunk.digest, chunk.size))) {
+      const found = await readChunk(store, chunk);
+      return found.kind === "failed" ? found : failed("Corrupted", `chunk ${chunk.digest} changed while it was read`);
+    }
+    read += 1;
+    size += chunk.size;
+    onProgress({ step: "reading-back", chunks: read, bytes: size });
+    return undefined;
+  }
+  for (let from = 0; from < different.length; from += atOnce) {
+    const checked = await together(different.slice(from, from + atOnce), check);
+    const failure = checked.find((each) => each !== undefined);
+    if (failure) return failure;
+  }
+  const key = manifestKey(manifest);
+  const digest = sha256Hex(bytes);
+  await writeChecked(store, key, bytes);
+  const reused = different.length - written.size;
+  return { kind: "written", manifest, key, digest, bytes: size + bytes.length, chunks: different.length, reused };
+}
+
+interface Chunks {
+  /** The chunk is in the store after the next `flush`, at the latest. */
+  readonly write: (bytes: Uint8Array) => Promise<Chunk>;
+  readonly flush: () => Promise<void>;
+  /** Digests of the chunks that were not in the store. */
+  readonly written: ReadonlySet<string>;
+}
+
+function createChunks(store: ObjectStore, onProgress: WriteOptions["onProgress"]): Chunks {
+  const known = new Set<string>();
+  const written = new Set<string>();
+  let waiting: { readonly digest: string; readonly content: Uint8Array }[] = [];
+  let stored = 0;
+  let bytes = 0;
+  async function flush(): Promise<void> {
+    const chunks = waiting;
+    waiting = [];
+    await together(chunks, async ({ digest, content }) => {
+      if (await store.ensure(chunkKey(digest), content)) written.add(digest);
+      stored += 1;
+      bytes += content.length;
+      onProgress({ step: "writing", chunks: stored, bytes });
+    });
+  }
+  return {
+    written,
+    flush,
+    async write(content) {
+      const digest = sha256Hex(content);
+      if (!known.has(digest)) waiting.push({ digest, content });
+      known.add(digest);
+      if (waiting.length === atOnce) await flush();
+      return { digest, size: content.length };
+    },
+  };
+}
+
+type Above =
+  | {
+      readonly kind: "above";
+      readonly blocks: readonly Block[];
+      readonly written: Manifest["replay"]["blocks"];
+      /** The first part after the blocks and batches; undefined when there is none. */
+      readonly next: SourcePart | undefined;
+    }
+  | Failure;
+
+/** Stores the later blocks with their batches as they arrive. */
+async function writeAbove(
+  stream: AsyncIterator<SourcePart>,
+  head: SourceHead,
+  chunks: Chunks,
+  name: string,
+): Promise<Above> {
+  const blocks: Block[] = [];
+  const written: Manifest["replay"]["blocks"] = [];
+  for (;;) {
+    const part = (await stream.next()).value as SourcePart | undefined;
+    if (part?.kind === "failed") return part;
+    const short = missingBatch(blocks.at(-1), written.at(-1), head.replayTo);
+    if (part?.kind === "batch") {
+      const block = blocks.at(-1);
+      const batches = written.at(-1)?.batches;
+      if (!block || !batches || !isBatchOf(block, batches.length, part.content))
+        return failed("Forged", `${name} sent a batch that its block does not name`);
+      batches.push(await chunks.write(part.content));
+      continue;
+    }
+    if (short) return failed("Forged", `${name} left out batches of block ${blocks.at(-1)?.header.height}`);
+    if (part?.kind !== "block") return { kind: "above", blocks, written, next: part };
+    const { header, body } = encodeBlock(part.block);
+    blocks.push(part.block);
+    written.push({ header: hex(header), body: await chunks.write(body), batches: [] });
+  }
+}
+
+function missingBatch(
+  block: Block | undefined,
+  written: Manifest["replay"]["blocks"][number] | undefined,
+  to: number,
+): boolean {
+  return block !== undefined && block.header.height <= to && written?.batches.length !== block.body.batches.length;
+}
+
+/** Stores state and keys while the check reads them. */
+function contentOf(first: SourcePart | undefined, stream: AsyncIterator<SourcePart>, chunks: Chunks, name: string) {
+  const written: { state: Chunk[]; keys: Chunk[] } = { state: [], keys: [] };
+  let failure: Failure | undefined;
+  async function* parts(): AsyncGenerator<CheckpointPart> {
+    for (let part = first; part !== undefined; part = (await stream.next()).value as SourcePart | undefined) {
+      if (part.kind === "failed") {
+        failure = part;
+        return yield { kind: "missing", reason: part.message };
+      }
+      if (part.kind !== "state" && part.kind !== "keys")
+        return yield { kind: "malformed", reason: `${name} sent parts in another order` };
+      written[part.kind].push(await chunks.write(part.content));
+      yield { kind: part.kind, content: part.content };
+    }
+  }
+  return { parts, written, broken: () => failure };
+}
+
+async function nextOf(stream: AsyncIterator<SourcePart>, name: string): Promise<SourcePart> {
+  const { value, done } = await stream.next();
+  return done ? failed("NoSource", `${name} sent nothing`) : value;
+}
+
+const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");

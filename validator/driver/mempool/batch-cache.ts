@@ -1,0 +1,37 @@
+/**
+ * Keeps batches in memory: those that wait for execution, and fewer of the executed ones. Only a question about a
+ * rejected payment by its UETR needs those; everything else is answered from the log too.
+ */
+import type { Digest } from "../../../protocol/consensus/types.ts";
+import type { Limits } from "../limits.ts";
+import type { StoredBatch } from "./batches.ts";
+import { BoundedMap } from "./bounded-map.ts";
+
+export interface BatchCache {
+  add(stored: StoredBatch): void;
+  /** Notes that a block with this batch was executed. */
+  executed(digest: Digest): void;
+  get(digest: Digest): StoredBatch | undefined;
+  /** Executed batches first, each kind in the order in which it came. */
+  digests(): Iterable<Digest>;
+}
+
+export function createBatchCache(limits: Pick<Limits, "waitingBatchBytes" | "executedBatchBytes">): BatchCache {
+  const sizeOf = ({ batch }: StoredBatch) => batch.bytes.length;
+  const waiting = new BoundedMap<Digest, StoredBatch>(limits.waitingBatchBytes, sizeOf);
+  const executed = new BoundedMap<Digest, StoredBatch>(limits.executedBatchBytes, sizeOf);
+  const get = (digest: Digest) => waiting.get(digest) ?? executed.get(digest);
+  return {
+    add(stored) {
+      if (!get(stored.batch.digest)) waiting.set(stored.batch.digest, stored);
+    },
+    executed(digest) {
+      const stored = waiting.get(digest);
+      if (!stored) return;
+      waiting.delete(digest);
+      executed.set(digest, stored);
+    },
+    get,
+    digests: () => [...executed.keys(), ...waiting.keys()],
+  };
+}

@@ -1,0 +1,128 @@
+import { expect, test } from "vitest";
+import { buildBatch } from "../../../protocol/codec/batch.ts";
+import { samplePayments } from "../../../protocol/codec/testing/samples.ts";
+import { testConfig } from "../../../protocol/consensus/testing/cluster.ts";
+import { type Input, seatIndex } from "../../../protocol/consensus/types.ts";
+import { createSimClock, createSimWorld } from "../../simulator/ports/sim-clock.ts";
+import { membershipOf } from "../membership.ts";
+import { createDissemination, type DisseminationOptions } from "./dissemination.ts";
+import type { Sealed } from "./sealing.ts";
+
+const config = testConfig({ powers: [1, 1, 1, 1] });
+const [own, other] = config.members;
+const sealed: Sealed = { batch: buildBatch(samplePayments.header.zone, [samplePayments]), zone: "", entries: [] };
+
+interface Others {
+  readonly batches: unknown;
+  readonly clock?: unknown;
+  readonly membership?: unknown;
+}
+
+/** The first member, with a disk and a network of the test. */
+function disseminating(options: Pick<DisseminationOptions, "network" | "feed"> & Others) {
+  const common: unknown = {
+    clock: createSimClock(createSimWorld(1)),
+    membership: () => membershipOf(config, own?.peerKey ?? "", (key) => key),
+    observe: () => {},
+    limits: { requestTimeoutMs: 1_000 },
+    ...options,
+  };
+  return createDissemination(common as DisseminationOptions);
+}
+
+const answer = { kind: "ok", bytes: new Uint8Array(0) } as const;
+const noAnswer = { kind: "failed", failure: { kind: "timeout", message: "" } } as const;
+
+test("a batch on its way to the disk is not held here, though a new epoch begins", async () => {
+  const disk = Promise.withResolvers<void>();
+  let isStored = false;
+  const dissemination = disseminating({
+    // One member claims to hold every batch.
+    network: { request: async (peer) => (peer === other?.peerKey ? answer : noAnswer), broadcast: () => {} },
+    batches: { isHeld: () => isStored, store: () => disk.promise },
+    feed: () => {},
+  });
+  let isAccepted = false;
+  const accepted = dissemination.spread(sealed).then(() => {
+    isAccepted = true;
+  });
+  dissemination.epochChanged();
+  await new Promise(setImmediate);
+  expect(isAccepted).toBe(false);
+  isStored = true;
+  disk.resolve();
+  await accepted;
+});
+
+test("the answer to a push without private payloads does not count for who joined the zone meanwhile", async () => {
+  let zone = [own];
+  const membership = () => {
+    const members = config.members.map((member) => ({ ...member, zones: zone.includes(member) ? ["EU"] : [] }));
+    return membershipOf({ ...config, members }, own?.peerKey ?? "", (key) => key);
+  };
+  const pushes: (() => void)[] = [];
+  const dissemination = disseminating({
+    membership,
+    network: {
+      request: async (peer) =>
+        peer === other?.peerKey ? new Promise((resolve) => pushes.push(() => resolve(answer))) : noAnswer,
+      broadcast: () => {},
+    },
+    batches: { isHeld: () => true, store: async () => {} },
+    feed: () => {},
+  });
+  let isAccepted = false;
+  const accepted = dissemination.spread({ ...sealed, zone: "EU" }).then(() => {
+    isAccepted = true;
+  });
+  zone = config.members.slice(0, 3);
+  dissemination.epochChanged();
+  const [answerWithout, answerWith] = pushes;
+  answerWithout?.();
+  await new Promise(setImmediate);
+  expect(isAccepted).toBe(false);
+  answerWith?.();
+  await accepted;
+});
+
+test.each([false, true])("the core hears once who holds a batch; the others answer first: %s", async (isLast) => {
+  const [disk, peers] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const inputs: Input[] = [];
+  const dissemination = disseminating({
+    network: { request: () => peers.promise.then(() => answer), broadcast: () => {} },
+    batches: { isHeld: () => true, store: () => disk.promise },
+    feed: (input) => void inputs.push(input),
+  });
+  const accepted = dissemination.spread(sealed);
+  for (const next of isLast ? [peers, disk] : [disk, peers]) {
+    next.resolve();
+    await new Promise(setImmediate);
+  }
+  await accepted;
+  expect(inputs.map(({ kind }) => kind)).toEqual(["batch-held", "batch-hinted"]);
+});
+
+test("a member that comes and goes is pushed to no more often for it", async () => {
+  const world = createSimWorld(1);
+  let pushes = 0;
+  const dissemination = disseminating({
+    clock: createSimClock(world),
+    network: {
+      request: async () => {
+        pushes += 1;
+        return noAnswer;
+      },
+      broadcast: () => {},
+    },
+    batches: { isHeld: () => true, store: async () => {} },
+    feed: () => {},
+  });
+  void dissemination.spread(sealed);
+  for (let i = 0; i < 50; i++) {
+    dissemination.connected(seatIndex(1));
+    await world.runFor(50);
+  }
+  pushes = 0;
+  await world.runFor(20_000);
+  expect(pushes).toBeLessThan(30);
+});

@@ -1,0 +1,215 @@
+/**
+ * Distributes this member's batches: each is made durable here while it is pushed to all other members. It is accepted
+ * once members with F + 1 power (and, for a residency zone, more than a third of the zone's power) hold it, and is then
+ * announced to members that the push did not reach.
+ */
+import { encodeBatchPush } from "../../../protocol/codec/exchange.ts";
+import { encodeGossip } from "../../../protocol/codec/peer.ts";
+import { areEnough, isLarge } from "../../../protocol/consensus/payload.ts";
+import { powerOf } from "../../../protocol/consensus/power.ts";
+import type { Digest, Input, SeatIndex } from "../../../protocol/consensus/types.ts";
+import type { Limits } from "../limits.ts";
+import type { Membership } from "../membership.ts";
+import type { Clock, Network, PeerName } from "../ports.ts";
+import type { Observer } from "../services.ts";
+import { measured } from "../signing/measure.ts";
+import { type Batches, referenceOf } from "./batches.ts";
+import type { Sealed } from "./sealing.ts";
+
+export interface Dissemination {
+  /** Resolves when the batch is accepted; never rejects. */
+  spread(sealed: Sealed): Promise<void>;
+  /** Pushes again what a member missed while it was disconnected. */
+  connected(seat: SeatIndex): void;
+  /** Ends the distribution of a batch that is in a final block. */
+  done(digest: Digest): void;
+  /** Number of own batches that are in no final block. */
+  readonly size: number;
+  /** Monotonic time at which the oldest of them was sealed. */
+  readonly waitingSince: number | undefined;
+  /** Starts counting holders anew, because seats have new numbers. */
+  epochChanged(): void;
+}
+
+export interface DisseminationOptions {
+  readonly clock: Clock;
+  readonly network: Pick<Network, "request" | "broadcast">;
+  readonly batches: Batches;
+  readonly membership: () => Membership;
+  readonly feed: (input: Input) => void;
+  readonly observe: Observer;
+  readonly limits: Pick<Limits, "requestTimeoutMs">;
+  readonly onFatal: (error: unknown) => void;
+}
+
+interface Travelling {
+  readonly sealed: Sealed;
+  readonly started: number;
+  readonly holders: Set<SeatIndex>;
+  /**
+   * Pushes that failed and are repeated later, the newest for each member. Older ones end: otherwise a member that
+   * comes and goes would be pushed to ever more often.
+   */
+  readonly pausing: Map<PeerName, Encodings>;
+  readonly accepted: () => void;
+  done: boolean;
+  /** True once the core has heard of enough holders. */
+  told?: boolean;
+}
+
+/** Returns the encoded push of a batch, for members inside or outside its zone. */
+type Encodings = (inside: boolean) => Uint8Array;
+
+/** Delay before a failed push is repeated, ms. It doubles each time while no final block has the batch. */
+const firstRetryMs = 200;
+const longestRetryMs = 5_000;
+/** Members that have not answered by then, in ms, learn of the batch from its announcement. */
+const announceAfterMs = 50;
+
+export function createDissemination(options: DisseminationOptions): Dissemination {
+  const { clock, network, batches, membership, feed, observe, limits } = options;
+  const travelling = new Map<Digest, Travelling>();
+
+  function held(entry: Travelling, seat: SeatIndex): void {
+    const { digest, bytes } = entry.sealed.batch;
+    const { config, totals } = membership();
+    const isQuorum = () => powerOf(config, entry.holders) >= totals.quorum;
+    const wasQuorum = isQuorum();
+    entry.holders.add(seat);
+    tellCore(entry);
+    // Leaders propose a large batch only once they hear that a quorum holds it.
+    if (isLarge({ bytes: bytes.length }) && !wasQuorum && isQuorum()) network.broadcast(announcementOf(entry));
+    if (entry.done || !isAccepted(membership(), entry)) return;
+    entry.done = true;
+    observe({ kind: "batch-available", digest, milliseconds: clock.now().monotonic - entry.started });
+    entry.accepted();
+    clock.after(announceAfterMs, () => announce(entry));
+  }
+
+  /** Tells the core who holds the batch: once, when they are enough. It knows the batch once this member holds it. */
+  function tellCore(entry: Travelling): void {
+    const { digest, bytes } = entry.sealed.batch;
+    const members = membership();
+    const isKnown = members.self === undefined || entry.holders.has(members.self);
+    if (entry.told || !isKnown || !areEnough(members, { bytes: bytes.length }, entry.holders)) return;
+    entry.told = true;
+    feed({ kind: "batch-hinted", digest, holders: [...entry.holders] });
+  }
+
+  function announce(entry: Travelling): void {
+    const isEverywhere = membership().others.every(({ seat }) => entry.holders.has(seat));
+    if (!isEverywhere && travelling.has(entry.sealed.batch.digest)) network.broadcast(announcementOf(entry));
+  }
+
+  /** Seat and zone are looked up each time, because a new epoch may have changed both for this peer. */
+  async function push(entry: Travelling, peer: PeerName, bytes: Encodings, delay: number): Promise<void> {
+    const { batch, zone } = entry.sealed;
+    const to = membership().seatOf(peer);
+    if (to === undefined || !travelling.has(batch.digest) || entry.holders.has(to)) return;
+    if (delay > firstRetryMs && entry.pausing.get(peer) !== bytes) return;
+    entry.pausing.delete(peer);
+    const wasInside = membership().inZone(to, zone);
+    const reply = await network.request(peer, "batch", bytes(wasInside), limits.requestTimeoutMs);
+    const seat = membership().seatOf(peer);
+    // A member that has joined the zone meanwhile got no private payloads with this push.
+    if (reply.kind === "ok" && seat !== undefined && (wasInside || !membership().inZone(seat, zone)))
+      return held(entry, seat);
+    entry.pausing.set(peer, bytes);
+    clock.after(delay, () => void push(entry, peer, bytes, Math.min(2 * delay, longestRetryMs)));
+  }
+
+  function pushToAll(entry: Travelling): void {
+    const bytes = encodings(options, entry.sealed);
+    for (const { peer } of membership().others) void push(entry, peer, bytes, firstRetryMs);
+  }
+
+  return {
+    async spread(sealed) {
+      const { batch, zone, entries } = sealed;
+      const started = clock.now().monotonic;
+      const privates = entries.flatMap(({ submission }) => submission.private ?? []);
+      const stored = { batch, authenticUnder: entries.map(({ submission }) => submission.key) };
+      await new Promise<void>((accepted) => {
+        const entry: Travelling = { sealed, started, accepted, holders: new Set(), pausing: new Map(), done: false };
+        travelling.set(batch.digest, entry);
+        // The batch is sent while it is being made durable here. A member answers only once it holds the batch.
+        pushToAll(entry);
+        void batches.store(stored, privates).then(() => {
+          observe({ kind: "batch-stored", bytes: batch.bytes.length, payments: batch.payments, source: "own" });
+          const { self } = membership();
+          feed({ kind: "batch-held", batch: referenceOf(batch, zone), creator: self });
+          if (self !== undefined) held(entry, self);
+        }, options.onFatal);
+      });
+    },
+    connected(seat) {
+      const peer = membership().peerOf(seat);
+      if (peer === undefined) return;
+      for (const entry of travelling.values()) void push(entry, peer, encodings(options, entry.sealed), firstRetryMs);
+    },
+    get size() {
+      return travelling.size;
+    },
+    get waitingSince() {
+      return travelling.values().next().value?.started;
+    },
+    done(digest) {
+      const entry = travelling.get(digest);
+      travelling.delete(digest);
+      if (!entry || entry.done) return;
+      // The batch is in a final block, so a quorum has it, even if few answered.
+      entry.done = true;
+      entry.accepted();
+    },
+    epochChanged() {
+      const { self } = membership();
+      for (const entry of travelling.values()) {
+        entry.holders.clear();
+        entry.told = false;
+        // A batch that is still being written would be lost in a power cut, so it does not count as held here.
+        if (self !== undefined && batches.isHeld(entry.sealed.batch.digest)) entry.holders.add(self);
+        pushToAll(entry);
+      }
+    },
+  };
+}
+
+function announcementOf({ sealed: { batch, zone }, holders }: Travelling): Uint8Array {
+  const announcement = { ...referenceOf(batch, zone), holders: [...holders].sort((a, b) => a - b) };
+  return encodeGossip({ kind: "batch", batch: announcement });
+}
+
+/** Returns the traces of a sealed batch's messages, for the log. */
+export function tracesOf({ entries }: Sealed): readonly string[] {
+  return entries.map(({ submission }) => submission.traceparent).filter((trace) => trace !== "");
+}
+
+/** Returns whether members with more than `F` power hold the batch, and of its zone more than a third of the power. */
+function isAccepted(
+  { config, totals, inZone }: Membership,
+  { holders, sealed: { zone } }: Pick<Travelling, "holders" | "sealed">,
+): boolean {
+  if (powerOf(config, holders) <= totals.fault) return false;
+  if (zone === "") return true;
+  const inside = config.members.map((_, seat) => seat as SeatIndex).filter((seat) => inZone(seat, zone));
+  const held = inside.filter((seat) => holders.has(seat));
+  return 3 * powerOf(config, held) > powerOf(config, inside);
+}
+
+/** Encodes the pushes once each: with private payloads for members of the zone, without them for the others. */
+function encodings(
+  { clock, observe }: Pick<DisseminationOptions, "clock" | "observe">,
+  { batch, entries }: Sealed,
+): Encodings {
+  const made = new Map<boolean, Uint8Array>();
+  return (inside) => {
+    const known = made.get(inside);
+    if (known) return known;
+    const privates = entries.flatMap(({ submission }) =>
+      inside && submission.private ? [{ message: submission.hash, content: submission.private.content }] : [],
+    );
+    const bytes = measured(clock, observe, "dissemination", () => encodeBatchPush({ batch: batch.bytes, privates }));
+    made.set(inside, bytes);
+    return bytes;
+  };
+}

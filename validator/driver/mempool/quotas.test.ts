@@ -1,0 +1,206 @@
+/** What one member can make the others keep is bounded, whichever way its batches come. */
+import { expect, test } from "vitest";
+import { buildBatch } from "../../../protocol/codec/batch.ts";
+import { encodeBatchPush } from "../../../protocol/codec/exchange.ts";
+import { parseMessage } from "../../../protocol/codec/payment-message.ts";
+import { digest, type Member } from "../../../protocol/consensus/types.ts";
+import { createSimClock, createSimWorld, type SimWorld } from "../../simulator/ports/sim-clock.ts";
+import { createGiver, storedBytes } from "../testing/giving.ts";
+import { submitted } from "../testing/settling.ts";
+import { createSwarm, type Swarm } from "../testing/swarm.ts";
+import { createQuotas, type Worth } from "./quotas.ts";
+
+const limits = { pendingBytesPerPeer: 20_000, batchBytes: 2_000, batchPrivateBytes: 1_000 };
+
+/** Runs a swarm whose last member has 200 batches to give, more than the others take at a time. */
+async function begin(of: { readonly signed?: boolean } = {}) {
+  const giver = createGiver(3);
+  const swarm = createSwarm({ seed: 1, limits, port: giver.port });
+  await swarm.startAll();
+  const batches = giver.make(swarm, 200, of);
+  const announceAll = async () => {
+    for (let round = 0; round < 10; round++) {
+      for (const batch of batches) giver.announce(swarm, batch);
+      await swarm.world.runFor(400);
+    }
+  };
+  return { swarm, batches, announceAll };
+}
+
+test("announced batches are charged to who announces them, together with those that it pushes", async () => {
+  const { swarm, batches, announceAll } = await begin();
+  const [first, , , last] = swarm.nodes;
+  // Nothing is ordered meanwhile.
+  swarm.network.tap((from, _to, bytes) => (from === last!.name ? bytes : undefined));
+  for (const { bytes } of batches.slice(0, 20))
+    void last!.port.request(first!.name, "batch", encodeBatchPush({ batch: bytes, privates: [] }), 1_000);
+  await swarm.world.runFor(100);
+  const pushed = storedBytes(swarm, 0);
+  expect(pushed).toBeGreaterThan(0);
+  await announceAll();
+  expect(storedBytes(swarm, 0)).toBeGreaterThan(pushed);
+  expect(storedBytes(swarm, 0)).toBeLessThanOrEqual(limits.pendingBytesPerPeer);
+});
+
+test("private payloads that only members of a zone get take their maker's room outside it, too", async () => {
+  const swarm = createSwarm({ seed: 1, limits, protocolVersion: 8, zones: [[], ["EU"], ["EU"], ["EU"]] });
+  await swarm.startAll();
+  const [outside, , , maker] = swarm.nodes;
+  // Nothing is ordered meanwhile.
+  swarm.network.tap(() => undefined);
+  for (let i = 0; i < 60; i++) {
+    const message = parseMessage(swarm.message({ id: `${i}`, zone: 1, private: "Erika Mustermann" }));
+    if (message.kind === "refused") throw new Error(message.error.reason);
+    const { bytes } = buildBatch(1, [message.value], undefined, 1_000);
+    void maker!.port.request(outside!.name, "batch", encodeBatchPush({ batch: bytes, privates: [] }), 1_000);
+  }
+  await swarm.world.runFor(100);
+  // Each batch has 304 bytes, so all of them would fit without private payloads.
+  expect(storedBytes(swarm, 0)).toBe(15 * 304);
+});
+
+test("final blocks give the room back", async () => {
+  const { swarm, announceAll } = await begin();
+  await announceAll();
+  expect(storedBytes(swarm, 0)).toBeGreaterThan(2 * limits.pendingBytesPerPeer);
+  expect(await submitted(swarm, 0, "another")).toMatchObject({ kind: "accepted" });
+});
+
+test("final blocks do not give back the room of batches that nobody signed", async () => {
+  const { swarm, announceAll } = await begin({ signed: false });
+  await announceAll();
+  expect(storedBytes(swarm, 0)).toBeGreaterThan(limits.pendingBytesPerPeer / 2);
+  expect(storedBytes(swarm, 0)).toBeLessThan(2 * limits.pendingBytesPerPeer);
+});
+
+test("old messages in new batches take their member's room like those that nobody signed", async () => {
+  const giver = createGiver(3);
+  const swarm = createSwarm({ seed: 1, limits, port: giver.port });
+  await swarm.startAll();
+  const paid = Array.from({ length: 8 }, (_, i) => swarm.message({ id: `paid ${i}` }));
+  const sent = paid.map((message) => swarm.submit(0, message));
+  await swarm.until(() => sent.every(({ result }) => result?.kind === "accepted"), 20_000);
+  const again = Array.from({ length: 200 }, (_, n) => giver.pack(paid.filter((_, i) => (n + 1) & (1 << i))));
+  for (let round = 0; round < 10; round++) {
+    for (const batch of again) giver.announce(swarm, batch);
+    await swarm.world.runFor(400);
+  }
+  expect(storedBytes(swarm, 0)).toBeGreaterThan(limits.pendingBytesPerPeer / 2);
+  expect(storedBytes(swarm, 0)).toBeLessThan(6 * limits.pendingBytesPerPeer);
+});
+
+test("a distant member that gets each batch after its block is final charges no leader for it, and votes when it has to", async () => {
+  const swarm: Swarm = createSwarm({
+    seed: 1,
+    limits: { pendingBytesPerPeer: 1_000 },
+    port: (node, own) => ({
+      ...own,
+      onRequest: (handler) =>
+        own.onRequest((from, protocol, bytes) =>
+          node === 0 && protocol === "batch" ? Promise.reject(new Error("lost")) : handler(from, protocol, bytes),
+        ),
+      async request(...what) {
+        const reply = await own.request(...what);
+        if (node === 0) await new Promise<void>((resolve) => swarm.world.schedule(50, resolve));
+        return reply;
+      },
+    }),
+  });
+  await swarm.startAll();
+  for (let i = 0; i < 140; i++) {
+    // From here on every block needs the distant member's vote.
+    if (i === 120) swarm.crash(3);
+    expect(await submitted(swarm, 1 + (i % 2), `${i}`)).toMatchObject({ kind: "accepted" });
+  }
+  await swarm.until(() => swarm.settled(0) === 140, 10_000);
+});
+
+/** `names`: returns the names of seats by those of their members on the network. */
+function quotasIn(world: SimWorld, names = (): Record<string, string> => ({ a: "first", b: "second" })) {
+  const membership = () => ({
+    seats: Object.entries(names()).map(([peer, id]) => ({ peer, member: { id } as Member })),
+  });
+  return createQuotas({ clock: createSimClock(world), membership, limits });
+}
+const named = (n: number) => digest(`0${n}`.repeat(32));
+const worth = (n: number, of: Partial<Worth>): Worth => ({
+  digest: named(n),
+  decided: 0,
+  forged: 0,
+  repeated: 0,
+  ...of,
+});
+
+test("the less of a batch is forged, the sooner there is room again, also for its private payloads", async () => {
+  const world = createSimWorld(1);
+  const { charge, done, executed, hasRoom } = quotasIn(world);
+  charge("a", named(1), 20_000);
+  done([named(1)]);
+  executed([worth(1, { decided: 99, forged: 1 })]);
+  await world.runFor(5_000);
+  expect([hasRoom("a", 1), hasRoom("b", 1)]).toEqual([false, true]);
+  await world.runFor(2_000);
+  expect(hasRoom("a", 20_000)).toBe(true);
+});
+
+test("members may repeat as much as blocks decide, each for itself, and once as much as they have room for", () => {
+  const { charge, done, executed, hasRoom } = quotasIn(createSimWorld(1));
+  for (const [n, member] of ["a", "b", "a", "a", "a"].entries()) charge(member, named(n), 1_000);
+  done([0, 1, 2, 3, 4].map(named));
+  executed([worth(4, { repeated: 20_000 })]);
+  executed([worth(0, { decided: 900 }), worth(1, { repeated: 900 }), worth(2, { repeated: 900 })]);
+  expect([hasRoom("a", 20_000), hasRoom("b", 20_000)]).toEqual([true, true]);
+  executed([worth(3, { repeated: 900 })]);
+  expect([hasRoom("a", 19_000), hasRoom("a", 19_001), hasRoom("b", 20_000)]).toEqual([true, false, true]);
+});
+
+test("what members may repeat comes back in ten minutes", async () => {
+  const world = createSimWorld(1);
+  const { charge, done, executed, hasRoom } = quotasIn(world);
+  const repeat = (n: number, repeated: number) => {
+    charge("a", named(n), 1_000);
+    done([named(n)]);
+    executed([worth(n, { repeated })]);
+    return hasRoom("a", 20_000);
+  };
+  expect(repeat(1, 20_000)).toBe(true);
+  await world.runFor(60_000);
+  expect([repeat(2, 2_000), repeat(3, 1)]).toEqual([true, false]);
+});
+
+test("new keys give a seat no new room", () => {
+  let names: Record<string, string> = { old: "first" };
+  const { charge, hasRoom } = quotasIn(createSimWorld(1), () => names);
+  charge("old", named(1), 15_000);
+  names = { new: "first" };
+  expect([hasRoom("new", 5_000), hasRoom("new", 5_001)]).toEqual([true, false]);
+});
+
+test("a leader's proposals bring no end of batches that no block orders, and take nothing from who made them", async () => {
+  const world = createSimWorld(1);
+  const quotas = quotasIn(world);
+  for (let n = 1; n <= 4; n++) {
+    expect(quotas.mayName("first")).toBe(true);
+    quotas.named("first", named(n), 10_000);
+  }
+  expect([quotas.mayName("first"), quotas.mayName("second"), quotas.hasRoom("a", 20_000)]).toEqual([false, true, true]);
+  expect(quotas.charge("b", named(1), 10_000)).toBe(true);
+  expect([quotas.mayName("first"), quotas.hasRoom("b", 10_001), quotas.payerOf(named(1))]).toEqual([true, false, "b"]);
+  quotas.named("first", named(5), 10_000);
+  await world.runFor(600_000);
+  expect([quotas.mayName("first"), quotas.hasRoom("b", 10_001)]).toEqual([true, false]);
+});
+
+test("private payloads that come after their batch are charged, too", () => {
+  const { charge, hasRoom, done, payerOf } = quotasIn(createSimWorld(1));
+  const [first, second] = [digest("01".repeat(32)), digest("02".repeat(32))];
+  expect(charge("a", first, 1_000)).toBe(true);
+  expect(charge("b", first, 15_000)).toBe(true);
+  expect([hasRoom("a", 5_000), hasRoom("a", 5_001), hasRoom("b", 20_000)]).toEqual([true, false, true]);
+  expect(charge("a", second, 1_000)).toBe(true);
+  expect(charge("a", second, 5_001)).toBe(false);
+  expect(hasRoom("a", 4_000)).toBe(true);
+  done([first, second]);
+  expect(hasRoom("a", 20_000)).toBe(true);
+  expect(payerOf(first)).toBe("a");
+});

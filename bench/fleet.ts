@@ -1,85 +1,85 @@
 /** Starts this project for the benchmark: a new chain of four validator processes. */
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { type Fleet, startFleet } from "../devnet/fleet.ts";
+import { type Devnet, startDevnet } from "../devnet/devnet.ts";
 import type { ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import { delegateKey } from "../operator/objects/names.ts";
 import { currencyOf } from "../protocol/ledger/currencies.ts";
 import { letters } from "./figures/figure.ts";
 import type { LoadTarget } from "./load/protocol.ts";
 import { benchmarkSwarm } from "./manifest.ts";
-import { here } from "./peers/build/checkout.ts";
-import { verifyRow } from "./proofs.ts";
+import { workingTree } from "./peers/build/checkout.ts";
+import { verifyEntry } from "./proofs.ts";
 import type { Chain, StartOptions, System } from "./system.ts";
 import { startWithGateway } from "./with-gateway.ts";
 
 export interface BenchFleet extends Chain {
-  readonly fleet: Fleet;
+  readonly fleet: Devnet;
   /** Data directories by position of the seat. */
   readonly volumes: readonly string[];
 }
 
-export const ours: System = {
+export const validatorSwarmSystem: System = {
   name: "validator-swarm",
   description: "four validator processes, every region required, durable votes",
   figures: letters,
-  start: (options) => (options.withGateway ? startWithGateway(here, options) : startBenchFleet(options)),
+  start: (options) => (options.withGateway ? startWithGateway(workingTree, options) : startBenchFleet(options)),
 };
 
 export interface BenchFleetOptions extends StartOptions {
-  /** Without it: four seats, a thousand accounts, no gateway. */
+  /** Defaults to four seats, a thousand accounts and no gateway. */
   readonly swarm?: ValidatorSwarm;
-  /** Connects members through this machine's links. */
+  /** Connects members through the devnet's simulated links. */
   readonly linked?: boolean;
   /** Program to run instead of the validator's. */
   readonly program?: string;
 }
 
-/** The shipped validator, as some measurements need it. */
-export const measuredValidator = join(import.meta.dirname, "validator.ts");
+/** Entry point of the shipped validator with benchmark instrumentation. */
+export const instrumentedValidator = join(import.meta.dirname, "instrumented-validator.ts");
 
 /** Later builds call this function to measure this build; `peers/build/host.ts` says what must not change. */
 export async function startBenchFleet(options: BenchFleetOptions): Promise<BenchFleet> {
   const { directory, portBase, signal, profile, linked = false, program } = options;
   const shipped = options.swarm ?? benchmarkSwarm("bench");
-  const swarm = profile === undefined ? shipped : profiled(shipped, profile);
-  const own = mkdtempSync(join(directory, "chain-"));
-  const validator = program ?? (profile === undefined ? undefined : measuredValidator);
+  const swarm = profile === undefined ? shipped : withProfiling(shipped, profile);
+  const chainDirectory = mkdtempSync(join(directory, "chain-"));
+  const validator = program ?? (profile === undefined ? undefined : instrumentedValidator);
   const programs = validator === undefined ? {} : { validator };
-  const started = await startFleet(swarm, { portBase, directory: own, direct: !linked, programs, signal });
+  const started = await startDevnet(swarm, { portBase, directory: chainDirectory, direct: !linked, programs, signal });
   if (started.kind === "failed") throw new Error(`${started.reason} Logs: ${started.logs}`);
-  const { fleet } = started;
-  const { seats, layout, links } = fleet.view;
+  const { devnet } = started;
+  const { seats, layout, links } = devnet.view;
   let release = () => {};
   return {
-    fleet,
-    target: await targetOf(fleet),
-    pids: () => seats.map(({ identity }) => fleet.pidOf(identity)),
+    fleet: devnet,
+    target: await targetOf(devnet),
+    pids: () => seats.map(({ identity }) => devnet.pidOf(identity)),
     volumes: seats.map(({ identity }) => join(layout.volumes, identity)),
     async killLeader() {
       const status = await links[0]?.admin.getStatus({});
       const leader = seats.find(({ name }) => name === status?.leader);
-      if (leader === undefined) throw new Error("nobody leads");
-      release = fleet.hold([leader.identity]);
+      if (leader === undefined) throw new Error("no current leader");
+      release = devnet.killAndHold([leader.identity]);
       return leader.name;
     },
-    verifyRow: (row) => verifyRow(fleet, row),
+    verifyRow: (row) => verifyEntry(devnet, row),
     async close() {
       release();
-      await fleet.close();
-      rmSync(own, { recursive: true, force: true });
+      await devnet.close();
+      rmSync(chainDirectory, { recursive: true, force: true });
     },
   };
 }
 
-function profiled(swarm: ValidatorSwarm, directory: string): ValidatorSwarm {
+function withProfiling(swarm: ValidatorSwarm, directory: string): ValidatorSwarm {
   const { podTemplate } = swarm.spec;
   mkdirSync(directory, { recursive: true });
-  const place = { name: "PROFILE_DIRECTORY", value: resolve(directory) };
-  return { ...swarm, spec: { ...swarm.spec, podTemplate: { ...podTemplate, env: [...podTemplate.env, place] } } };
+  const profileEnv = { name: "PROFILE_DIRECTORY", value: resolve(directory) };
+  return { ...swarm, spec: { ...swarm.spec, podTemplate: { ...podTemplate, env: [...podTemplate.env, profileEnv] } } };
 }
 
-async function targetOf(fleet: Fleet): Promise<LoadTarget> {
+async function targetOf(fleet: Devnet): Promise<LoadTarget> {
   const { links, endpoints } = fleet.view;
   const [first] = links;
   if (first === undefined) throw new Error("a fleet without validators");

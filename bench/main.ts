@@ -4,38 +4,38 @@
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { alone } from "./figures/alone.ts";
-import { documents } from "./figures/documents.ts";
+import { trailCost } from "./figures/audit-trail-cost.ts";
+import { instantPayments } from "./figures/documents.ts";
 import type { Figure, RunContext, Saturation } from "./figures/figure.ts";
 import { fixedRate } from "./figures/fixed-rate.ts";
 import { gatewayXml } from "./figures/gateway-xml.ts";
+import { idleLatency } from "./figures/idle-latency.ts";
 import { latency } from "./figures/latency.ts";
 import { leaderKill } from "./figures/leader-kill.ts";
 import { overload } from "./figures/overload.ts";
-import { resources, resourcesOfSingles } from "./figures/resources.ts";
+import { resources, singlePaymentResources } from "./figures/resources.ts";
 import { saturation, screenSaturation } from "./figures/saturation.ts";
-import { trailCost } from "./figures/trail-cost.ts";
-import { ours } from "./fleet.ts";
-import { describeMachine, isInMemory, machineLoad } from "./machine.ts";
+import { validatorSwarmSystem } from "./fleet.ts";
+import { describeHost, isInMemory, loadAverage } from "./host-info.ts";
 import { type BenchOptions, parseOptions, usage } from "./options.ts";
-import { builds } from "./peers/build/build.ts";
-import { cometBft } from "./peers/cometbft/network.ts";
-import { collectRows, type Report, type RunRecord, render, replaceTable } from "./report.ts";
+import { prepareBuilds } from "./peers/build/build.ts";
+import { prepareCometBft } from "./peers/cometbft/network.ts";
+import { collectRows, type Report, type RunRecord, renderReport, replaceTable } from "./report.ts";
 import type { System } from "./system.ts";
-import { number } from "./table.ts";
+import { formatNumber } from "./table.ts";
 
 const figures: readonly Figure[] = [
   saturation,
   latency,
-  alone,
+  idleLatency,
   gatewayXml,
   resources,
   leaderKill,
   fixedRate,
-  documents,
+  instantPayments,
   trailCost,
   overload,
-  resourcesOfSingles,
+  singlePaymentResources,
 ];
 
 /** Directory for peers, which are built once. */
@@ -46,9 +46,9 @@ if (parsed.kind === "help") console.log(usage);
 else if (parsed.kind === "wrong") {
   console.error(`${parsed.reason}\n\n${usage}`);
   process.exitCode = 2;
-} else process.exitCode = await bench(parsed.options);
+} else process.exitCode = await runBenchmarks(parsed.options);
 
-async function bench(options: BenchOptions): Promise<number> {
+async function runBenchmarks(options: BenchOptions): Promise<number> {
   mkdirSync(options.directory, { recursive: true });
   if (isInMemory(options.directory)) {
     console.error(
@@ -56,7 +56,7 @@ async function bench(options: BenchOptions): Promise<number> {
     );
     return 2;
   }
-  // Reports a wrong document before the measurement, not after it.
+  // Fails on an invalid target document before measuring, not after.
   if (options.write !== undefined) replaceTable(readFileSync(options.write, "utf8"), "", options.peer);
   const stop = new AbortController();
   process.once("SIGINT", () => stop.abort());
@@ -65,7 +65,7 @@ async function bench(options: BenchOptions): Promise<number> {
     console.error(`${(performance.now() / 1000).toFixed(0).padStart(4)} s  ${line}`);
   let systems: readonly System[];
   try {
-    systems = systemsOf(options.peer, progress);
+    systems = prepareSystems(options.peer, progress);
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);
     return 2;
@@ -92,14 +92,14 @@ async function bench(options: BenchOptions): Promise<number> {
     systems: systems
       .filter(({ name }) => runs.some(({ system }) => system === name))
       .map(({ name, description }) => ({ name, description })),
-    machine: describeMachine(options.directory),
+    machine: describeHost(options.directory),
     warmupMs: options.warmupMs,
     measureMs: options.measureMs,
     soakMs: options.soakMs,
-    rows: collectRows(runs, ours.name),
+    rows: collectRows(runs, validatorSwarmSystem.name),
     runs,
   };
-  const text = render(report);
+  const text = renderReport(report);
   if (options.json !== undefined) writeFileSync(options.json, `${JSON.stringify(report, undefined, 2)}\n`);
   console.log(text);
   // Interrupted results are only printed, not written to the document.
@@ -109,15 +109,15 @@ async function bench(options: BenchOptions): Promise<number> {
   return runs.some(({ failed }) => failed !== undefined) ? 1 : 0;
 }
 
-/** The systems to measure, this one first. Builds peers if necessary; throws a sentence when that fails. */
-function systemsOf(peer: string | undefined, progress: (line: string) => void): readonly System[] {
+/** The systems to measure, this one first. Builds peers if necessary; throws if a build fails. */
+function prepareSystems(peer: string | undefined, progress: (line: string) => void): readonly System[] {
   switch (peer) {
     case undefined:
-      return [ours];
+      return [validatorSwarmSystem];
     case "cometbft":
-      return [ours, ...cometBft(cache, progress)];
+      return [validatorSwarmSystem, ...prepareCometBft(cache, progress)];
     default:
-      return builds(peer, cache, progress);
+      return prepareBuilds(peer, cache, progress);
   }
 }
 
@@ -133,7 +133,7 @@ async function measureAll(
     for (const figure of figures.filter(({ letter }) => letters.includes(letter)))
       for (const context of run % 2 === 1 ? contexts : contexts.toReversed()) {
         if (!context.system.figures.includes(figure.letter)) continue;
-        const record = await measure(figure, run, context);
+        const record = await measureFigure(figure, run, context);
         if (signal.aborted) return records;
         records.push(record);
       }
@@ -141,14 +141,14 @@ async function measureAll(
 }
 
 /** One run of one figure. A failure is reported and not counted; the other results are kept. */
-async function measure(figure: Figure, run: number, context: RunContext): Promise<RunRecord> {
+async function measureFigure(figure: Figure, run: number, context: RunContext): Promise<RunRecord> {
   const { system, progress } = context;
-  const load = machineLoad();
+  const load = loadAverage();
   const record = { system: system.name, figure: figure.letter, run, load };
   progress(`run ${run}, ${system.name}, (${figure.letter}) ${figure.title}; load ${load.toFixed(2)}`);
   try {
     const { measurements, details } = await figure.run(context, run);
-    for (const { name, value, unit } of measurements) progress(`  ${name}: ${number(value)} ${unit}`);
+    for (const { name, value, unit } of measurements) progress(`  ${name}: ${formatNumber(value)} ${unit}`);
     return { ...record, measurements, details };
   } catch (error) {
     const failed = error instanceof Error ? error.message : String(error);

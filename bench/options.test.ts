@@ -6,7 +6,7 @@ function figuresOf(...args: string[]): readonly string[] {
   return parsed.kind === "run" ? parsed.options.figures : [];
 }
 
-test("without options: every figure, three runs; with a peer: the figures that it can do", () => {
+test("defaults to three runs of every figure, or of the figures that the peer supports", () => {
   const parsed = parseOptions([]);
   expect(parsed).toMatchObject({ kind: "run", options: { runs: 3, peer: undefined } });
   expect(figuresOf()).toEqual(["a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k"]);
@@ -14,7 +14,7 @@ test("without options: every figure, three runs; with a peer: the figures that i
   expect(figuresOf("--figure", "c, a", "--peer", "cometbft")).toEqual(["c", "a"]);
 });
 
-test("with a commit as the peer: what tells a small difference, many short runs, unless told otherwise", () => {
+test("with a commit as the peer, defaults to many short runs to detect small differences", () => {
   const short = { figures: ["c", "g"], runs: 10, measureMs: 6_000, warmupMs: 4_000 };
   expect(parseOptions(["--peer", "098f20d"])).toMatchObject({ options: { peer: "098f20d", ...short } });
   const told = parseOptions(["--peer", "HEAD~3", "--figure", "a", "--runs", "2", "--seconds", "3", "--warmup", "0"]);
@@ -31,7 +31,7 @@ test.each([
   [["--port-base", "x"], "--port-base"],
   [["--nonsense"], "--nonsense"],
   [["stray"], "stray"],
-])("%j is wrong, and the reason names it", (args, reason) => {
+])("%j is rejected with a reason that names it", (args, reason) => {
   const parsed = parseOptions(args);
   expect(parsed.kind === "wrong" ? parsed.reason : parsed.kind).toContain(reason);
 });

@@ -29,7 +29,7 @@ export const usage = `npm run bench -- [options]
   --peer cometbft   builds it (needs Go) and measures it in turns with this project, doing the same work
   --peer COMMIT     installs that commit of this repository and measures it in turns with the working tree:
                     what a change costs, in latency of one payment alone and in CPU per payment
-  --runs N          runs of each, every one on a fresh chain (default 3; with --peer COMMIT 10, fewer than 8 tell no
+  --runs N          runs of each, every one on a fresh chain (default 3; with --peer COMMIT 10, fewer than 8 cannot separate a
                     small difference from noise)
   --seconds S       measured time of a load (default 10; with --peer COMMIT 6)
   --warmup S        before it, not counted (default 8; with --peer COMMIT 4)
@@ -49,21 +49,21 @@ interface Defaults {
   readonly warmup: number;
 }
 
-const alone: Defaults = { figures: letters, runs: 3, seconds: 10, warmup: 8 };
-const withCometBft: Defaults = { ...alone, figures: ["a", "b", "c", "f"] };
+const withoutPeer: Defaults = { figures: letters, runs: 3, seconds: 10, warmup: 8 };
+const withCometBft: Defaults = { ...withoutPeer, figures: ["a", "b", "c", "f"] };
 /** Many short runs, because the ratio of each pair counts; all together take 15 minutes. */
 const withCommit: Defaults = { figures: ["c", "g"], runs: 10, seconds: 6, warmup: 4 };
 
 export function parseOptions(args: readonly string[]): ParsedOptions {
-  let values: ReturnType<typeof read>;
+  let values: ReturnType<typeof readArguments>;
   try {
-    values = read(args);
+    values = readArguments(args);
   } catch (error) {
     return { kind: "wrong", reason: error instanceof Error ? error.message : String(error) };
   }
   if (values.help) return { kind: "help" };
   const { peer } = values;
-  const defaults = peer === undefined ? alone : peer === "cometbft" ? withCometBft : withCommit;
+  const defaults = peer === undefined ? withoutPeer : peer === "cometbft" ? withCometBft : withCommit;
   const figures = values.figure?.split(",").map((letter) => letter.trim()) ?? defaults.figures;
   const possible: readonly string[] = defaults === withCommit ? buildLetters : letters;
   const unknown = figures.find((letter) => !possible.includes(letter));
@@ -95,7 +95,7 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   };
 }
 
-function read(args: readonly string[]) {
+function readArguments(args: readonly string[]) {
   return parseArgs({
     args: [...args],
     options: {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { collectRows, type Report, type RunRecord, render, replaceTable } from "./report.ts";
-import { number, table } from "./table.ts";
+import { collectRows, type Report, type RunRecord, renderReport, replaceTable } from "./report.ts";
+import { formatNumber, formatResultTable } from "./table.ts";
 
 const goal = { bound: "at-most", value: 12 } as const;
 
@@ -33,7 +33,7 @@ describe("rows", () => {
     expect(row?.peers[0]?.ratio.runs).toEqual([0.5, 0.4]);
   });
 
-  test("of one name in two figures stay apart, in the order in which they came", () => {
+  test("with the same name in two figures stay separate, in insertion order", () => {
     const rows = collectRows([record("ours", 1, 10), { ...record("ours", 1, 11), figure: "f" }], "ours");
     expect(rows.map(({ figure, spread }) => [figure, spread.median])).toEqual([
       ["c", 10],
@@ -44,7 +44,7 @@ describe("rows", () => {
 
 describe("the table", () => {
   test("has the peer's columns only when there is one", () => {
-    expect(table(collectRows(runs.slice(0, 1), "ours"))).toBe(
+    expect(formatResultTable(collectRows(runs.slice(0, 1), "ours"))).toBe(
       [
         "|   | figure    | unit | ours, min / median / max | goal      |",
         "|---|-----------|------|--------------------------|-----------|",
@@ -55,32 +55,25 @@ describe("the table", () => {
 
   test("has a line for each peer", () => {
     const both = [...runs, record("other set-up", 1, 5)];
-    expect(table(collectRows(both, "ours")).split("\n").slice(2)).toEqual([
+    expect(formatResultTable(collectRows(both, "ours")).split("\n").slice(2)).toEqual([
       "| c | one alone | ms   | 10 / 12 / 14             | ≤ 12, met | peer         | 20 / 35 / 60           | 0.2 / 0.4 / 0.5                 |",
       "| c | one alone | ms   | 10 / 12 / 14             | ≤ 12, met | other set-up | 5 / 5 / 5              | 2 / 2 / 2                       |",
     ]);
   });
 
-  test("says whether the two differ once there are runs enough to tell", () => {
+  test("reports whether the two differ once there are enough runs", () => {
     const ratios = (...all: number[]) =>
       all.flatMap((ratio, run) => [record("ours", run, 100 * ratio), record("earlier", run, 100)]);
-    const last = (of: readonly RunRecord[]) => table(collectRows(of, "ours")).split("|").at(-2)?.trim();
+    const last = (of: readonly RunRecord[]) => formatResultTable(collectRows(of, "ours")).split("|").at(-2)?.trim();
     expect(last(ratios(1.02, 1.03, 1.04, 1.03, 1.05, 1.03, 1.02, 1.03))).toBe("+3 % (+2 to +5 %)");
     expect(last(ratios(0.99, 1.03, 1.04, 1.03, 1.05, 1.03, 1.02, 1.03))).toBe("none beyond the spread (-1 to +5 %)");
     expect(last(ratios(1.02, 1.03))).toBe("1.02 / 1.02 / 1.03");
   });
 
-  test("writes numbers short", () => {
-    expect([0, 0.123456, 12.345, 999.4, 123_456.7, -0.5, Number.NaN, Number.POSITIVE_INFINITY].map(number)).toEqual([
-      "0",
-      "0.123",
-      "12.3",
-      "999",
-      "123,457",
-      "-0.5",
-      "–",
-      "–",
-    ]);
+  test("formats numbers compactly", () => {
+    expect(
+      [0, 0.123456, 12.345, 999.4, 123_456.7, -0.5, Number.NaN, Number.POSITIVE_INFINITY].map(formatNumber),
+    ).toEqual(["0", "0.123", "12.3", "999", "123,457", "-0.5", "–", "–"]);
   });
 });
 
@@ -96,20 +89,20 @@ describe("the document", () => {
     runs: [record("ours", 1, 10), { ...record("ours", 2, 0), measurements: [], failed: "a message was refused" }],
   };
 
-  test("says the machine, its load before each run, and what failed", () => {
-    const text = render(report);
+  test("lists the host, its load before each run, and the failures", () => {
+    const text = renderReport(report);
     expect(text).toContain("2 cores (a CPU), 8 GiB, Linux 6.1, Node v24, data on ext4");
     expect(text).toContain("load average before each run: 0.50 0.50");
     expect(text).toContain("- run 2 of ours, (c), failed and is not counted: a message was refused");
-    expect(text).toContain(table(report.rows));
+    expect(text).toContain(formatResultTable(report.rows));
   });
 
   test("warns of small differences between few runs", () => {
     const warning = "a small difference may be noise";
-    expect(render({ ...report, rows: collectRows(runs, "ours") })).toContain(warning);
+    expect(renderReport({ ...report, rows: collectRows(runs, "ours") })).toContain(warning);
     const many = Array.from({ length: 8 }, (_, run) => [record("ours", run, 10), record("peer", run, 20)]).flat();
-    expect(render({ ...report, rows: collectRows(many, "ours") })).not.toContain(warning);
-    expect(render(report)).not.toContain(warning);
+    expect(renderReport({ ...report, rows: collectRows(many, "ours") })).not.toContain(warning);
+    expect(renderReport(report)).not.toContain(warning);
   });
 
   test("goes between its own two comments and nowhere else", () => {

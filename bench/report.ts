@@ -1,8 +1,8 @@
 /** Collects the figures of all runs into rows, for the document's table and the JSON output. */
 import type { Goal, Measurement } from "./figures/figure.ts";
-import type { Machine } from "./machine.ts";
+import type { HostInfo } from "./host-info.ts";
 import { type Spread, spread } from "./statistics.ts";
-import { table, tellsDifferences } from "./table.ts";
+import { formatResultTable, hasEnoughRuns } from "./table.ts";
 
 /** One run of one figure. */
 export interface RunRecord {
@@ -38,7 +38,7 @@ export interface PeerValues {
 export interface Report {
   readonly startedAt: string;
   readonly systems: readonly { readonly name: string; readonly description: string }[];
-  readonly machine: Machine;
+  readonly machine: HostInfo;
   readonly warmupMs: number;
   readonly measureMs: number;
   readonly soakMs: number;
@@ -83,7 +83,7 @@ export function collectRows(runs: readonly RunRecord[], ours: string): readonly 
 }
 
 /** Formats the description of the measurement and the table. */
-export function render(report: Report): string {
+export function renderReport(report: Report): string {
   const { machine, runs, systems, startedAt, warmupMs, measureMs, rows } = report;
   const loads = runs.map(({ load }) => load.toFixed(2));
   const failures = runs.flatMap(({ system, figure, run, failed }) =>
@@ -95,9 +95,9 @@ export function render(report: Report): string {
     `- ${startedAt}; ${machine.cores} cores (${machine.cpu}), ${Math.round(machine.memoryBytes / 2 ** 30)} GiB, Linux ${machine.kernel}, Node ${machine.node}, data on ${machine.filesystem}`,
     `- warm-up ${warmupMs / 1000} s, measured ${measureMs / 1000} s (e, k: ${report.soakMs / 1000} s), a fresh chain each run; load average before each run: ${loads.join(" ")}`,
     ...failures,
-    ...(compared && !tellsDifferences(rows) ? ["- runs are fewer than 8: a small difference may be noise"] : []),
+    ...(compared && !hasEnoughRuns(rows) ? ["- runs are fewer than 8: a small difference may be noise"] : []),
     "",
-    table(rows),
+    formatResultTable(rows),
   ].join("\n");
 }
 

@@ -2,7 +2,7 @@
 import { loopSampleMs } from "../validator/rpc/metrics-table.ts";
 
 /** Returns the metrics in Prometheus' text format. */
-export async function scrape(metricsUrl: string): Promise<string> {
+export async function scrapeMetrics(metricsUrl: string): Promise<string> {
   return (await fetch(`${metricsUrl}/metrics`)).text();
 }
 
@@ -20,7 +20,7 @@ export const loopDelayP99 = (scraped: string): number =>
 /** Seconds by stage since the process began, from `stage_seconds_total`. */
 export async function stageSeconds(metricsUrl: string): Promise<ReadonlyMap<string, number>> {
   const stages = new Map<string, number>();
-  for (const [, stage, seconds] of (await scrape(metricsUrl)).matchAll(
+  for (const [, stage, seconds] of (await scrapeMetrics(metricsUrl)).matchAll(
     /^stage_seconds_total\{[^}]*stage="([^"]+)"[^}]*\} (\S+)$/gm,
   ))
     if (stage !== undefined) stages.set(stage, Number(seconds));

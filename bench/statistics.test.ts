@@ -5,13 +5,13 @@ import { medianBounds, percentiles, quantile, slope, spread } from "./statistics
 const numbers = fc.array(fc.double({ noNaN: true, min: -1e9, max: 1e9 }), { minLength: 1 });
 
 describe("percentiles", () => {
-  test("are samples that were seen, by nearest rank", () => {
+  test("are observed samples, by nearest rank", () => {
     const samples = Array.from({ length: 200 }, (_, at) => 200 - at);
     expect(percentiles(samples)).toEqual({ count: 200, p50: 100, p90: 180, p99: 198, max: 200 });
     expect(percentiles([7])).toEqual({ count: 1, p50: 7, p90: 7, p99: 7, max: 7 });
   });
 
-  test("of nothing are no numbers", () => {
+  test("are NaN without samples", () => {
     expect(percentiles([])).toEqual({ count: 0, p50: Number.NaN, p90: Number.NaN, p99: Number.NaN, max: Number.NaN });
   });
 
@@ -28,7 +28,7 @@ describe("percentiles", () => {
 });
 
 describe("the slope", () => {
-  test("of a straight line is its own, whatever the order", () => {
+  test("of a straight line is exact, in any order", () => {
     fc.assert(
       fc.property(
         fc.uniqueArray(fc.integer({ min: -1000, max: 1000 }), { minLength: 2 }),
@@ -41,7 +41,7 @@ describe("the slope", () => {
     );
   });
 
-  test("of noise around a level is nearly none; of too few points none", () => {
+  test("is near zero for noise around a constant, and zero for too few points", () => {
     expect(slope([0, 1, 2, 3].map((x) => [x, x % 2 === 0 ? 10 : 11]))).toBeCloseTo(0.2, 9);
     expect(slope([[5, 9]])).toBe(0);
     expect(slope([])).toBe(0);
@@ -54,7 +54,7 @@ test("a spread keeps the runs in their order; the median of an even number is be
   expect(spread([]).median).toBeNaN();
 });
 
-test("the median of endless runs is within ten runs, nearer to the middle of more, and unknown of too few", () => {
+test("the median's confidence interval spans ten runs, narrows with more, and is undefined for too few", () => {
   const bounds = (count: number) => medianBounds(spread(Array.from({ length: count }, (_, at) => count - at)));
   expect([0, 7].map(bounds)).toEqual([undefined, undefined]);
   expect([8, 10, 11].map(bounds)).toEqual([8, 10, 11].map((count) => [1, count]));

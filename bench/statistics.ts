@@ -55,7 +55,7 @@ export function spread(runs: readonly number[]): Spread {
 }
 
 /** Probability that the true median lies outside `medianBounds`. */
-const risk = 0.01;
+const significanceLevel = 0.01;
 
 /**
  * Two values of the runs between which the true median lies, whatever the distribution: the outermost two for fewer
@@ -68,7 +68,7 @@ export function medianBounds({ runs }: Spread): readonly [low: number, high: num
   let chance = 2 * 0.5 ** count;
   let missed = chance;
   let at = 0;
-  for (; missed <= risk; at++) {
+  for (; missed <= significanceLevel; at++) {
     chance *= (count - at) / (at + 1);
     missed += chance;
   }

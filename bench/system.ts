@@ -13,7 +13,7 @@ export interface StartOptions {
   readonly withGateway?: boolean;
 }
 
-export interface GatewayOfChain {
+export interface GatewayProcess {
   readonly url: string;
   readonly pid: number;
 }
@@ -25,13 +25,13 @@ export interface Chain {
   /** Directory of the build whose load generator fits this chain; this build's when absent. */
   readonly root?: string;
   /** Present when `withGateway` was set. */
-  readonly gateway?: GatewayOfChain;
+  readonly gateway?: GatewayProcess;
   /** Process ids by position of the validator; `undefined` while one is down. */
   readonly pids: () => readonly (number | undefined)[];
   /** Kills the current leader with SIGKILL and does not restart it; resolves with its name. */
   readonly killLeader: () => Promise<string>;
-  /** Verifies offline the proof that this row of a sheet has settled. Rejects with the reason if it does not hold. */
-  readonly verifyRow?: (row: Uint8Array) => Promise<void>;
+  /** Verifies the settlement proof of this bundle entry offline. Rejects with the reason if it is invalid. */
+  readonly verifyRow?: (entry: Uint8Array) => Promise<void>;
   /** Ends the processes and removes their data. */
   readonly close: () => Promise<void>;
 }

@@ -7,15 +7,15 @@ import { medianBounds, type Spread } from "./statistics.ts";
  * One line per row, or per row and peer. Values are min / median / max over the runs. With enough runs, a last column
  * says whether the two systems differ.
  */
-export function table(rows: readonly Row[]): string {
+export function formatResultTable(rows: readonly Row[]): string {
   const compared = rows.some(({ peers }) => peers.length > 0);
-  const told = tellsDifferences(rows);
+  const showDifference = hasEnoughRuns(rows);
   const head = ["", "figure", "unit", "ours, min / median / max", "goal"];
   const peerHead = [
     "peer",
     "its min / median / max",
     "ours ÷ peer, min / median / max",
-    ...(told ? ["difference"] : []),
+    ...(showDifference ? ["difference"] : []),
   ];
   const body = rows.flatMap(({ figure, name, unit, goal, spread, peers }) => {
     const own = [figure, name, unit, spreadCell(spread), goal === undefined ? "" : goalCell(goal, spread.median)];
@@ -23,19 +23,19 @@ export function table(rows: readonly Row[]): string {
     if (peers.length === 0) return [[...own, ...peerHead.map(() => "")]];
     return peers.map(({ system, spread, ratio }) => {
       const cells = [...own, system, spreadCell(spread), spreadCell(ratio)];
-      return told ? [...cells, differenceCell(ratio)] : cells;
+      return showDifference ? [...cells, differenceCell(ratio)] : cells;
     });
   });
-  return align([compared ? [...head, ...peerHead] : head, ...body]);
+  return formatMarkdownTable([compared ? [...head, ...peerHead] : head, ...body]);
 }
 
 /** Whether there are enough runs to distinguish a difference from noise. */
-export function tellsDifferences(rows: readonly Row[]): boolean {
+export function hasEnoughRuns(rows: readonly Row[]): boolean {
   return rows.some(({ peers }) => peers.some(({ ratio }) => medianBounds(ratio) !== undefined));
 }
 
 /** A Markdown table of cells; the first row is the header. */
-export function align(cells: readonly (readonly string[])[]): string {
+export function formatMarkdownTable(cells: readonly (readonly string[])[]): string {
   const widths = (cells[0] ?? []).map((_, column) => Math.max(...cells.map((row) => (row[column] ?? "").length)));
   const line = (row: readonly string[]) => `| ${row.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join(" | ")} |`;
   const [head = [], ...body] = cells;
@@ -43,15 +43,15 @@ export function align(cells: readonly (readonly string[])[]): string {
 }
 
 function spreadCell({ min, median, max }: Spread): string {
-  return [min, median, max].map(number).join(" / ");
+  return [min, median, max].map(formatNumber).join(" / ");
 }
 
-/** The difference in percent of the peer's value: the median, unless zero is as likely, and its certain bounds. */
+/** The difference in percent of the peer's value: the median, if significant, and its confidence interval. */
 function differenceCell(ratio: Spread): string {
   const bounds = medianBounds(ratio);
   if (bounds === undefined) return "too few runs";
   const [low, high] = bounds;
-  const percent = (value: number) => `${value > 1 ? "+" : ""}${number(100 * (value - 1))}`;
+  const percent = (value: number) => `${value > 1 ? "+" : ""}${formatNumber(100 * (value - 1))}`;
   const size = low <= 1 && high >= 1 ? "none beyond the spread" : `${percent(ratio.median)} %`;
   return `${size} (${percent(low)} to ${percent(high)} %)`;
 }
@@ -59,11 +59,11 @@ function differenceCell(ratio: Spread): string {
 /** Compares the goal with the median. */
 function goalCell({ bound, value }: Goal, median: number): string {
   const met = bound === "at-least" ? median >= value : median <= value;
-  return `${bound === "at-least" ? "≥" : "≤"} ${number(value)}, ${met ? "met" : "missed"}`;
+  return `${bound === "at-least" ? "≥" : "≤"} ${formatNumber(value)}, ${met ? "met" : "missed"}`;
 }
 
 /** Three significant digits, or all digits of larger whole numbers. */
-export function number(value: number): string {
+export function formatNumber(value: number): string {
   if (!Number.isFinite(value)) return "–";
   return Math.abs(value) >= 1000 ? Math.round(value).toLocaleString("en-US") : String(Number(value.toPrecision(3)));
 }

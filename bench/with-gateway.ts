@@ -2,13 +2,13 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { BenchFleet } from "./fleet.ts";
-import type { GatewayOfChain, StartOptions } from "./system.ts";
+import type { GatewayProcess, StartOptions } from "./system.ts";
 
 /** Uses only code of the build in the directory `root`; `peers/build/host.ts` says why. */
 export async function startWithGateway(
   root: string,
   options: StartOptions,
-): Promise<BenchFleet & { readonly gateway: GatewayOfChain }> {
+): Promise<BenchFleet & { readonly gateway: GatewayProcess }> {
   const { startBenchFleet }: typeof import("./fleet.ts") = await import(join(root, "bench/fleet.ts"));
   const { parseValidatorSwarm }: typeof import("../operator/api/validator-swarm.ts") = await import(
     join(root, "operator/api/validator-swarm.ts")

@@ -1,14 +1,14 @@
-/** `npm run chaos -- FILE…`: runs experiments on a swarm of this machine, or in a cluster that has Chaos Mesh. */
+/** `npm run chaos -- FILE…`: runs experiments on the devnet, or in a cluster that has Chaos Mesh. */
 import { Command, Option } from "commander";
 import { stopSignal } from "../cli/client/stop-signal.ts";
-import { openCluster } from "./runner/cluster/open.ts";
-import { machineRefusals } from "./runner/devnet/injector.ts";
-import { openMachine } from "./runner/devnet/open.ts";
+import { openCluster } from "./runner/cluster/connect.ts";
+import { openDevnet } from "./runner/devnet/connect.ts";
+import { validateForDevnet } from "./runner/devnet/injector.ts";
 import { readExperiments } from "./runner/experiment.ts";
-import { resultJson, resultLines } from "./runner/result.ts";
-import { run } from "./runner/run.ts";
-import { aimedAt } from "./runner/selector.ts";
-import type { Subject } from "./runner/subject.ts";
+import { formatResultJson, formatResultLines } from "./runner/result.ts";
+import { runExperiment } from "./runner/run.ts";
+import { retargetSpec } from "./runner/selector.ts";
+import type { TargetSwarm } from "./runner/target-swarm.ts";
 
 /** Exit codes, which `--help` explains. */
 const exit = { held: 0, failed: 1, usage: 2, unsteady: 3 } as const;
@@ -24,12 +24,12 @@ interface ChaosOptions {
 const command = new Command("npm run chaos --")
   .description("Runs experiments on a swarm under load, one after the other, and says whether their hypotheses held.")
   .argument("<files...>", "experiments, such as chaos/region-partition.yaml")
-  .option("--kubeconfig <file>", "a cluster with Chaos Mesh; default: the swarm of this machine")
+  .option("--kubeconfig <file>", "a cluster with Chaos Mesh; default: the devnet")
   .option("--context <name>", "context of the kubeconfig")
   .option("-n, --namespace <name>", "namespace of the swarm; default: the context's")
-  .option("--swarm <name>", "which swarm is meant, whatever name the files' selectors have")
+  .option("--swarm <name>", "target swarm; overrides the name in the files' selectors")
   .addOption(
-    new Option("--output <format>", "how to report; json is one document a line")
+    new Option("--output <format>", "report format; json prints one document per line")
       .choices(["text", "json"])
       .default("text"),
   )
@@ -39,13 +39,13 @@ const command = new Command("npm run chaos --")
 Without --kubeconfig the swarm that npm start runs is experimented on; when none runs, the quickstart is started for the
 experiments alone. A cluster is never guessed. Payments of 0.01 EUR are made meanwhile, from the first institution.
 
-Ctrl-C takes back what is injected, and ends.
+Ctrl-C removes the injected faults and exits.
 
 Exit codes:
   0  every hypothesis held
   1  one did not, or something was not injected; the report says which and why
   2  wrong arguments or files, or a fault that cannot be injected there: nothing was done
-  3  the swarm was not in its steady state: what came after was not begun`,
+  3  the swarm was not in its steady state: the remaining experiments were skipped`,
   );
 command.exitOverride((error) => process.exit(error.exitCode === 0 ? exit.held : exit.usage));
 command.parse();
@@ -64,13 +64,13 @@ async function main(files: readonly string[], options: ChaosOptions): Promise<nu
   const experiments =
     swarm === undefined
       ? read.experiments
-      : read.experiments.map((each) => ({ ...each, spec: aimedAt(swarm, each.spec) }));
-  const onMachine = kubeconfig === undefined ? experiments.flatMap(machineRefusals) : [];
-  if (onMachine.length > 0) return refuse(["Not injected on one machine:", ...onMachine]);
+      : read.experiments.map((each) => ({ ...each, spec: retargetSpec(swarm, each.spec) }));
+  const unsupported = kubeconfig === undefined ? experiments.flatMap(validateForDevnet) : [];
+  if (unsupported.length > 0) return refuse(["Not supported on the devnet:", ...unsupported]);
   const signal = stopSignal();
   const opened =
     kubeconfig === undefined
-      ? await openMachine(swarm, progress, signal)
+      ? await openDevnet(swarm, progress, signal)
       : await openCluster({ ...options, kubeconfig });
   if (opened.kind === "failed") {
     console.error(opened.reason);
@@ -86,14 +86,14 @@ async function main(files: readonly string[], options: ChaosOptions): Promise<nu
     if (kept !== "") console.error(kept);
   }
 
-  async function runAll(subject: Subject): Promise<number> {
-    const refusals = await Promise.all(experiments.map(subject.injector.refusals));
+  async function runAll(subject: TargetSwarm): Promise<number> {
+    const refusals = await Promise.all(experiments.map(subject.injector.validate));
     if (refusals.flat().length > 0) return refuse([`Not injected in ${subject.injector.name}:`, ...refusals.flat()]);
     let worst: number = exit.held;
     for (const experiment of experiments) {
       progress(`${experiment.name}: ${subject.swarm}, ${subject.injector.name}`);
-      const result = await run(experiment, subject, progress, signal);
-      for (const line of json ? [resultJson(result)] : resultLines(result)) console.log(line);
+      const result = await runExperiment(experiment, subject, progress, signal);
+      for (const line of json ? [formatResultJson(result)] : formatResultLines(result)) console.log(line);
       if (result.kind === "not-steady") return exit.unsteady;
       if (result.kind !== "done" || !result.held) worst = exit.failed;
       if (signal.aborted) return exit.failed;

@@ -5,7 +5,7 @@ import { homedir } from "node:os";
 import { basename, join } from "node:path";
 
 // The path by which kubectl or a shell found this program, or only the typed name.
-const [, called = "", ...args] = process.argv;
+const [, invokedAs = "", ...args] = process.argv;
 
 async function main(): Promise<void> {
   // Halves the start-up time. The cache is in the user's home, not in a shared folder, because its content is executed.
@@ -16,7 +16,7 @@ async function main(): Promise<void> {
     process.exit();
   });
   const { createProgram } = await import("./program.ts");
-  const command = basename(called);
+  const command = basename(invokedAs);
   const program = createProgram({ name: command.startsWith("kubectl") ? "kubectl swarm" : "swarm" });
   if (command === "kubectl_complete-swarm") await program.completeForKubectl(args);
   else process.exitCode = await program.run(args);

@@ -1,6 +1,6 @@
 /** Wrong arguments, and help. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { exitMeanings } from "./output/exit.ts";
+import { exitMeanings } from "./output/exit-codes.ts";
 import { createHome, type Home } from "./testing/run.ts";
 
 let home: Home;
@@ -27,7 +27,7 @@ describe("a command line", () => {
     ["an unknown format", ["status", "--output", "xml"], "Allowed choices are text, json."],
     ["a wrong number", ["submit", "x.xml", "--timeout", "-1"], "Use a number of seconds above 0."],
     ["nothing", [], "Usage: swarm"],
-  ])("%s is a mistake and says so", async (_, args, message) => {
+  ])("%s is reported as a usage error", async (_, args, message) => {
     const { code, out, err } = await home.run(args);
     expect([code, out]).toEqual([2, ""]);
     expect(err).toContain(message);

@@ -1,13 +1,20 @@
 /** The commands of `swarm` and their options. Each command's code is loaded only when it runs. */
 import { Argument, Command, CommanderError } from "commander";
-import { addAudit } from "./audit/commands.ts";
-import { type ExitCode, exitCodes } from "./output/exit.ts";
-import { harmless, type Output } from "./output/output.ts";
+import { addAuditCommands } from "./audit/commands.ts";
+import { type ExitCode, exitCodes } from "./output/exit-codes.ts";
+import { type Output, sanitizeForTerminal } from "./output/output.ts";
 import type { OutputOptions } from "./parsing/arguments.ts";
-import { createBuilder, help } from "./parsing/builder.ts";
-import { complete, completeWord, completionScript, filesLine, type Shell, shells } from "./parsing/completion.ts";
-import { addPayments, addProofs } from "./payments/commands.ts";
-import { addGovernance, addPods, addRollouts, addSwarms } from "./swarms/commands.ts";
+import { createCommandBuilder, exitCodeHelp } from "./parsing/command-builder.ts";
+import {
+  completeCommandLine,
+  completeWord,
+  completionScript,
+  filesLine,
+  type Shell,
+  shells,
+} from "./parsing/completion.ts";
+import { addPaymentCommands, addProofCommands } from "./payments/commands.ts";
+import { addGovernanceCommands, addObjectCommands, addRolloutCommands, addSwarmCommands } from "./swarms/commands.ts";
 
 export interface ProgramOptions {
   /** `swarm` or `kubectl swarm`. */
@@ -37,18 +44,21 @@ export function createProgram(options: ProgramOptions = {}): Program {
   let code: ExitCode = exitCodes.ok;
   const outputOf = ({ output }: OutputOptions): Output => ({
     json: output === "json",
-    line: (text) => write(`${harmless(text)}\n`),
-    picture: (text) => write(process.stdout.isTTY ? `\u001b[H\u001b[J${harmless(text)}\n` : `${harmless(text)}\n\n`),
-    error: (text) => writeError(`${harmless(text)}\n`),
+    line: (text) => write(`${sanitizeForTerminal(text)}\n`),
+    redraw: (text) =>
+      write(
+        process.stdout.isTTY ? `\u001b[H\u001b[J${sanitizeForTerminal(text)}\n` : `${sanitizeForTerminal(text)}\n\n`,
+      ),
+    error: (text) => writeError(`${sanitizeForTerminal(text)}\n`),
   });
 
   const program = new Command(name)
     .description("Manage swarms of validators, send payments and prove that they settled.")
     .configureOutput({ writeOut: write, writeErr: writeError })
     .exitOverride()
-    .addHelpText("after", help);
+    .addHelpText("after", exitCodeHelp);
 
-  const builder = createBuilder(program, {
+  const builder = createCommandBuilder(program, {
     plugin,
     outputOf,
     end(given) {
@@ -56,7 +66,7 @@ export function createProgram(options: ProgramOptions = {}): Program {
     },
   });
   const { command, run } = builder;
-  for (const add of [addSwarms, addRollouts, addPods, addGovernance]) add(builder);
+  for (const add of [addSwarmCommands, addRolloutCommands, addObjectCommands, addGovernanceCommands]) add(builder);
   command("public-key", "Print the public key of a private key, and check that the private key can sign.")
     .argument(
       "<file>",
@@ -65,8 +75,8 @@ export function createProgram(options: ProgramOptions = {}): Program {
     .action((key: string, options: OutputOptions) =>
       run(options, async (output) => (await import("./governance/public-key.ts")).showPublicKey(key, output)),
     );
-  for (const add of [addPayments, addProofs]) add(builder);
-  addAudit(program, builder);
+  for (const add of [addPaymentCommands, addProofCommands]) add(builder);
+  addAuditCommands(program, builder);
   command(
     "make-keys",
     "Create trial keys for a swarm's file that names none, and print the file with them and their Secrets.",
@@ -87,13 +97,13 @@ export function createProgram(options: ProgramOptions = {}): Program {
    * file names are candidates too.
    */
   async function printCompletions(words: readonly string[]): Promise<boolean> {
-    const found = complete(program, words);
+    const found = completeCommandLine(program, words);
     if (found.kind === "files") return true;
     const last = words.at(-1) ?? "";
     const candidates =
       found.kind === "words"
         ? found.words
-        : (await (await import("./parsing/complete-names.ts")).knownNames(found.of, found.options, plugin))
+        : (await (await import("./parsing/complete-names.ts")).listCompletionNames(found.of, found.options, plugin))
             .filter((word) => word.startsWith(last))
             .map((word) => ({ word, description: "" }));
     for (const { word, description } of candidates)

@@ -67,7 +67,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is asked for.
+              description: Desired state.
               type: object
               required:
                 - swarm
@@ -160,7 +160,7 @@ spec:
                                 - Compliance
                               default: Compliance
                             days:
-                              description: How long nobody can delete a written object, days.
+                              description: How long a written object is protected from deletion, days.
                               type: integer
                               format: int32
                               minimum: 1
@@ -207,7 +207,7 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: "Complete: The manifest and all chunks are written, and were read back. Verified: A scratch validator was restored from the checkpoint and reached a later certified state root. TrailsStored: The store got what it lacked of the validators' audit trails."
+                  description: "Complete: The manifest and all chunks are written, and were read back. Verified: A scratch validator was restored from the checkpoint and reached a later certified state root. TrailsStored: The missing parts of the validators' audit trails were uploaded to the store."
                   type: array
                   default: []
                   maxItems: 3

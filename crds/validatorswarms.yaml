@@ -98,7 +98,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is asked for.
+              description: Desired state.
               type: object
               required:
                 - replicas
@@ -106,7 +106,7 @@ spec:
                 - genesis
               properties:
                 image:
-                  description: Container image of validators and gateways; on one machine, the digest of a bundle. If unset, new pods run the operator's own image; an upgrade of the operator replaces no running validator.
+                  description: Container image of validators and gateways; on the devnet, the digest of a program bundle. If unset, new pods run the operator's own image; an upgrade of the operator replaces no running validator.
                   type: string
                   maxLength: 512
                   x-kubernetes-validations:
@@ -133,7 +133,7 @@ spec:
                   minimum: 1
                   maximum: 100
                 regions:
-                  description: Regions of the seats. Seats are assigned to them in turn, in this order.
+                  description: Regions of the seats. Seats are assigned to them round robin, in this order.
                   type: array
                   minItems: 1
                   maxItems: 32
@@ -215,7 +215,7 @@ spec:
                                 - PreferNoSchedule
                                 - NoExecute
                             tolerationSeconds:
-                              description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: for good."
+                              description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
                               type: integer
                               format: int32
                               minimum: 0
@@ -266,7 +266,7 @@ spec:
                               - rule: self.matches('^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}[A-Z0-9]{3}$')
                                 message: Must be a BIC of 11 characters, such as QSWADEFFXXX.
                           name:
-                            description: Name of the institution, for people.
+                            description: Display name of the institution.
                             type: string
                             maxLength: 140
                           zone:
@@ -347,7 +347,7 @@ spec:
                               - rule: self.matches('^[0-9]{1,15}(\\.[0-9]{1,3})?$')
                                 message: Must be a quoted amount in the currency's major unit, such as "25000000.00".
                           dayLimit:
-                            description: "Most that may leave the account in one day of block time, in the currency's major unit. Default: no limit."
+                            description: "Maximum amount that may leave the account in one day of block time, in the currency's major unit. Default: no limit."
                             type: string
                             maxLength: 19
                             x-kubernetes-validations:
@@ -409,7 +409,7 @@ spec:
                                   - rule: self.matches('^[0-9]{1,15}(\\.[0-9]{1,3})?$')
                                     message: Must be a quoted amount in the currency's major unit, such as "25000000.00".
                               day:
-                                description: "Most that the delegate may sign for one bank in one day of block time, in the currency's major unit. Default: no limit besides the account's."
+                                description: "Maximum amount that the delegate may sign for one bank in one day of block time, in the currency's major unit. Default: no limit besides the account's."
                                 type: string
                                 maxLength: 19
                                 x-kubernetes-validations:
@@ -621,14 +621,14 @@ spec:
                       minimum: 100
                       maximum: 60000
                     maxBlockBatches:
-                      description: Most batches in one block.
+                      description: Maximum number of batches in one block.
                       type: integer
                       default: 256
                       format: int32
                       minimum: 1
                       maximum: 320
                     maxExecutionLag:
-                      description: Most blocks by which the state root in a block may lag behind. Beyond it, blocks carry no payments.
+                      description: Maximum number of blocks by which the state root in a block may lag behind. Beyond it, blocks carry no payments.
                       type: integer
                       default: 64
                       format: int32
@@ -649,7 +649,7 @@ spec:
                       minimum: 0
                       maximum: 3600000
                     epochBlocks:
-                      description: Most blocks in one epoch.
+                      description: Maximum number of blocks in one epoch.
                       type: integer
                       default: 100000
                       format: int32
@@ -670,7 +670,7 @@ spec:
                       minimum: 1
                       maximum: 10000
                     minReveals:
-                      description: Fewest contributions that make a new beacon. With fewer, the next beacon is a hash of the previous one.
+                      description: Minimum number of contributions for a new beacon. With fewer, the next beacon is a hash of the previous one.
                       type: integer
                       default: 4
                       format: int32
@@ -682,7 +682,7 @@ spec:
                       default: {}
                       properties:
                         requiredRegions:
-                          description: "Least voting power that must sign from each region before a block is settled. Default: 1 from every region."
+                          description: "Minimum voting power that must sign from each region before a block is settled. Default: 1 from every region."
                           type: object
                           maxProperties: 96
                           additionalProperties:
@@ -727,11 +727,11 @@ spec:
                       default: {}
                       properties:
                         auto:
-                          description: Promote the green fleet without being asked. If false, promotion waits for `swarm promote`.
+                          description: Promote the green fleet automatically. If false, promotion waits for `swarm promote`.
                           type: boolean
                           default: true
                         stepPower:
-                          description: "Most voting power that moves to the green fleet in one step, at most F. Default: F."
+                          description: "Maximum voting power that moves to the green fleet in one step, at most F. Default: F."
                           type: integer
                           format: int32
                           minimum: 1
@@ -747,7 +747,7 @@ spec:
                               - metric
                             properties:
                               metric:
-                                description: "Figure that is compared between the changed seats and the others, over the same views. FinalityLatency: time from proposal to finality. ViewTimeouts: views that timed out. MissedVotes: blocks without a vote. ExecutionLag: blocks not executed yet. Rejections: messages not accepted."
+                                description: "Metric that is compared between the changed seats and the others, over the same views. FinalityLatency: time from proposal to finality. ViewTimeouts: views that timed out. MissedVotes: blocks without a vote. ExecutionLag: blocks not executed yet. Rejections: messages not accepted."
                                 type: string
                                 enum:
                                   - FinalityLatency
@@ -756,13 +756,13 @@ spec:
                                   - ExecutionLag
                                   - Rejections
                               maxIncreasePercent:
-                                description: "How much worse than the others the changed seats may be, percent, with 95 % confidence. A share may always be one percentage point higher, and a lag one block. Default: 10."
+                                description: "How much worse than the others the changed seats may be, percent, with 95 % confidence. A proportion may always be one percentage point higher, and a lag one block. Default: 10."
                                 type: integer
                                 format: int32
                                 minimum: 0
                                 maximum: 1000
                               minSamples:
-                                description: "Fewest views for a comparison. With fewer the result is inconclusive, never a success. Default: 300."
+                                description: "Minimum number of views for a comparison. With fewer the result is inconclusive, never a success. Default: 300."
                                 type: integer
                                 format: int32
                                 minimum: 30
@@ -802,21 +802,21 @@ spec:
                       default: {}
                       properties:
                         image:
-                          description: Another image for these seats.
+                          description: Image override for these seats.
                           type: string
                           maxLength: 512
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-zA-Z0-9][a-zA-Z0-9._:/-]*(@sha256:[0-9a-f]{64})?$')
                               message: Must be an image reference such as registry.example.org/validator@sha256:… with a digest of 64 hexadecimal digits.
                         timeoutPolicy:
-                          description: Another timeout policy for these seats.
+                          description: Timeout policy override for these seats.
                           type: string
                           enum:
                             - ema
                             - jacobson
                             - learned
                         minTimeout:
-                          description: Another shortest timeout of a view for these seats, ms.
+                          description: Minimum view timeout override for these seats, ms.
                           type: integer
                           format: int32
                           minimum: 10
@@ -866,7 +866,7 @@ spec:
                           - metric
                         properties:
                           metric:
-                            description: "Figure that is compared between the changed seats and the others, over the same views. FinalityLatency: time from proposal to finality. ViewTimeouts: views that timed out. MissedVotes: blocks without a vote. ExecutionLag: blocks not executed yet. Rejections: messages not accepted."
+                            description: "Metric that is compared between the changed seats and the others, over the same views. FinalityLatency: time from proposal to finality. ViewTimeouts: views that timed out. MissedVotes: blocks without a vote. ExecutionLag: blocks not executed yet. Rejections: messages not accepted."
                             type: string
                             enum:
                               - FinalityLatency
@@ -875,13 +875,13 @@ spec:
                               - ExecutionLag
                               - Rejections
                           maxIncreasePercent:
-                            description: "How much worse than the others the changed seats may be, percent, with 95 % confidence. A share may always be one percentage point higher, and a lag one block. Default: 10."
+                            description: "How much worse than the others the changed seats may be, percent, with 95 % confidence. A proportion may always be one percentage point higher, and a lag one block. Default: 10."
                             type: integer
                             format: int32
                             minimum: 0
                             maximum: 1000
                           minSamples:
-                            description: "Fewest views for a comparison. With fewer the result is inconclusive, never a success. Default: 300."
+                            description: "Minimum number of views for a comparison. With fewer the result is inconclusive, never a success. Default: 300."
                             type: integer
                             format: int32
                             minimum: 30
@@ -890,7 +890,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - metric
                     description:
-                      description: Purpose of the trial, for people.
+                      description: Human-readable purpose of the trial.
                       type: string
                       default: ""
                       maxLength: 280
@@ -988,7 +988,7 @@ spec:
                                     - Compliance
                                   default: Compliance
                                 days:
-                                  description: How long nobody can delete a written object, days.
+                                  description: How long a written object is protected from deletion, days.
                                   type: integer
                                   format: int32
                                   minimum: 1
@@ -1001,7 +1001,7 @@ spec:
                       minimum: 1
                       maximum: 10000
                     maxAgeSeconds:
-                      description: Greatest age of the newest verified checkpoint, seconds. Beyond it the condition CheckpointFresh is False.
+                      description: Maximum age of the newest verified checkpoint, seconds. Beyond it the condition CheckpointFresh is False.
                       type: integer
                       default: 90000
                       format: int32
@@ -1062,7 +1062,7 @@ spec:
                               - PreferNoSchedule
                               - NoExecute
                           tolerationSeconds:
-                            description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: for good."
+                            description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
                             type: integer
                             format: int32
                             minimum: 0
@@ -1255,7 +1255,7 @@ spec:
                             type: string
                             maxLength: 4096
                           valueFrom:
-                            description: Where the value comes from, instead of `value`. Secrets are not allowed, because people who may edit a swarm need not be allowed to read them.
+                            description: Where the value comes from, instead of `value`. Secrets are not allowed, because users who may edit a swarm need not be allowed to read them.
                             type: object
                             properties:
                               fieldRef:
@@ -1387,7 +1387,7 @@ spec:
                             type: object
                             properties:
                               sizeLimit:
-                                description: "Most bytes that the volume may hold, such as 1Gi. Default: no limit."
+                                description: "Maximum size of the volume, such as 1Gi. Default: no limit."
                                 x-kubernetes-int-or-string: true
                                 anyOf:
                                   - type: integer
@@ -1399,7 +1399,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     sidecars:
-                      description: "Containers that run beside each validator, with the same restrictions. They see neither its files nor its processes. On one machine none run. Default: none."
+                      description: "Containers that run beside each validator, with the same restrictions. They see neither its files nor its processes. The devnet does not run them. Default: none."
                       type: array
                       maxItems: 4
                       items:
@@ -1459,7 +1459,7 @@ spec:
                                   type: string
                                   maxLength: 4096
                                 valueFrom:
-                                  description: Where the value comes from, instead of `value`. Secrets are not allowed, because people who may edit a swarm need not be allowed to read them.
+                                  description: Where the value comes from, instead of `value`. Secrets are not allowed, because users who may edit a swarm need not be allowed to read them.
                                   type: object
                                   properties:
                                     fieldRef:
@@ -1668,7 +1668,7 @@ spec:
                       minimum: 0
                       maximum: 50
                     port:
-                      description: "Port on which a gateway listens. Default: 8443; on one machine, the first port of the swarm's range."
+                      description: "Port on which a gateway listens. Default: 8443; on the devnet, the first port of the swarm's range."
                       type: integer
                       format: int32
                       minimum: 1024
@@ -1708,7 +1708,7 @@ spec:
                             - rule: self.matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$') && quantity(self).compareTo(quantity('1Gi')) >= 0
                               message: Must be a quantity of at least 1Gi, such as 20Gi.
                         earlierChainDays:
-                          description: "How long a gateway keeps its records of a chain that another one has replaced, days. Those of a chain that the present one continues stay. Default: for good."
+                          description: "How long a gateway keeps its records of a chain that another one has replaced, days. Records of a chain that the current one continues are kept. Default: forever."
                           type: integer
                           format: int32
                           minimum: 1
@@ -1856,7 +1856,7 @@ spec:
                               - PreferNoSchedule
                               - NoExecute
                           tolerationSeconds:
-                            description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: for good."
+                            description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever."
                             type: integer
                             format: int32
                             minimum: 0
@@ -1925,19 +1925,19 @@ spec:
                     - maxSeats
                   properties:
                     minSeats:
-                      description: Fewest seats that `replicas` may be set to.
+                      description: Minimum that `replicas` may be set to.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 100
                     maxSeats:
-                      description: Most seats that `replicas` may be set to.
+                      description: Maximum that `replicas` may be set to.
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 100
                 disruption:
-                  description: How far the operator may disturb the validators, and when it gives up an identity.
+                  description: How far the operator may disrupt the validators, and when it replaces a lost identity.
                   type: object
                   default: {}
                   properties:
@@ -1946,14 +1946,14 @@ spec:
                       type: boolean
                       default: false
                     identityTimeoutSeconds:
-                      description: How long an identity may be unreachable before the operator replaces it for good, seconds.
+                      description: How long an identity may be unreachable before the operator replaces it permanently, seconds.
                       type: integer
                       default: 300
                       format: int32
                       minimum: 30
                       maximum: 86400
                     maintenanceWindows:
-                      description: When the operator may restart voting validators for a new revision, and move seats to a green fleet. Repairs, drains, scaling and orders given with `swarm` do not wait for a window. If empty, at any time.
+                      description: When the operator may restart voting validators for a new revision, and move seats to a green fleet. Repairs, drains, scaling and commands issued with `swarm` do not wait for a window. If empty, at any time.
                       type: array
                       default: []
                       maxItems: 7
@@ -1995,7 +1995,7 @@ spec:
                         - error
                       default: info
                     prometheus:
-                      description: Prometheus server that scrapes the validators (tools/monitoring/prometheus-operator.yaml). The operator judges canaries and promotions by its samples. If unset, the operator asks the validators themselves.
+                      description: Prometheus server that scrapes the validators (tools/monitoring/prometheus-operator.yaml). The operator evaluates canaries and promotions on its samples. If unset, the operator scrapes the validators directly.
                       type: object
                       required:
                         - url
@@ -2045,14 +2045,14 @@ spec:
                   type: object
                   properties:
                     auditorKey:
-                      description: The auditor's public RSA key. The seals of audit trails can only be checked with its private half. Another key begins other trails. If unset, the seals prove nothing.
+                      description: The auditor's public RSA key. The seals of audit trails can only be checked with its private half. Changing the key starts new trails. If unset, the seals prove nothing.
                       type: string
                       maxLength: 1024
                       x-kubernetes-validations:
                         - rule: self.matches('^-----BEGIN PUBLIC KEY-----\\nMII[A-Za-z0-9+/]{4}NBgkqhkiG9w0BAQEFAAOC[A-Za-z0-9+/=\\n]+-----END PUBLIC KEY-----\\n?$')
                           message: "Must be a public RSA key in PEM: swarm audit keys makes one, trail.pub."
                     gigabytes:
-                      description: "Most space that the audit trail takes on each volume, GB. The oldest records are deleted first. 0: no trail is kept."
+                      description: "Maximum size of the audit trail on each volume, GB. The oldest records are deleted first. 0: no trail is kept."
                       type: integer
                       default: 2
                       format: int32
@@ -2308,7 +2308,7 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: "Ready: Every seat that the spec asks for votes, and a gateway takes payments. Progressing: The operator is changing the swarm, or waits until it can. GenesisMatches: The chain started from the spec's `genesis`. Degraded: A seat that should vote does not. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. GatewaysAvailable: A gateway takes payments, or the spec asks for none. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones."
+                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. Progressing: The operator is changing the swarm, or waits until it can. GenesisMatches: The chain started from the spec's `genesis`. Degraded: A seat that should vote does not. PlacementSatisfied: The current validator set satisfies `placement`. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. GatewaysAvailable: A gateway accepts payments, or the spec requests none. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones."
                   type: array
                   default: []
                   maxItems: 10
@@ -2412,7 +2412,7 @@ spec:
                       minimum: 0
                       maximum: 9007199254740991
                     fault:
-                      description: "F: most voting power that may fail."
+                      description: "F: maximum voting power that may fail."
                       type: integer
                       format: int64
                       minimum: 0
@@ -2485,7 +2485,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 permit:
-                  description: The current disruption permit, without which the operator disturbs no validator. Unset while it is free.
+                  description: The disruption lock, which the operator must hold to disrupt a validator. Unset while it is free.
                   type: object
                   required:
                     - id
@@ -2500,7 +2500,7 @@ spec:
                       type: string
                       maxLength: 253
                     purpose:
-                      description: Why the permit is held. Only former releases use `drain`.
+                      description: Why the disruption lock is held. Only former releases use `drain`.
                       type: string
                       enum:
                         - restart
@@ -2534,7 +2534,7 @@ spec:
                       type: string
                       maxLength: 63
                     takenAt:
-                      description: When the permit was taken.
+                      description: When the disruption lock was acquired.
                       type: string
                       format: date-time
                 membershipChange:
@@ -2552,7 +2552,7 @@ spec:
                       type: string
                       maxLength: 253
                     kind:
-                      description: What the transaction asks the chain for.
+                      description: Kind of the governance transaction.
                       type: string
                       enum:
                         - set-members
@@ -2599,7 +2599,7 @@ spec:
                       minimum: 0
                       maximum: 9007199254740991
                     keys:
-                      description: "Ed25519 public keys that govern everything, hexadecimal. Empty: nobody can change money or institutions."
+                      description: "Ed25519 public keys that govern everything, hexadecimal. Empty: no key can change money or institutions."
                       type: array
                       maxItems: 32
                       items:
@@ -2621,7 +2621,7 @@ spec:
                       minimum: 0
                       maximum: 9007199254740991
                     transaction:
-                      description: Last governance transaction that people submitted (`swarm govern`).
+                      description: Last governance transaction submitted by a user (`swarm govern`).
                       type: object
                       required:
                         - id
@@ -2633,7 +2633,7 @@ spec:
                           type: string
                           maxLength: 64
                         outcome:
-                          description: "Answer of the chain. Overtaken: another transaction was executed first, and no validator knows this one."
+                          description: "Outcome on the chain. Overtaken: another transaction was executed first, and no validator knows this one."
                           type: string
                           enum:
                             - Pending
@@ -2744,7 +2744,7 @@ spec:
                       minimum: 0
                       maximum: 9007199254740991
                     paused:
-                      description: Whether a person has paused the rollout.
+                      description: Whether a user has paused the rollout.
                       type: boolean
                       default: false
                     waitingFor:
@@ -2765,8 +2765,8 @@ spec:
                           - windows
                           - changedSamples
                           - othersSamples
-                          - changedFigure
-                          - othersFigure
+                          - changedValue
+                          - othersValue
                           - excess
                           - t
                           - p
@@ -2806,11 +2806,11 @@ spec:
                             format: int64
                             minimum: 0
                             maximum: 9007199254740991
-                          changedFigure:
-                            description: Figure of the changed seats. Share of events; for latencies the 95th percentile, seconds; for lags the mean, blocks.
+                          changedValue:
+                            description: Value for the changed seats. Proportion of events; for latencies the 95th percentile, seconds; for lags the mean, blocks.
                             type: number
-                          othersFigure:
-                            description: The same figure of the other seats.
+                          othersValue:
+                            description: The same value for the other seats.
                             type: number
                           excess:
                             description: "By how much the changed seats are worse than the margin allows, mean over the windows. Below 0: they are not."
@@ -2819,10 +2819,10 @@ spec:
                             description: Student's t of that mean.
                             type: number
                           p:
-                            description: Highest probability of such evidence if the opposite were true, however often it is looked at.
+                            description: "Always-valid p-value: it holds however often the test is evaluated."
                             type: number
                           message:
-                            description: The result in a sentence.
+                            description: Human-readable result.
                             type: string
                             maxLength: 1024
                       x-kubernetes-list-type: map
@@ -2892,8 +2892,8 @@ spec:
                           - windows
                           - changedSamples
                           - othersSamples
-                          - changedFigure
-                          - othersFigure
+                          - changedValue
+                          - othersValue
                           - excess
                           - t
                           - p
@@ -2933,11 +2933,11 @@ spec:
                             format: int64
                             minimum: 0
                             maximum: 9007199254740991
-                          changedFigure:
-                            description: Figure of the changed seats. Share of events; for latencies the 95th percentile, seconds; for lags the mean, blocks.
+                          changedValue:
+                            description: Value for the changed seats. Proportion of events; for latencies the 95th percentile, seconds; for lags the mean, blocks.
                             type: number
-                          othersFigure:
-                            description: The same figure of the other seats.
+                          othersValue:
+                            description: The same value for the other seats.
                             type: number
                           excess:
                             description: "By how much the changed seats are worse than the margin allows, mean over the windows. Below 0: they are not."
@@ -2946,10 +2946,10 @@ spec:
                             description: Student's t of that mean.
                             type: number
                           p:
-                            description: Highest probability of such evidence if the opposite were true, however often it is looked at.
+                            description: "Always-valid p-value: it holds however often the test is evaluated."
                             type: number
                           message:
-                            description: The result in a sentence.
+                            description: Human-readable result.
                             type: string
                             maxLength: 1024
                       x-kubernetes-list-type: map
@@ -3004,7 +3004,7 @@ spec:
                       description: Whether the checkpoint was restored and replayed.
                       type: boolean
                 memory:
-                  description: Notes of the operator to itself, which it needs for its next decisions. Do not change them.
+                  description: Internal state that the operator persists between reconciles. Do not edit.
                   type: object
                   required:
                     - epoch
@@ -3054,7 +3054,7 @@ spec:
                             type: string
                             maxLength: 80
                           since:
-                            description: Since when the identity is missing.
+                            description: When the identity went missing.
                             type: string
                             format: date-time
                           why:
@@ -3144,7 +3144,7 @@ spec:
                           type: string
                           maxLength: 64
                         terms:
-                          description: Identifies the terms by which it is judged.
+                          description: Identifies the criteria by which the trial is evaluated.
                           type: string
                           maxLength: 64
                         seats:
@@ -3164,7 +3164,7 @@ spec:
                           type: string
                           format: date-time
                         idleSince:
-                          description: Since when the trial is interrupted.
+                          description: When the trial was interrupted.
                           type: string
                           format: date-time
                         counted:
@@ -3229,7 +3229,7 @@ spec:
                                     minimum: 0
                                     maximum: 9007199254740991
                                   figure:
-                                    description: Sum of the events, or of the windows' figures.
+                                    description: Sum of the events, or of the per-window values.
                                     type: number
                               others:
                                 description: The other seats.
@@ -3245,7 +3245,7 @@ spec:
                                     minimum: 0
                                     maximum: 9007199254740991
                                   figure:
-                                    description: Sum of the events, or of the windows' figures.
+                                    description: Sum of the events, or of the per-window values.
                                     type: number
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
@@ -3318,15 +3318,15 @@ spec:
                           type: string
                           format: date-time
                         idleSince:
-                          description: Since when the swarm hibernates or is paused.
+                          description: When the swarm was hibernated or paused.
                           type: string
                           format: date-time
                         heldSince:
-                          description: Since when a person has paused the rollout.
+                          description: When a user paused the rollout.
                           type: string
                           format: date-time
                         gatewaysSince:
-                          description: Since when the promotion has waited for gateways.
+                          description: When the promotion started waiting for gateways.
                           type: string
                           format: date-time
                         seats:
@@ -3357,7 +3357,7 @@ spec:
                                 format: int64
                                 minimum: 0
                                 maximum: 9007199254740991
-                              blueBarred:
+                              blueIneligible:
                                 description: Whether the seat cannot return to its blue identity, because its green was replaced since.
                                 type: boolean
                           x-kubernetes-list-type: map
@@ -3395,7 +3395,7 @@ spec:
                                   - silent
                                   - unreported
                               since:
-                                description: Since when it is wrong.
+                                description: When the identity became unhealthy.
                                 type: string
                                 format: date-time
                               height:
@@ -3411,7 +3411,7 @@ spec:
                           description: Whether the promotion may begin.
                           type: boolean
                         before:
-                          description: Last order given with `swarm` before the rollout began.
+                          description: Last rollout command issued with `swarm` before the rollout began.
                           type: string
                           maxLength: 80
                         evidence:
@@ -3515,7 +3515,7 @@ spec:
                                         minimum: 0
                                         maximum: 9007199254740991
                                       figure:
-                                        description: Sum of the events, or of the windows' figures.
+                                        description: Sum of the events, or of the per-window values.
                                         type: number
                                   others:
                                     description: The other seats.
@@ -3531,7 +3531,7 @@ spec:
                                         minimum: 0
                                         maximum: 9007199254740991
                                       figure:
-                                        description: Sum of the events, or of the windows' figures.
+                                        description: Sum of the events, or of the per-window values.
                                         type: number
                               x-kubernetes-list-type: map
                               x-kubernetes-list-map-keys:
@@ -3551,7 +3551,7 @@ spec:
                               type: string
                               maxLength: 80
                             message:
-                              description: Reason in a sentence.
+                              description: Human-readable reason.
                               type: string
                               maxLength: 1024
                             again:
@@ -3592,7 +3592,7 @@ spec:
                           type: string
                           maxLength: 80
                         message:
-                          description: Reason in a sentence.
+                          description: Human-readable reason.
                           type: string
                           maxLength: 1024
                         again:

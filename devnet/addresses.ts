@@ -1,9 +1,8 @@
 /**
- * Addresses at which the processes of a swarm on one machine listen and dial. All share one IP address, so that only
- * ports tell them apart. Peers do not dial each other directly but through a link of their own (`links/`), which may be
- * cut, delayed and throttled.
+ * Addresses at which devnet processes listen and dial. All share one IP address and differ only by port. Each pair of
+ * peers connects through its own proxy link (`links/`), which can be cut, delayed and throttled.
  */
-import type { PortBook } from "./port-book.ts";
+import type { PortAllocator } from "./port-allocator.ts";
 
 /** Ports of 127.0.0.1. */
 export interface PodPorts {
@@ -20,18 +19,18 @@ export interface Addresses {
   /** Returns any other port of a pod, by the port's name. */
   readonly other: (pod: string, port: string) => number;
   /** Frees the ports of a pod that will not return. */
-  readonly forget: (pod: string) => void;
+  readonly release: (pod: string) => void;
 }
 
-/** Creates a view of the port book, with the same addresses at every start. Its functions throw `NoPortsLeft`. */
-export function createAddresses(book: PortBook): Addresses {
-  const other = (pod: string, port: string) => book.port(`${pod} ${port}`);
+/** Maps pods to ports of the allocator, stable across restarts. Its functions throw `NoPortsLeft`. */
+export function createAddresses(allocator: PortAllocator): Addresses {
+  const other = (pod: string, port: string) => allocator.port(`${pod} ${port}`);
   return {
     other,
     pod: (name) => ({ p2p: other(name, "p2p"), rpc: other(name, "rpc"), metrics: other(name, "metrics") }),
-    link: (from, to) => book.port(`link ${from} ${to}`),
-    forget(pod) {
-      for (const use of book.uses().keys()) if (use.split(" ").includes(pod)) book.release(use);
+    link: (from, to) => allocator.port(`link ${from} ${to}`),
+    release(pod) {
+      for (const use of allocator.uses().keys()) if (use.split(" ").includes(pod)) allocator.release(use);
     },
   };
 }

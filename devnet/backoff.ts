@@ -15,7 +15,7 @@ export const defaultBackoff: Backoff = { initialMs: 250, maxMs: 30_000, healthyM
  * Returns the delay after a number of failures in a row: it doubles from `initialMs` up to `maxMs`. Zero failures (the
  * process had been healthy) count as one.
  */
-export function backoffDelay({ initialMs, maxMs }: Backoff, failures: number): number {
+export function backoffDelayMs({ initialMs, maxMs }: Backoff, failures: number): number {
   // The exponent is bounded, so that years of failures do not overflow into Infinity.
   return Math.min(maxMs, initialMs * 2 ** Math.min(30, Math.max(0, failures - 1)));
 }

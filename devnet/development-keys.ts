@@ -1,6 +1,6 @@
 /**
- * Keys of a swarm on one machine, created when first needed and kept in Secrets beside the swarm. They are for
- * development only: in a cluster the people responsible for the keys provide them (`operator/apply/keys.ts`).
+ * Devnet keys, generated on first use and stored in Secrets beside the swarm. For development only: in a cluster the
+ * keys' owners provide them (`operator/apply/keys.ts`).
  */
 import { randomBytes } from "node:crypto";
 import { type InstitutionKeys, type KeyResult, type Keys, readRecovery, readSeed } from "../operator/apply/keys.ts";
@@ -16,20 +16,20 @@ type Contents =
   | { readonly kind: "missing"; readonly reason: string };
 
 /** Creates missing keys and never replaces existing ones, because a chain depends on them. */
-export function developmentKeys(api: ApiClient, signal: AbortSignal): Keys {
+export function createDevelopmentKeys(api: ApiClient, signal: AbortSignal): Keys {
   /** Returns the contents of a Secret with one seed for each name; missing seeds are created. */
-  async function seeds(swarm: StoredObject, secret: string, names: readonly string[]): Promise<Contents> {
+  async function ensureSeeds(swarm: StoredObject, secret: string, names: readonly string[]): Promise<Contents> {
     const { name, namespace } = swarm.metadata;
     const path = pathOf(secrets, namespace, secret);
     const found = await api.request({ method: "GET", path, signal, deadlineMs });
     if (found.kind === "failed" && found.failure.status !== 404)
       return missing(`Secret ${secret} cannot be read: ${found.failure.message}.`);
-    const data = found.kind === "ok" ? textsOf(found.body["data"]) : {};
+    const data = found.kind === "ok" ? decodeSecretData(found.body["data"]) : {};
     const lacking = names.filter((each) => data[each] === undefined);
     if (lacking.length === 0) return { kind: "ok", data };
-    const made = Object.fromEntries(lacking.map((each) => [each, `${randomBytes(32).toString("hex")}\n`]));
+    const generated = Object.fromEntries(lacking.map((each) => [each, `${randomBytes(32).toString("hex")}\n`]));
     const encoded = Object.fromEntries(
-      Object.entries(made).map(([key, text]) => [key, Buffer.from(text).toString("base64")]),
+      Object.entries(generated).map(([key, text]) => [key, Buffer.from(text).toString("base64")]),
     );
     const body: JsonRecord =
       found.kind === "ok"
@@ -54,7 +54,7 @@ export function developmentKeys(api: ApiClient, signal: AbortSignal): Keys {
           },
     );
     return written.kind === "ok"
-      ? { kind: "ok", data: { ...data, ...made } }
+      ? { kind: "ok", data: { ...data, ...generated } }
       : missing(`Secret ${secret} cannot be written: ${written.failure.message}.`);
   }
 
@@ -62,32 +62,32 @@ export function developmentKeys(api: ApiClient, signal: AbortSignal): Keys {
     recovery: ({ metadata }, secret) => readRecovery(api, signal, metadata.namespace, secret),
     async operator(swarm, { authority }): Promise<KeyResult> {
       const secret = authority.keySecretName ?? operatorKeySecret(swarm.metadata.name);
-      const found = await seeds(swarm, secret, ["key"]);
+      const found = await ensureSeeds(swarm, secret, ["key"]);
       if (found.kind === "missing") return found;
       const key = readSeed(found.data["key"] ?? "");
-      return key ? { kind: "ok", key } : missing(notASeed(secret, "key"));
+      return key ? { kind: "ok", key } : missing(invalidSeedMessage(secret, "key"));
     },
     async institutions(swarm, bics): Promise<InstitutionKeys> {
       const secret = institutionKeys(swarm.metadata.name);
-      const found = await seeds(swarm, secret, bics.map(fileOf));
+      const found = await ensureSeeds(swarm, secret, bics.map(fileOf));
       if (found.kind === "missing") return found;
       const keys = new Map(bics.map((bic) => [bic, readSeed(found.data[fileOf(bic)] ?? "")?.publicKey ?? ""]));
       const wrong = bics.find((bic) => keys.get(bic) === "");
-      return wrong === undefined ? { kind: "ok", keys } : missing(notASeed(secret, fileOf(wrong)));
+      return wrong === undefined ? { kind: "ok", keys } : missing(invalidSeedMessage(secret, fileOf(wrong)));
     },
   };
 }
 
 const fileOf = (bic: string) => `${bic}.hex`;
 const missing = (reason: string) => ({ kind: "missing", reason }) as const;
-const notASeed = (secret: string, key: string) =>
+const invalidSeedMessage = (secret: string, key: string) =>
   `Secret ${secret} holds no ed25519 seed under \`${key}\`: 64 hexadecimal digits are wanted.`;
 
 function versionOf({ metadata }: JsonRecord): string {
   return isRecord(metadata) ? String(metadata["resourceVersion"]) : "";
 }
 
-function textsOf(data: unknown): Readonly<Record<string, string>> {
+function decodeSecretData(data: unknown): Readonly<Record<string, string>> {
   const entries = Object.entries(isRecord(data) ? data : {});
   return Object.fromEntries(
     entries.map(([key, value]) => [key, Buffer.from(String(value), "base64").toString("utf8")]),

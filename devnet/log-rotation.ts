@@ -4,7 +4,7 @@
  */
 import { copyFile, stat, truncate } from "node:fs/promises";
 
-const checkEveryMs = 2_000;
+const checkIntervalMs = 2_000;
 
 /** Moves the content to `<file>.1` whenever the file exceeds `maxBytes`. The returned function stops this. */
 export function watchLogSize(file: string, maxBytes: number): () => void {
@@ -18,7 +18,7 @@ export function watchLogSize(file: string, maxBytes: number): () => void {
       .finally(() => {
         busy = false;
       });
-  }, checkEveryMs);
+  }, checkIntervalMs);
   timer.unref();
   return () => clearInterval(timer);
 }

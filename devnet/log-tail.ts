@@ -1,10 +1,10 @@
 /** Returns the end of a process's log, to show why it ended. */
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 
-const mostBytes = 4_096;
+const maxBytes = 4_096;
 
-/** Returns at most the last `lines` lines; a sentence when there are none. */
-export function logTail(file: string, lines = 8): string {
+/** Returns at most the last `lines` lines, or a placeholder when there are none. */
+export function readLogTail(file: string, lines = 8): string {
   let descriptor: number;
   try {
     descriptor = openSync(file, "r");
@@ -13,7 +13,7 @@ export function logTail(file: string, lines = 8): string {
   }
   try {
     const { size } = fstatSync(descriptor);
-    const length = Math.min(size, mostBytes);
+    const length = Math.min(size, maxBytes);
     const buffer = Buffer.alloc(length);
     readSync(descriptor, buffer, 0, length, size - length);
     const text = buffer.toString("utf8").trim();

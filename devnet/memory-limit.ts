@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 
 /** Interval between checks, ms: a leak of 100 MB/s exceeds the limit by 50 MB at most. */
-const everyMs = 500;
+const checkIntervalMs = 500;
 /** Linux's page size on most architectures. Some have larger pages, where the limit is looser. */
 const pageBytes = 4_096;
 
@@ -12,7 +12,7 @@ export function watchMemory(pid: number, limitBytes: number, exceeded: () => voi
     if (residentBytes(pid) <= limitBytes) return;
     clearInterval(timer);
     exceeded();
-  }, everyMs);
+  }, checkIntervalMs);
   timer.unref();
   return () => clearInterval(timer);
 }

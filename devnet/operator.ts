@@ -1,4 +1,4 @@
-/** The operator on one machine: everything listens on the loopback address, and keys are created when needed. */
+/** The devnet's operator: everything listens on the loopback address, and keys are generated on demand. */
 import { randomUUID } from "node:crypto";
 import { userInfo } from "node:os";
 import { type OperatorOptions, startOperator } from "../operator/controller.ts";
@@ -9,12 +9,12 @@ import type { Metrics } from "../operator/kube/metrics.ts";
 import { pathOf } from "../operator/kube/objects.ts";
 import { operatorName } from "../operator/objects/names.ts";
 import type { Platform } from "../operator/objects/platform.ts";
-import { createValidators } from "../operator/observe/follow.ts";
+import { createValidatorClients } from "../operator/observe/validator-clients.ts";
 import type { Addresses } from "./addresses.ts";
-import { developmentKeys } from "./development-keys.ts";
+import { createDevelopmentKeys } from "./development-keys.ts";
 import { sourcesImage } from "./kubelet/images.ts";
 
-export interface MachineOperatorOptions {
+export interface DevnetOperatorOptions {
   readonly api: ApiClient;
   readonly namespace: string;
   readonly addresses: Addresses;
@@ -28,34 +28,33 @@ export interface MachineOperatorOptions {
   readonly roundEveryMs?: number;
 }
 
-export interface MachineOperator {
+export interface DevnetOperator {
   /** Rejects when the operator fails because of a bug. */
   readonly done: Promise<unknown>;
   readonly close: () => Promise<void>;
 }
 
 /**
- * Times of the lease, which nobody else wants. They are longer than any visit, so that a term ends only when the whole
- * machine stood still. With shorter ones, a busy machine would lose its lease during a visit and be left without an
- * operator.
+ * Timings of the uncontended lease. They exceed any reconcile, so a term ends only when the whole host stalls. With
+ * shorter ones, a busy host would lose the lease mid-reconcile and be left without an operator.
  */
 const lease = { leaseDurationMs: 140_000, renewDeadlineMs: 60_000, retryMs: 5_000, stopMs: 60_000 };
-/** Validators on the same machine are asked often: it costs little, and changes are noticed sooner. */
+/** Local validators are polled often: it is cheap, and changes are noticed sooner. */
 const reporting = { statusEveryMs: 250, retryMs: 500 };
 
 /** Starts the operator. Only one may run at a time, because it deletes the lease of an earlier one. */
-export async function startMachineOperator(options: MachineOperatorOptions): Promise<MachineOperator> {
+export async function startDevnetOperator(options: DevnetOperatorOptions): Promise<DevnetOperator> {
   const { api, namespace, addresses, direct, metrics, onAction, roundEveryMs = 1_000 } = options;
   const clock = systemClock;
   const random = Math.random;
   const stop = new AbortController();
   await dropLease(api, namespace);
-  const validators = createValidators({
+  const validators = createValidatorClients({
     ...reporting,
     roundEveryMs,
     clock,
     random,
-    onChange: (swarm) => operator.wake(swarm),
+    onChange: (swarm) => operator.enqueue(swarm),
   });
   const operator = startOperator({
     api,
@@ -68,17 +67,17 @@ export async function startMachineOperator(options: MachineOperatorOptions): Pro
     lease: { namespace, name: operatorName, times: lease },
     uniqueId: randomUUID,
     platform: {
-      ...machinePlatform(addresses, direct),
+      ...createDevnetPlatform(addresses, direct),
       auditorKey: options.auditorKey,
       localUser: userName(),
     },
     validators,
-    keys: developmentKeys(api, stop.signal),
+    keys: createDevelopmentKeys(api, stop.signal),
     ...(onAction ? { onAction } : {}),
   });
   return {
     done: operator.done.then(({ kind }) => {
-      if (kind === "stuck") throw new Error("the operator lost its lease, and a visit under way did not end");
+      if (kind === "stuck") throw new Error("the operator lost its lease, and an in-flight reconcile did not finish");
     }),
     async close() {
       stop.abort();
@@ -88,7 +87,7 @@ export async function startMachineOperator(options: MachineOperatorOptions): Pro
   };
 }
 
-/** A user without an entry in the machine's list has only a number. */
+/** Falls back to the uid for a user without a passwd entry. */
 function userName(): string {
   try {
     return userInfo().username;
@@ -97,14 +96,14 @@ function userName(): string {
   }
 }
 
-/** Deletes the lease of an operator that was killed; nobody else can hold it. */
+/** Deletes the lease left by a killed operator; no other process can hold it. */
 async function dropLease(api: ApiClient, namespace: string): Promise<void> {
   const path = pathOf(leases, namespace, operatorName);
   await api.request({ method: "DELETE", path, signal: new AbortController().signal, deadlineMs: 5_000 });
 }
 
 /** Gives everything the loopback address and ports of its own; members dial their links. */
-function machinePlatform(addresses: Addresses, direct: boolean): Platform {
+function createDevnetPlatform(addresses: Addresses, direct: boolean): Platform {
   const portOf = (from: string, to: string) => (direct ? addresses.pod(to).p2p : addresses.link(from, to));
   return {
     image: sourcesImage,
@@ -112,8 +111,8 @@ function machinePlatform(addresses: Addresses, direct: boolean): Platform {
     tlsSecret: () => undefined,
     trustsCallers: true,
     portsOf: addresses.pod,
-    gatewayPorts: (gateway, asked) => ({
-      clients: asked ?? addresses.other(gateway, "clients"),
+    gatewayPorts: (gateway, requested) => ({
+      clients: requested ?? addresses.other(gateway, "clients"),
       metrics: addresses.other(gateway, "metrics"),
     }),
     peerAddress: (from, to) => `/ip4/127.0.0.1/tcp/${portOf(from, to.identity)}`,

@@ -28,8 +28,8 @@ function startTicks(pid: number): string | undefined {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     // A killed process whose first thread is gone keeps its ports until the others are, too.
-    const isOver = (fields[0] === "Z" && Number(fields[17]) <= 1) || fields[0] === "X";
-    return isOver ? undefined : fields[19];
+    const hasExited = (fields[0] === "Z" && Number(fields[17]) <= 1) || fields[0] === "X";
+    return hasExited ? undefined : fields[19];
   } catch {
     return undefined;
   }

@@ -14,10 +14,10 @@ import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { createInterface } from "node:readline";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { backoffDelay } from "./backoff.ts";
-import { endLeftovers, rememberProcess } from "./leftovers.ts";
-import { takeLock } from "./lock.ts";
+import { backoffDelayMs } from "./backoff.ts";
+import { acquireLock } from "./lock-file.ts";
 import { rotateWhenLarge } from "./log-rotation.ts";
+import { killOrphans, writePidFile } from "./pid-files.ts";
 import { identifyProcess, isAlive } from "./process-identity.ts";
 import { createProcessRuntime, type ProcessRuntime, type ProcessSpec, type ProcessState } from "./process-runtime.ts";
 
@@ -43,7 +43,7 @@ const spec = (...args: string[]): ProcessSpec => ({
 });
 
 /** Resolves with the first matching state. */
-function reached<Kind extends ProcessState["kind"]>(
+function waitForState<Kind extends ProcessState["kind"]>(
   kind: Kind,
   fits: (state: Extract<ProcessState, { kind: Kind }>) => boolean = () => true,
 ): Promise<Extract<ProcessState, { kind: Kind }>> {
@@ -59,8 +59,8 @@ function reached<Kind extends ProcessState["kind"]>(
 }
 
 describe("a process of the runtime", () => {
-  test("is killed when it holds more memory than it may, and one that holds less is not", async () => {
-    const ended = reached("ended");
+  test("is killed only when it exceeds its memory limit", async () => {
+    const ended = waitForState("ended");
     runtime.create({ ...spec("run"), name: "modest", memoryBytes: 1 << 30 });
     runtime.create({ ...spec("hoard"), restart: false, memoryBytes: 256 << 20 });
     expect((await ended).exit).toEqual({ code: null, signal: "SIGKILL", outOfMemory: true });
@@ -68,7 +68,7 @@ describe("a process of the runtime", () => {
   });
 
   test("runs, writes its log, and is gone when it is removed", async () => {
-    const running = reached("running");
+    const running = waitForState("running");
     runtime.create(spec("run"));
     const { pid } = await running;
     const process = identifyProcess(pid)!;
@@ -79,13 +79,13 @@ describe("a process of the runtime", () => {
     expect(readdirSync(join(directory, "run"))).toEqual([]);
   });
 
-  test("starts again when it is killed, as often as that happens", async () => {
-    const first = reached("running");
+  test("restarts every time it is killed", async () => {
+    const first = waitForState("running");
     runtime.create(spec("run"));
     const { pid } = await first;
     for (const restarts of [1, 2, 3]) {
-      const again = reached("running", (state) => state.restarts === restarts);
-      const died = reached("backing-off");
+      const again = waitForState("running", (state) => state.restarts === restarts);
+      const died = waitForState("backing-off");
       runtime.signal("seat", "SIGKILL");
       expect((await died).exit.signal).toBe("SIGKILL");
       expect((await again).pid).not.toBe(pid);
@@ -98,29 +98,29 @@ describe("a process of the runtime", () => {
       // Rounded, since the clock may advance between the state and this line.
       if (state.kind === "backing-off") waits.push(Math.round((state.until - Date.now()) / 10) * 10);
     });
-    const fourth = reached("backing-off", (state) => state.restarts === 3);
+    const fourth = waitForState("backing-off", (state) => state.restarts === 3);
     runtime.create({ ...spec("exit", "1"), backoff: { initialMs: 20, maxMs: 50, healthyMs: 60_000 } });
     await fourth;
     expect(waits).toEqual([20, 40, 50, 50]);
   });
 
-  test("stays down when its exit code says that starting again does not help", async () => {
-    const ended = reached("ended");
+  test("is not restarted after a final exit code", async () => {
+    const ended = waitForState("ended");
     runtime.create({ ...spec("exit", "3"), finalExitCodes: [3] });
     expect((await ended).exit).toEqual({ code: 3, signal: null });
   });
 
-  test("stays down when whoever created it decides what comes next", async () => {
-    const ended = reached("ended");
+  test("is not restarted when restart is false", async () => {
+    const ended = waitForState("ended");
     runtime.create({ ...spec("exit", "1"), restart: false });
     expect((await ended).exit).toEqual({ code: 1, signal: null });
     await runtime.remove("seat");
-    const again = reached("running");
+    const again = waitForState("running");
     runtime.create(spec("run"));
     await again;
   });
 
-  test("runs where it is told, with the environment of its runtime", async () => {
+  test("runs in the given directory with the runtime's environment", async () => {
     const own = createProcessRuntime(join(directory, "own"), { PATH: process.env["PATH"], ONE: "1" });
     const log = join(directory, "where.log");
     own.create({ ...spec("where"), logFile: log, directory, env: { TWO: "2" }, restart: false });
@@ -131,7 +131,7 @@ describe("a process of the runtime", () => {
   });
 
   test("is found by a path relative to this process, wherever it runs", async () => {
-    const ended = reached("ended");
+    const ended = waitForState("ended");
     runtime.create({ ...spec("exit", "0"), program: relative(process.cwd(), program), directory, restart: false });
     expect((await ended).exit).toEqual({ code: 0, signal: null });
   });
@@ -140,21 +140,21 @@ describe("a process of the runtime", () => {
     const log = () => readFileSync(join(directory, "seat.log"), "utf8");
     runtime.create(spec("stubborn"));
     await expect.poll(log).toContain("ready");
-    const ended = reached("ended");
+    const ended = waitForState("ended");
     await runtime.remove("seat", 100);
     expect((await ended).exit.signal).toBe("SIGKILL");
     expect(log()).toContain("asked to end");
   });
 
-  test("does not start again when it is removed while it waits", async () => {
-    const waiting = reached("backing-off");
+  test("is not restarted when removed during back-off", async () => {
+    const waiting = waitForState("backing-off");
     runtime.create({ ...spec("exit", "1"), backoff: { initialMs: 60_000, maxMs: 60_000, healthyMs: 1 } });
     await waiting;
     await runtime.remove("seat");
     expect(runtime.observe("seat")).toBeUndefined();
   });
 
-  test("has a name of its own", () => {
+  test("must have a unique name", () => {
     runtime.create(spec("run"));
     expect(() => runtime.create(spec("run"))).toThrow("a process named seat exists");
   });
@@ -171,23 +171,23 @@ describe("a process of the runtime", () => {
   });
 });
 
-test("the back-off doubles up to its cap and starts over after health", () => {
+test("the back-off doubles up to its cap and resets after a healthy run", () => {
   const backoff = { initialMs: 250, maxMs: 30_000, healthyMs: 1 };
-  expect([0, 1, 2, 3, 7, 8, 9, 1e9].map((failures) => backoffDelay(backoff, failures))).toEqual([
+  expect([0, 1, 2, 3, 7, 8, 9, 1e9].map((failures) => backoffDelayMs(backoff, failures))).toEqual([
     250, 250, 500, 1_000, 16_000, 30_000, 30_000, 30_000,
   ]);
 });
 
 describe("a start after a crash", () => {
-  test("ends what still runs, and spares a stranger that has the pid now", async () => {
+  test("kills orphans, but not an unrelated process that reused the pid", async () => {
     const run = join(directory, "left");
     mkdirSync(run);
     const left = spawn(process.execPath, ["-e", "setInterval(() => {}, 1e6)"], { stdio: "ignore" });
     const died = once(left, "exit");
-    rememberProcess(run, "left", left.pid!);
+    writePidFile(run, "left", left.pid!);
     writeFileSync(join(run, "stranger.pid"), JSON.stringify({ pid: process.pid, started: "long ago" }));
     writeFileSync(join(run, "torn.pid"), '{"pid":');
-    expect(await endLeftovers(run)).toEqual(["left"]);
+    expect(await killOrphans(run)).toEqual(["left"]);
     expect((await died)[1]).toBe("SIGKILL");
     expect(readdirSync(run)).toEqual([]);
   });
@@ -195,15 +195,15 @@ describe("a start after a crash", () => {
   test("takes the lock of a dead holder, not that of a living one", () => {
     const file = join(directory, "lock.json");
     writeFileSync(file, JSON.stringify({ pid: process.pid, started: "long ago" }));
-    const lock = takeLock(file);
+    const lock = acquireLock(file);
     expect(lock.kind).toBe("locked");
-    expect(takeLock(file)).toEqual({ kind: "held", pid: process.pid });
+    expect(acquireLock(file)).toEqual({ kind: "held", pid: process.pid });
     if (lock.kind === "locked") lock.release();
-    expect(takeLock(file).kind).toBe("locked");
+    expect(acquireLock(file).kind).toBe("locked");
   });
 });
 
-test("a log never exceeds its bound by more than what is written between two looks", async () => {
+test("a log exceeds its limit by at most what is written between two checks", async () => {
   const file = join(directory, "seat.log");
   writeFileSync(file, "x".repeat(100));
   expect(await rotateWhenLarge(file, 100)).toBe(false);

@@ -11,10 +11,10 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { type Backoff, backoffDelay, defaultBackoff } from "./backoff.ts";
-import { forgetProcess, rememberProcess } from "./leftovers.ts";
+import { type Backoff, backoffDelayMs, defaultBackoff } from "./backoff.ts";
 import { watchLogSize } from "./log-rotation.ts";
 import { watchMemory } from "./memory-limit.ts";
+import { removePidFile, writePidFile } from "./pid-files.ts";
 
 export interface ProcessSpec {
   /** Unique in the runtime, e.g. `quickstart-eu-west-0-g1`. */
@@ -81,7 +81,7 @@ interface Entry {
   removing: boolean;
   cancelRestart: () => void;
   readonly stopLogWatch: () => void;
-  readonly gone: PromiseWithResolvers<void>;
+  readonly exited: PromiseWithResolvers<void>;
 }
 
 const lifeline = pathToFileURL(join(import.meta.dirname, "lifeline.js")).href;
@@ -99,7 +99,7 @@ export function createProcessRuntime(
   const listeners = new Set<ProcessListener>();
   mkdirSync(runDir, { recursive: true });
 
-  const enter = (entry: Entry, state: ProcessState) => {
+  const setState = (entry: Entry, state: ProcessState) => {
     entry.state = state;
     for (const listener of [...listeners]) listener(entry.spec.name, state);
   };
@@ -116,31 +116,31 @@ export function createProcessRuntime(
     closeSync(log);
     entry.child = child;
     const since = Date.now();
-    // "error" comes instead of "spawn" when the program cannot be run. Either way `ended` acts exactly once.
-    let over = false;
+    // "error" replaces "spawn" when the program cannot be run. Either way `onExit` acts exactly once.
+    let hasExited = false;
     let outOfMemory = false;
     let stopMemoryWatch = () => {};
-    const ended = (exit: Exit) => {
-      if (over) return;
-      over = true;
+    const onExit = (exit: Exit) => {
+      if (hasExited) return;
+      hasExited = true;
       entry.child = undefined;
       stopMemoryWatch();
-      forgetProcess(runDir, spec.name);
-      settle(entry, exit, Date.now() - since, restarts);
+      removePidFile(runDir, spec.name);
+      handleExit(entry, exit, Date.now() - since, restarts);
     };
-    child.on("error", () => ended({ code: 127, signal: null }));
-    child.on("exit", (code, signal) => ended({ code, signal, ...(outOfMemory ? { outOfMemory } : {}) }));
+    child.on("error", () => onExit({ code: 127, signal: null }));
+    child.on("exit", (code, signal) => onExit({ code, signal, ...(outOfMemory ? { outOfMemory } : {}) }));
     if (child.pid === undefined) return;
-    rememberProcess(runDir, spec.name, child.pid);
+    writePidFile(runDir, spec.name, child.pid);
     if (spec.memoryBytes !== undefined)
       stopMemoryWatch = watchMemory(child.pid, spec.memoryBytes, () => {
         outOfMemory = true;
         child.kill("SIGKILL");
       });
-    enter(entry, { kind: "running", pid: child.pid, since, restarts });
+    setState(entry, { kind: "running", pid: child.pid, since, restarts });
   };
 
-  const settle = (entry: Entry, exit: Exit, ranFor: number, restarts: number) => {
+  const handleExit = (entry: Entry, exit: Exit, uptimeMs: number, restarts: number) => {
     const { spec } = entry;
     if (
       entry.removing ||
@@ -148,16 +148,16 @@ export function createProcessRuntime(
       (exit.code !== null && (spec.finalExitCodes ?? []).includes(exit.code))
     ) {
       entry.stopLogWatch();
-      enter(entry, { kind: "ended", exit, restarts });
-      entry.gone.resolve();
+      setState(entry, { kind: "ended", exit, restarts });
+      entry.exited.resolve();
       return;
     }
     const backoff = spec.backoff ?? defaultBackoff;
-    entry.failures = ranFor >= backoff.healthyMs ? 0 : entry.failures + 1;
-    const delay = backoffDelay(backoff, entry.failures);
+    entry.failures = uptimeMs >= backoff.healthyMs ? 0 : entry.failures + 1;
+    const delay = backoffDelayMs(backoff, entry.failures);
     const timer = setTimeout(() => start(entry, restarts + 1), delay);
     entry.cancelRestart = () => clearTimeout(timer);
-    enter(entry, { kind: "backing-off", exit, until: Date.now() + delay, restarts });
+    setState(entry, { kind: "backing-off", exit, until: Date.now() + delay, restarts });
   };
 
   const remove = async (name: string, graceMs = defaultGraceMs) => {
@@ -166,10 +166,10 @@ export function createProcessRuntime(
     if (!entry.removing) {
       entry.removing = true;
       entry.cancelRestart();
-      if (entry.state.kind === "backing-off") settle(entry, entry.state.exit, 0, entry.state.restarts);
-      else end(entry, graceMs);
+      if (entry.state.kind === "backing-off") handleExit(entry, entry.state.exit, 0, entry.state.restarts);
+      else terminateProcess(entry, graceMs);
     }
-    await entry.gone.promise;
+    await entry.exited.promise;
     entries.delete(name);
   };
 
@@ -185,7 +185,7 @@ export function createProcessRuntime(
         removing: false,
         cancelRestart: () => {},
         stopLogWatch: watchLogSize(spec.logFile, spec.logBytes ?? 16 * 1024 * 1024),
-        gone: Promise.withResolvers(),
+        exited: Promise.withResolvers(),
       };
       entries.set(spec.name, entry);
       start(entry, 0);
@@ -204,7 +204,7 @@ export function createProcessRuntime(
 }
 
 /** Sends SIGTERM now, and SIGKILL to the whole group after the grace period. */
-function end(entry: Entry, graceMs: number) {
+function terminateProcess(entry: Entry, graceMs: number) {
   const { child } = entry;
   if (child?.pid === undefined) return;
   const group = -child.pid;
@@ -212,7 +212,7 @@ function end(entry: Entry, graceMs: number) {
   // SIGTERM stays pending in a stopped process until it continues.
   child.kill("SIGCONT");
   const timer = setTimeout(() => killGroup(group), graceMs);
-  void entry.gone.promise.then(() => clearTimeout(timer));
+  void entry.exited.promise.then(() => clearTimeout(timer));
 }
 
 function killGroup(group: number) {

@@ -41,7 +41,7 @@ export interface SeatStatus {
   readonly blockView: number;
 }
 
-export function seatStatus(response: GetStatusResponse): SeatStatus {
+export function toSeatStatus(response: GetStatusResponse): SeatStatus {
   return {
     seat: response.seat,
     region: response.region,

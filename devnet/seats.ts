@@ -1,4 +1,4 @@
-/** Seats in the views of this machine. */
+/** The seat type of the devnet's views. */
 
 /** A place in the validator set. */
 export interface Seat {

@@ -1,4 +1,4 @@
-/** How `npm start` ends before anything runs. */
+/** Early exits of `npm start`. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -6,17 +6,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, test } from "vitest";
-import { complete } from "../lib/testing/completed.ts";
+import { runProcess } from "../lib/testing/run-process.ts";
 
 const program = join(import.meta.dirname, "start.ts");
 const environment = (directory: string) => ({ PATH: process.env["PATH"] ?? "", SWARM_DIR: directory });
 
-test("a folder that cannot be written is an answer, not a crash", async () => {
-  const { code, stderr } = await complete(process.execPath, [program], { env: environment("/dev/null/swarm") });
+test("an unwritable directory gives an error message, not a crash", async () => {
+  const { code, stderr } = await runProcess(process.execPath, [program], { env: environment("/dev/null/swarm") });
   expect([code, stderr]).toEqual([1, expect.stringMatching(/^\nThe operator did not start\. ENOTDIR: [^\n]*\n$/)]);
 });
 
-test("Ctrl-C in the first seconds is no mistake in the manifest", async () => {
+test("Ctrl-C during startup is not reported as a manifest error", async () => {
   const directory = mkdtempSync(join(tmpdir(), "start-"));
   const child = spawn(process.execPath, [program, "--port-base", "30800"], {
     env: environment(directory),

@@ -4,20 +4,20 @@ import { join, relative } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { applyManifest } from "../cli/client/apply-manifest.ts";
 import { makeAuditorKeys } from "../cli/client/auditor-keys.ts";
+import { developmentAuditorDirectory, swarmDirectory } from "../cli/client/data-directory.ts";
 import { stopSignal } from "../cli/client/stop-signal.ts";
 import { bold, cyan, dim, green, paymentTable, red, yellow } from "../cli/client/terminal.ts";
-import { developmentAuditor, swarmDirectory } from "../cli/client/volumes.ts";
 import { parseValidatorSwarm, type ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import { gatewayName } from "../operator/objects/names.ts";
-import { awaitReady, untilAwake } from "./bring-up.ts";
 import { startConsole } from "./console/server.ts";
-import { followSwarm, type Live } from "./live.ts";
-import { type OpenedView, openSwarmView, type SwarmView } from "./swarm-view.ts";
-import { consoleSource } from "./view/console-source.ts";
-import { print, showDashboard } from "./view/dashboard.ts";
+import { type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
+import { type LiveStats, startLiveStats } from "./live-stats.ts";
+import { waitUntilAwake, waitUntilReady } from "./readiness.ts";
+import { openSwarmView, type SwarmObserver, type SwarmView } from "./swarm-view.ts";
+import { createConsoleSource } from "./view/console-source.ts";
 import { awaitDeliveries, expectedDeliveries } from "./view/deliveries.ts";
-import { awaitAgreement, type SampleResult, sendSamples } from "./view/sample.ts";
-import { type EmbeddedWorld, openWorld } from "./world.ts";
+import { awaitAgreement, type SampleResult, sendSamples } from "./view/sample-payments.ts";
+import { printLine, showDashboard } from "./view/terminal-dashboard.ts";
 
 /** Exit codes, as printed by --help. */
 const exit = { ok: 0, failed: 1, usage: 2 } as const;
@@ -26,8 +26,8 @@ const defaultPortBase = 7_400;
 /** Number of ports after the base: 3 for each process and one for each pair of validators, for several swarms. */
 const portRange = 8_192;
 /** Time after which the validators' agreement counts as stuck, however busy the machine is. */
-const agreementMs = 60_000;
-const deliveryMs = 30_000;
+const agreementTimeoutMs = 60_000;
+const deliveryTimeoutMs = 30_000;
 
 interface StartOptions {
   readonly file: string;
@@ -37,8 +37,8 @@ interface StartOptions {
 }
 
 const started = performance.now();
-const seconds = () => `${((performance.now() - started) / 1000).toFixed(1).padStart(5)} s`;
-const progress = (line: string) => print(`${dim(seconds())}  ${line}`);
+const formatElapsed = () => `${((performance.now() - started) / 1000).toFixed(1).padStart(5)} s`;
+const progress = (line: string) => printLine(`${dim(formatElapsed())}  ${line}`);
 
 const command = new Command("npm start --")
   .description("Starts a swarm of validators and a gateway on this machine and settles the sample payments.")
@@ -68,7 +68,7 @@ async function main(options: StartOptions): Promise<number> {
   try {
     text = readFileSync(options.file, "utf8");
   } catch {
-    return refuse(`${options.file} cannot be read. Name a manifest with --file.`);
+    return usageError(`${options.file} cannot be read. Name a manifest with --file.`);
   }
   const parsed = parseValidatorSwarm(text);
   if (parsed.kind === "invalid") {
@@ -77,17 +77,17 @@ async function main(options: StartOptions): Promise<number> {
   }
   const { swarm } = parsed;
   if (options.portBase > 65_535 - portRange)
-    return refuse(`--port-base ${options.portBase} leaves no room. Use at most ${65_535 - portRange}.`);
+    return usageError(`--port-base ${options.portBase} is too high. Use at most ${65_535 - portRange}.`);
 
   console.log(`\n  ${bold("Validator Swarm")}  ${dim(relative(process.cwd(), options.file))}\n`);
   const clients = `${gatewayName(swarm.metadata.name)} clients`;
-  const auditor = developmentAuditor();
-  const trouble = await makeAuditorKeys(auditor).catch((error: Error) => error);
-  if (trouble instanceof Error) {
-    console.error(`\n${red("The operator did not start.")} ${trouble.message}`);
+  const auditor = developmentAuditorDirectory();
+  const keyError = await makeAuditorKeys(auditor).catch((error: Error) => error);
+  if (keyError instanceof Error) {
+    console.error(`\n${red("The operator did not start.")} ${keyError.message}`);
     return exit.failed;
   }
-  const opened = await openWorld({
+  const opened = await openEmbeddedCluster({
     directory: swarmDirectory(),
     auditorKey: readFileSync(join(auditor, "trail.pub"), "utf8"),
     portBase: options.portBase,
@@ -98,26 +98,26 @@ async function main(options: StartOptions): Promise<number> {
     console.error(`\n${red("The operator did not start.")} ${opened.reason}`);
     return exit.failed;
   }
-  const { world } = opened;
-  const bug = Promise.withResolvers<never>();
-  world.failed.catch(bug.reject);
+  const { cluster } = opened;
+  const fatal = Promise.withResolvers<never>();
+  cluster.failed.catch(fatal.reject);
   try {
-    return await Promise.race([run(world, swarm, text, options, stopping), bug.promise]);
+    return await Promise.race([runSwarm(cluster, swarm, text, options, stopping), fatal.promise]);
   } finally {
     if (!options.once || stopping.aborted) progress("ending every process");
-    await world.close();
+    await cluster.close();
   }
 }
 
-async function run(
-  world: EmbeddedWorld,
+async function runSwarm(
+  cluster: EmbeddedCluster,
   swarm: ValidatorSwarm,
   text: string,
   options: StartOptions,
   stopping: AbortSignal,
 ): Promise<number> {
-  const { namespace, directory } = world;
-  const api = world.api("npm start");
+  const { namespace, directory } = cluster;
+  const api = cluster.api("npm start");
   const { name } = swarm.metadata;
   const applied = await applyManifest(api, namespace, name, text, stopping);
   if (stopping.aborted) return exit.ok;
@@ -128,26 +128,26 @@ async function run(
   if (applied.kind === "kept")
     progress(
       yellow(
-        `${applied.fields.join(", ")}: changed since by others and kept, with the rest of the swarm as it was. ` +
+        `${applied.fields.join(", ")}: modified by another field manager, so the manifest was not applied. ` +
           `npx swarm apply -f ${options.file} --force-conflicts takes it over`,
       ),
     );
 
-  const port = world.ports.port("page");
+  const port = cluster.ports.port("page");
   const opened = openSwarmView({ api, namespace, swarm, directory, console: `http://127.0.0.1:${port}` });
   const { view } = opened;
   const logs = `Logs: ${view.layout.logs}`;
   const crashes = reportCrashes(opened);
   try {
-    if (!options.once) await untilAwake(opened, progress, stopping);
-    const outcome = await awaitReady(opened, progress, stopping);
+    if (!options.once) await waitUntilAwake(opened, progress, stopping);
+    const outcome = await waitUntilReady(opened, progress, stopping);
     if (outcome.kind === "failed") {
       if (stopping.aborted) return exit.ok;
       console.error(`\n${red("The swarm did not start.")} ${outcome.reason}\n${logs}`);
       return exit.failed;
     }
-    const live = followSwarm(view);
-    const source = consoleSource(opened, live);
+    const live = startLiveStats(view);
+    const source = createConsoleSource(opened, live);
     const page = await startConsole(source, port).catch((error: NodeJS.ErrnoException) => error);
     if (page instanceof Error) {
       source.close();
@@ -162,26 +162,26 @@ async function run(
     source.close();
     await Promise.all([page.close(), live.close()]);
     if (!options.once || code !== exit.ok || crashes.length === 0) return code;
-    console.error(`\n${red("The sample settled, but processes ended by themselves:")} ${crashes.join(", ")}.\n${logs}`);
+    console.error(`\n${red("The sample settled, but processes exited unexpectedly:")} ${crashes.join(", ")}.\n${logs}`);
     return exit.failed;
   } finally {
     await opened.close();
   }
 }
 
-/** Reports processes that end by themselves. They are started again, but nobody should overlook it. */
-function reportCrashes(opened: OpenedView): readonly string[] {
+/** Reports unexpected exits, which the automatic restarts would otherwise hide. */
+function reportCrashes(opened: SwarmObserver): readonly string[] {
   const seen: string[] = [];
-  opened.onCrash(({ pod, how }) => {
+  opened.onCrash(({ pod, cause }) => {
     seen.push(pod);
-    progress(red(`${pod} ended (${how}) and starts again; see ${join(opened.view.layout.logs, `${pod}.log`)}`));
+    progress(red(`${pod} ended (${cause}) and starts again; see ${join(opened.view.layout.logs, `${pod}.log`)}`));
   });
   return seen;
 }
 
 async function serve(
-  opened: OpenedView,
-  live: Live,
+  opened: SwarmObserver,
+  live: LiveStats,
   { once, sample }: StartOptions,
   stopping: AbortSignal,
 ): Promise<number> {
@@ -196,16 +196,16 @@ async function serve(
   return exit.ok;
 }
 
-async function settleSample(fleet: SwarmView, live: Live): Promise<number> {
-  const logs = `Logs: ${fleet.layout.logs}`;
-  const sent = await sendSamples(fleet, live, printResult);
+async function settleSample(view: SwarmView, live: LiveStats): Promise<number> {
+  const logs = `Logs: ${view.layout.logs}`;
+  const sent = await sendSamples(view, live, printResult);
   if (sent.kind === "failed") {
     console.error(`\n${red("The sample did not settle.")} ${sent.reason}\n${logs}`);
     return exit.failed;
   }
   const all = sent.results.flatMap(({ status }) => status.payments);
   const settled = all.filter(({ status }) => status === "ACSC").length;
-  const agreement = await awaitAgreement(fleet, sent.results, agreementMs);
+  const agreement = await awaitAgreement(view, sent.results, agreementTimeoutMs);
   switch (agreement.kind) {
     case "late":
       console.error(`\n${red("The sample did not settle everywhere:")} ${agreement.reason}\n${logs}`);
@@ -221,27 +221,27 @@ async function settleSample(fleet: SwarmView, live: Live): Promise<number> {
       console.log();
       progress(
         `${green("settled")} ${settled} payments, rejected ${all.length - settled} with a reason; ` +
-          `${fleet.seats.length} validators have the same state root at block ${agreement.height}`,
+          `${view.seats.length} validators have the same state root at block ${agreement.height}`,
       );
-      await printDeliveries(fleet, sent.results);
+      await printDeliveries(view, sent.results);
       return exit.ok;
   }
 }
 
 /** Prints what the creditors' banks have received, the last step of a payment. */
-async function printDeliveries(fleet: SwarmView, results: readonly SampleResult[]): Promise<void> {
-  const deliveries = await awaitDeliveries(fleet.endpoints.gateway, expectedDeliveries(results), deliveryMs);
-  const told = deliveries.map(({ institution, delivered, expected }) =>
+async function printDeliveries(view: SwarmView, results: readonly SampleResult[]): Promise<void> {
+  const deliveries = await awaitDeliveries(view.endpoints.gateway, expectedDeliveries(results), deliveryTimeoutMs);
+  const summaries = deliveries.map(({ institution, delivered, expected }) =>
     delivered === expected ? `${institution} ${delivered}` : red(`${institution} ${delivered} of ${expected}`),
   );
-  progress(`delivered as pacs.008 to ${told.join(", ")}`);
+  progress(`delivered as pacs.008 to ${summaries.join(", ")}`);
 }
 
-function printResult({ file, institution, messageId, payments, status, milliseconds }: SampleResult): void {
+function printResult({ file, institution, messageId, payments, status, finalityMs }: SampleResult): void {
   console.log();
   progress(`${bold(file)} from ${institution}, message ${messageId}: pacs.002 ${bold(status.status)}`);
   for (const { code, message } of status.reasons) console.log(`           ${red(`${code} ${message}`)}`);
-  for (const line of paymentTable(payments, status, milliseconds)) console.log(`  ${line}`);
+  for (const line of paymentTable(payments, status, finalityMs)) console.log(`  ${line}`);
 }
 
 function whenStopped(signal: AbortSignal): Promise<number> {
@@ -251,7 +251,7 @@ function whenStopped(signal: AbortSignal): Promise<number> {
   return promise;
 }
 
-function refuse(reason: string): number {
+function usageError(reason: string): number {
   console.error(reason);
   return exit.usage;
 }

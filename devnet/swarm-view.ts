@@ -3,19 +3,19 @@
  * change at any time.
  */
 import { readFileSync, writeFileSync } from "node:fs";
-import { createLayout, type SwarmLayout, swarmLayout } from "../cli/client/volumes.ts";
+import { createLayout, type SwarmLayout, swarmLayout } from "../cli/client/data-directory.ts";
 import { readStatus, type ValidatorSwarmStatus } from "../operator/api/status.ts";
 import { checkValidatorSwarm, type ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import type { ApiClient } from "../operator/kube/api-client.ts";
 import { systemClock } from "../operator/kube/clock.ts";
+import { startInformers } from "../operator/kube/informers.ts";
 import { configMaps, pods, validatorSwarms } from "../operator/kube/kinds.ts";
 import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../operator/kube/objects.ts";
-import { startWatched } from "../operator/kube/watched.ts";
 import { genesisName, swarmOf } from "../operator/objects/names.ts";
 import { portAddress } from "../operator/objects/pod.ts";
-import { createFleetState, type FleetState } from "./fleet-state.ts";
+import { createSeatTracker, type SeatTracker } from "./seat-tracker.ts";
 import type { Seat } from "./seats.ts";
-import { linkValidator, type ValidatorLink, type Way } from "./validator-link.ts";
+import { linkValidator, type RpcEndpoint, type ValidatorLink } from "./validator-link.ts";
 
 /** Current data of a swarm for the web page, the terminal and the samples. */
 export interface SwarmView {
@@ -26,7 +26,7 @@ export interface SwarmView {
   readonly seats: readonly Seat[];
   /** Links to the validators that hold a seat, in the order of `seats`. */
   readonly links: readonly ValidatorLink[];
-  readonly state: FleetState;
+  readonly state: SeatTracker;
 }
 
 /** Addresses of the swarm's services, once their pods have one. */
@@ -45,14 +45,14 @@ export interface Endpoints {
   }[];
 }
 
-/** A process that ended by itself. */
+/** An unexpected process exit. */
 export interface Crash {
   readonly pod: string;
   /** `SIGKILL`, or `exit code 1`. */
-  readonly how: string;
+  readonly cause: string;
 }
 
-export interface OpenedView {
+export interface SwarmObserver {
   readonly view: SwarmView;
   readonly status: () => ValidatorSwarmStatus | undefined;
   /** Returns the RPC URL of an identity's validator; undefined while its pod has no address. */
@@ -76,7 +76,7 @@ export interface ViewOptions {
   /** URL of the console page. */
   readonly console: string;
   /** Returns how to reach a validator on another machine; absent: at its pod's address. */
-  readonly dial?: (pod: StoredObject) => Way;
+  readonly dial?: (pod: StoredObject) => RpcEndpoint;
 }
 
 interface Linked {
@@ -84,31 +84,31 @@ interface Linked {
   readonly seat: string;
 }
 
-export function openSwarmView(options: ViewOptions): OpenedView {
+export function openSwarmView(options: ViewOptions): SwarmObserver {
   const { api, namespace, directory } = options;
   const { name } = options.swarm.metadata;
   const key = `${namespace}/${name}`;
   const layout = swarmLayout(name, directory);
   createLayout(layout);
-  const leave = new AbortController();
+  const closeController = new AbortController();
   const listeners = new Set<() => void>();
   const crashListeners = new Set<(crash: Crash) => void>();
   const restarts = new Map<string, number>();
   const links = new Map<string, Linked>();
   const closings = new Set<Promise<void>>();
-  const state = createFleetState([]);
+  const state = createSeatTracker([]);
   let { swarm } = options;
   let status: ValidatorSwarmStatus | undefined;
   let seats: readonly Seat[] = [];
   let dirty = false;
 
-  const watched = startWatched({
+  const watched = startInformers({
     api,
     clock: systemClock,
     random: Math.random,
     scope: { kind: "namespaces", namespaces: [namespace] },
     kinds: [validatorSwarms, pods, configMaps].map((kind) => ({ kind, keys: () => [kind.plural] })),
-    signal: leave.signal,
+    signal: closeController.signal,
     onObservation: () => {},
     onKey() {
       // All changes of one turn of the event loop are handled together.
@@ -116,7 +116,7 @@ export function openSwarmView(options: ViewOptions): OpenedView {
       dirty = true;
       queueMicrotask(() => {
         dirty = false;
-        if (!leave.signal.aborted) look();
+        if (!closeController.signal.aborted) refresh();
       });
     },
   });
@@ -133,13 +133,13 @@ export function openSwarmView(options: ViewOptions): OpenedView {
     return address && `http://${address}`;
   }
 
-  function look(): void {
+  function refresh(): void {
     const object = objects.get(validatorSwarms, key);
     if (object) {
-      const { status: said, ...document } = object;
+      const { status: rawStatus, ...document } = object;
       const checked = checkValidatorSwarm(document);
       if (checked.kind === "ok") ({ swarm } = checked);
-      const read = readStatus(said);
+      const read = readStatus(rawStatus);
       if (read.kind !== "damaged") ({ status } = read);
     }
     seats = seatsOf(swarm, status);
@@ -150,28 +150,28 @@ export function openSwarmView(options: ViewOptions): OpenedView {
       )
     )
       state.setSeats(seats);
-    for (const pod of ownPods()) noteRestarts(pod);
-    keepLinks();
-    keepGenesis();
+    for (const pod of ownPods()) trackRestarts(pod);
+    syncLinks();
+    saveGenesis();
     for (const listener of [...listeners]) listener();
   }
 
-  function noteRestarts(pod: StoredObject): void {
+  function trackRestarts(pod: StoredObject): void {
     const [container] = arrayAt(pod["status"], "containerStatuses");
     const count = numberAt(container, "restartCount") ?? 0;
     const before = restarts.get(pod.metadata.uid);
     restarts.set(pod.metadata.uid, count);
     const running = isRecord(container) && isRecord(container["state"]) && isRecord(container["state"]["running"]);
     if (before !== count)
-      state.processChanged(pod.metadata.name, { kind: running ? "running" : "backing-off", restarts: count });
+      state.recordProcessState(pod.metadata.name, { kind: running ? "running" : "backing-off", restarts: count });
     // Restarts that are there at first sight happened under an earlier operator.
     if (before === undefined || count <= before) return;
-    for (const listener of [...crashListeners]) listener({ pod: pod.metadata.name, how: howItEnded(container) });
+    for (const listener of [...crashListeners]) listener({ pod: pod.metadata.name, cause: describeExit(container) });
   }
 
   /** Keeps one link to each validator that holds a seat, as long as its pod stays the same. */
-  function keepLinks(): void {
-    const wanted = new Map<string, { readonly seat: string; readonly way: Way }>();
+  function syncLinks(): void {
+    const wanted = new Map<string, { readonly seat: string; readonly way: RpcEndpoint }>();
     for (const seat of seats) {
       const pod = podNamed(seat.identity);
       const url = rpcOf(seat.identity);
@@ -188,16 +188,16 @@ export function openSwarmView(options: ViewOptions): OpenedView {
       if (links.has(uid)) continue;
       const link = linkValidator(seat, way, undefined, {
         identity: () => {},
-        status: (said) => links.has(uid) && state.reported(seat, said),
-        down: (reason) => links.has(uid) && state.lost(seat, reason),
-        refused: (reason) => links.has(uid) && state.lost(seat, reason),
+        status: (reported) => links.has(uid) && state.recordStatus(seat, reported),
+        down: (reason) => links.has(uid) && state.markUnreachable(seat, reason),
+        refused: (reason) => links.has(uid) && state.markUnreachable(seat, reason),
       });
       links.set(uid, { link, seat });
     }
   }
 
   /** Stores the genesis document, which `verify-proof` trusts when nothing runs any more. */
-  function keepGenesis(): void {
+  function saveGenesis(): void {
     const genesis = textAt(objects.get(configMaps, `${namespace}/${genesisName(name)}`)?.["data"], "genesis.json");
     if (genesis !== "" && readOrEmpty(layout.genesis) !== genesis)
       writeFileSync(layout.genesis, genesis, { mode: 0o600 });
@@ -249,7 +249,7 @@ export function openSwarmView(options: ViewOptions): OpenedView {
       return () => crashListeners.delete(listener);
     },
     async close() {
-      leave.abort();
+      closeController.abort();
       await Promise.all([...[...links.values()].map(({ link }) => link.close()), ...closings, watched.done]);
     },
   };
@@ -272,7 +272,7 @@ function isReady(pod: StoredObject | undefined): boolean {
   return textAt(ready, "status") === "True";
 }
 
-function howItEnded(container: unknown): string {
+function describeExit(container: unknown): string {
   const last =
     isRecord(container) && isRecord(container["lastState"]) ? container["lastState"]["terminated"] : undefined;
   const signal = numberAt(last, "signal");

@@ -2,10 +2,10 @@
 import type { SecureClientSessionOptions } from "node:http2";
 import { type Client, Code, ConnectError, createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
-import { pause } from "../lib/async/sleep.ts";
-import { patientTransport } from "../lib/net/patient-transport.ts";
+import { sleep } from "../lib/async/sleep.ts";
+import { withReadDeadline } from "../lib/net/deadline-transport.ts";
 import { AdminService, SettlementService } from "../protocol/proto/validator/v1/validator_pb.js";
-import { type SeatStatus, seatStatus } from "./seat-status.ts";
+import { type SeatStatus, toSeatStatus } from "./seat-status.ts";
 
 /** Public keys of the identity in a validator's volume. */
 export interface Identity {
@@ -32,26 +32,26 @@ export interface ValidatorLink {
 }
 
 /** Address of a validator's services. */
-export interface Way {
+export interface RpcEndpoint {
   readonly url: string;
   /** Options for connections that need more than plain HTTP/2 to that address. */
   readonly nodeOptions?: SecureClientSessionOptions;
 }
 
-const callMs = 5_000;
-/** Longest and shortest time between two statuses: a busy chain has more news than anyone can read. */
+const rpcTimeoutMs = 5_000;
+/** Maximum and minimum interval between statuses; the minimum throttles a busy chain. */
 const statusTimes = { intervalMs: 250, closestMs: 100 };
 /** Delays between attempts, ms, short because a process on this machine is either there or starting. */
-const retryMs = { first: 20, most: 500 };
+const retryMs = { initial: 20, max: 500 };
 
 /** Opens a link, which gives the validator the genesis document once `genesis` resolves; absent: it gives none. */
 export function linkValidator(
   seat: string,
-  { url, nodeOptions }: Way,
+  { url, nodeOptions }: RpcEndpoint,
   genesis: Promise<Uint8Array> | undefined,
   handlers: LinkHandlers,
 ): ValidatorLink {
-  const transport = patientTransport(
+  const transport = withReadDeadline(
     createConnectTransport({
       httpVersion: "2",
       baseUrl: url,
@@ -66,15 +66,16 @@ export function linkValidator(
   aborted.catch(() => {});
 
   const follow = async () => {
-    for (let wait = retryMs.first; !signal.aborted; wait = Math.min(retryMs.most, wait * 2)) {
+    for (let wait = retryMs.initial; !signal.aborted; wait = Math.min(retryMs.max, wait * 2)) {
       try {
-        handlers.identity(await admin.getIdentity({}, { signal, timeoutMs: callMs }));
+        handlers.identity(await admin.getIdentity({}, { signal, timeoutMs: rpcTimeoutMs }));
         if (genesis) {
           const document = await Promise.race([genesis, aborted]);
-          await admin.provideGenesis({ genesis: document }, { signal, timeoutMs: callMs });
+          await admin.provideGenesis({ genesis: document }, { signal, timeoutMs: rpcTimeoutMs });
         }
-        wait = retryMs.first;
-        for await (const response of admin.watchStatus(statusTimes, { signal })) handlers.status(seatStatus(response));
+        wait = retryMs.initial;
+        for await (const response of admin.watchStatus(statusTimes, { signal }))
+          handlers.status(toSeatStatus(response));
         handlers.down("it closed the stream");
       } catch (error) {
         if (signal.aborted) return;
@@ -82,7 +83,7 @@ export function linkValidator(
         if (code === Code.FailedPrecondition || code === Code.InvalidArgument) return handlers.refused(rawMessage);
         handlers.down(rawMessage);
       }
-      await pause(wait, signal);
+      await sleep(wait, signal);
     }
   };
   const ended = follow();

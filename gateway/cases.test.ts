@@ -5,8 +5,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { BANKS } from "./testing/fake-swarm.ts";
 import { harness, until } from "./testing/harness.ts";
-import { BANKS } from "./testing/swarm.ts";
 
 const it = harness();
 
@@ -229,7 +229,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-test("files of banks get the answers of the table, which names those that are not right yet", async () => {
+test("banks' files get the responses in the table, which marks those that are not yet correct", async () => {
   await it.stop();
   let now = NOW;
   await it.start({}, undefined, () => now);
@@ -239,7 +239,7 @@ test("files of banks get the answers of the table, which names those that are no
     const outcomes: Outcome[] = [];
     for (const name of files) outcomes.push(await send(name, sender, now));
     const verdict = isRight(...outcomes) ? "yes" : "**no**";
-    const answers = outcomes.map(answered).join("<br>");
+    const answers = outcomes.map(formatOutcome).join("<br>");
     rows.push(
       `| ${files.map((name) => `[${name}](${name}.xml)`).join("<br>")} | ${situation} | ${answers} | ${right} | ${verdict} |`,
     );
@@ -284,7 +284,7 @@ async function send(name: string, sender: string, now: number): Promise<Outcome>
 }
 
 /** Formats an outcome for a cell of the table. */
-function answered({ status, reasons, final, answer }: Outcome): string {
+function formatOutcome({ status, reasons, final, answer }: Outcome): string {
   const why = reasons.map(({ code, text }) => ` ${code} ${text}`).join(",");
   const first =
     status === "422" || status === "200" ? (/<RsnDesc>([^<]*)/.exec(answer)?.[1] ?? status) : `${status}${why}`;

@@ -8,7 +8,7 @@ import { seedSigner } from "../lib/keys/signer.ts";
 import { checkMessage, messageSignedBytes } from "../protocol/codec/payment-message.ts";
 import { RetryInfoSchema } from "../protocol/proto/google/rpc/error_details_pb.js";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
-import { saltsFrom } from "./chain/signing.ts";
+import { deriveSalts } from "./chain/signing.ts";
 import { parseCreditTransfer } from "./iso20022/parse.ts";
 import { longestRemittance, uetrAt, writeFile, writeHeader } from "./testing/files.ts";
 import { asSender, harness, until } from "./testing/harness.ts";
@@ -67,7 +67,7 @@ test("the longest remittance that a scheme allows is delivered as it came, besid
   expect((await it.feedOf("QSWDSESSXXX"))[0]!.xml.includes(longestRemittance)).toBe(true);
 });
 
-test("the message that is signed carries nothing private, and its payload opens it", async () => {
+test("the signed message carries nothing private, and its payload matches its commitments", async () => {
   await it.post(writeFile());
   const [{ message, private: content }] = it.swarm.submissions as [(typeof it.swarm.submissions)[0]];
   expect(Buffer.from(message).includes("Mustermann")).toBe(false);
@@ -92,7 +92,7 @@ test("a payment the ledger rejects is reported with its reason and not delivered
   });
 });
 
-test("a retry with the same message id gets the same answer, before and after settlement and a restart", async () => {
+test("a retry with the same message id is idempotent, before and after settlement and a restart", async () => {
   const first = await (await it.post(writeFile())).text();
   expect(await (await it.post(writeFile())).text()).toBe(first);
   expect(it.swarm.submissions).toHaveLength(1);
@@ -119,7 +119,7 @@ test("the same message id with another account is a duplicate, also where accoun
   expect(await (await it.post(to("1002"))).text()).toContain("<Cd>DU01</Cd>");
 });
 
-test("the same payments in other words get the first answer: envelope, copy mark, version, time", async () => {
+test("the same payments with another envelope, copy mark, version or time get the first response", async () => {
   const file = { payments: [{ uetr: undefined }, { uetr: undefined }] };
   const first = await (await it.post(writeFile(file))).text();
   it.swarm.settle();
@@ -146,7 +146,7 @@ test("a file whose first attempt failed is submitted again with the same bytes, 
   expect(refused.status).toBe(503);
   expect(refused.headers.get("retry-after")).toBe("1");
   expect(new Set(it.swarm.submissions.map(({ seat }) => seat)).size).toBe(4);
-  // Who asks instead of sending it again is not told that it is accepted.
+  // A status query does not report the file as accepted.
   for (const path of ["/messages/FILE-1", `/payments/${uetrAt(1)}`]) expect((await it.get(path)).status).toBe(503);
   it.swarm.scripts.clear();
   await it.stop();
@@ -157,7 +157,7 @@ test("a file whose first attempt failed is submitted again with the same bytes, 
   expect(Buffer.compare(first.private, last.private)).toBe(0);
 });
 
-test("a file that waits for its answer keeps the key it was signed with, others get the next one", async () => {
+test("an unacknowledged file keeps its original signing key; other files get the rotated one", async () => {
   const unavailable = {
     submit() {
       throw new ConnectError("stopping", Code.Unavailable);
@@ -169,7 +169,7 @@ test("a file that waits for its answer keeps the key it was signed with, others 
 
   const bank = it.gateway.institutions.get("QSWADEFFXXX")!;
   const [old] = bank.keys.all();
-  const next = { signer: seedSigner(new Uint8Array(32).fill(7)), salts: saltsFrom(new Uint8Array(32).fill(7)) };
+  const next = { signer: seedSigner(new Uint8Array(32).fill(7)), salts: deriveSalts(new Uint8Array(32).fill(7)) };
   Object.assign(bank, { keys: { ...bank.keys, all: () => [next, old] } });
   expect((await it.post(writeFile())).status).toBe(202);
   expect((await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(9) }] }))).status).toBe(202);
@@ -184,7 +184,7 @@ test("a file that waits for its answer keeps the key it was signed with, others 
   expect([again!, other!].map(signedBy)).toEqual([0, 1]);
 });
 
-test("full queues become 429 with the advice of a validator, and only two of them read the payment", async () => {
+test("full queues become 429 with a validator's retry delay, and only two validators read the payment", async () => {
   const full = (): never => {
     throw new ConnectError("full", Code.ResourceExhausted, undefined, [
       { desc: RetryInfoSchema, value: { retryDelay: { seconds: 6n, nanos: 1 } } },
@@ -197,7 +197,7 @@ test("full queues become 429 with the advice of a validator, and only two of the
   expect(it.swarm.submissions).toHaveLength(2);
 });
 
-test("one full validator is passed over", async () => {
+test("one full validator is skipped", async () => {
   it.swarm.scripts.set(it.swarm.validators[0]!.seat, {
     submit() {
       throw new ConnectError("full", Code.ResourceExhausted);
@@ -216,7 +216,7 @@ test("payments of a residency zone go to its validators alone", async () => {
     expect((await it.post(writeFile({ messageId }))).status).toBe(202);
 });
 
-test("a residency zone that the chain does not have sends nothing, and the file is taken once the zone is right", async () => {
+test("an unknown residency zone submits nothing, and the file is accepted once the zone is corrected", async () => {
   await it.serve(["QSWADEFFXXX"], { zone: "EUU" });
   for (const query of ["", "?dry-run"]) {
     const refused = await it.post(writeFile(), asSender, query);
@@ -285,7 +285,7 @@ test("a large file is split into numbered messages and its status joins them", a
   expect((await it.feedOf("QSWDSESSXXX")).flatMap(({ uetrs }) => uetrs)).toHaveLength(8_000);
 });
 
-test("a file that was taken in part is submitted to the end when it is sent again, though the first part has settled", async () => {
+test("a retry completes a partly submitted file, although its first part has settled", async () => {
   const file = writeFile({ payments: Array.from({ length: 8_001 }, () => ({ after: "" })) });
   const isSecond = (message: Uint8Array) => message.length < 100_000;
   for (const { seat } of it.swarm.validators)
@@ -307,7 +307,7 @@ test("a file that was taken in part is submitted to the end when it is sent agai
   expect((await it.statusOf()).status).toBe("ACSC");
 });
 
-test("of a bank's large messages one is on its way at a time, and its payments pass them", async () => {
+test("a bank has one large message in flight at a time, and its other payments overtake them", async () => {
   const held = Promise.withResolvers<undefined>();
   const isLarge = (message: Uint8Array) => message.length > 100_000;
   for (const { seat } of it.swarm.validators)
@@ -329,7 +329,7 @@ test("of a bank's large messages one is on its way at a time, and its payments p
   expect(large()).toBe(2);
 });
 
-test("who may not ask is told so", async () => {
+test("unauthorized callers are refused", async () => {
   expect((await fetch(`${it.base}/messages/FILE-1`)).status).toBe(401);
   expect((await it.get("/messages/FILE-1", "DEUTDEFFXXX")).status).toBe(403);
   expect((await it.get("/messages/FILE-1")).status).toBe(404);
@@ -342,12 +342,12 @@ test("who may not ask is told so", async () => {
   expect((await it.get("/openapi.json")).status).toBe(200);
 });
 
-test("a bank of the chain that this gateway does not serve yet is told to try another", async () => {
+test("a bank that this gateway does not serve yet is directed to another gateway", async () => {
   await it.serve(["QSWADEFFXXX"]);
   expect((await it.get("/accounts", "QSWDSESSXXX")).status).toBe(503);
 });
 
-test("a payment's status is told to both parties and to nobody else, from the ledger when there is no record", async () => {
+test("a payment's status is visible only to its two parties, from the ledger if there is no record", async () => {
   await it.post(writeFile());
   it.swarm.settle();
   await until(() => it.settledHeight() === 1);
@@ -359,7 +359,7 @@ test("a payment's status is told to both parties and to nobody else, from the le
   expect((await it.get("/payments/nonsense")).status).toBe(400);
 });
 
-test("a receiver is told of its payment however many other banks might have sent it", async () => {
+test("a receiver finds its payment however many banks might have sent it", async () => {
   await it.stop();
   it.swarm.others = 100;
   await it.start();
@@ -369,7 +369,7 @@ test("a receiver is told of its payment however many other banks might have sent
   expect(await (await it.get(`/payments/${uetrAt(1)}`, "QSWDSESSXXX")).json()).toMatchObject({ from: "QSWADEFFXXX" });
 });
 
-test("a receiver is told to ask again while too few validators can look for its payment", async () => {
+test("a receiver must retry while too few validators can look up its payment", async () => {
   const status = async () => (await it.get(`/payments/${uetrAt(1)}`, "QSWDSESSXXX")).status;
   it.swarm.scripts.set("a", { isOld: true });
   expect(await status()).toBe(404);
@@ -377,7 +377,7 @@ test("a receiver is told to ask again while too few validators can look for its 
   expect(await status()).toBe(503);
 });
 
-test("whoever takes a seat over while it runs is listened to", async () => {
+test("a validator that takes over a seat at run time is followed", async () => {
   const { validators } = it.swarm;
   it.gateway.useValidators(validators.slice(0, 1));
   await it.post(writeFile());
@@ -406,7 +406,7 @@ test("a validator that does not answer holds up no payment's status", async () =
   expect(waiting.some(({ aborted }) => aborted)).toBe(false);
 });
 
-test("one bank's slow files and idle readers leave room for the others", async () => {
+test("one bank's slow uploads and idle readers leave capacity for the others", async () => {
   await it.stop();
   await it.start({ limits: { maxConcurrentFiles: 4, maxWaiting: 4 } });
   const { port } = new URL(it.base);

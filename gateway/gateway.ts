@@ -2,29 +2,29 @@
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "pino";
-import { pause } from "../lib/async/sleep.ts";
+import { sleep } from "../lib/async/sleep.ts";
 import { createKeyring, type Keyring } from "../lib/keys/keyring.ts";
-import { type Connections, connectValidators, type Validator } from "./chain/client.ts";
+import { ALL_INSTITUTIONS, followSettlements } from "./chain/block-follower.ts";
 import type { Directory } from "./chain/directory.ts";
 import { watchDirectory } from "./chain/directory-watch.ts";
-import { ALL_INSTITUTIONS, followSettlements } from "./chain/follower.ts";
-import { followKeys, type Keys } from "./chain/signing.ts";
-import { admitNewcomers, newcomersAmong } from "./delivery/backfill.ts";
-import { createSettling, type SettlingOptions } from "./delivery/dispatcher.ts";
+import { type Keys, watchKeyFile } from "./chain/signing.ts";
+import { type Connections, connectValidators, type Validator } from "./chain/validator-client.ts";
+import { findNewInstitutions, startBackfill } from "./delivery/backfill.ts";
+import { createDispatcher, type DispatcherOptions } from "./delivery/dispatcher.ts";
 import { type InstitutionFeeds, openFeeds, pushFeeds } from "./delivery/institution-feeds.ts";
 import type { GatewayConfig } from "./runtime/config.ts";
 import { createMetrics, type Metrics } from "./runtime/metrics.ts";
-import { workFor } from "./runtime/scheduler.ts";
-import { openRecords, type Records } from "./store/chain-folders.ts";
-import { openIntake } from "./store/journal-store.ts";
-import { tidyEarlierChains } from "./store/retention.ts";
-import type { Intake } from "./store/store.ts";
-import { createSheets } from "./submission/bundles.ts";
-import { createFollowUp } from "./submission/resubmission.ts";
-import { createFiles, type Files } from "./submission/submit.ts";
-import type { Client } from "./submission/validate.ts";
+import { runAsInstitution } from "./runtime/scheduler.ts";
+import { type ChainFolders, openChainFolders } from "./store/chain-folders.ts";
+import { openStore } from "./store/journal-store.ts";
+import { runRetention } from "./store/retention.ts";
+import type { Store } from "./store/store.ts";
+import { createBundles } from "./submission/bundles.ts";
+import { createResubmitter } from "./submission/resubmission.ts";
+import { createFileSubmitter, type FileSubmitter } from "./submission/submit.ts";
+import type { ClientInstitution } from "./submission/validate.ts";
 
-export interface Institution extends Client, InstitutionFeeds {
+export interface Institution extends ClientInstitution, InstitutionFeeds {
   readonly webhook: string | undefined;
   /** True if this gateway did not serve it before. */
   readonly isNew: boolean;
@@ -33,10 +33,10 @@ export interface Institution extends Client, InstitutionFeeds {
 export interface Gateway {
   readonly config: GatewayConfig;
   readonly metrics: Metrics;
-  readonly files: Files;
-  readonly intake: Intake;
+  readonly files: FileSubmitter;
+  readonly intake: Store;
   readonly validators: readonly Validator[];
-  /** Replaces the validators that the gateway talks to, after seats have changed hands. */
+  /** Replaces the gateway's validators after a membership change. */
   readonly useValidators: Connections["use"];
   readonly institutions: ReadonlyMap<string, Institution>;
   readonly directory: () => Directory | undefined;
@@ -44,13 +44,13 @@ export interface Gateway {
   readonly notReady: () => string | undefined;
   /** BICs of institutions whose key cannot be used now: they get feeds and answers, but cannot send files. */
   readonly withoutKey: () => readonly string[];
-  readonly records: Records;
+  readonly records: ChainFolders;
   /**
-   * Resolves when the validators are of another chain than the records, because theirs was restored. The gateway then
-   * serves nobody: it has to be closed, and opens the right records next time.
+   * Resolves when the validators are on a different chain than the records, after a restore. The gateway then stops
+   * serving: it must be closed, and opens the right records next time.
    */
   readonly outdated: Promise<void>;
-  /** Rejects when following the chain has failed for good, because of a bug or a full disk. */
+  /** Rejects when following the chain has failed permanently, because of a bug or a full disk. */
   readonly failed: Promise<never>;
   close(): Promise<void>;
 }
@@ -60,44 +60,45 @@ export type OpenResult =
   | { readonly kind: "ok"; readonly gateway: Gateway }
   | { readonly kind: "invalid"; readonly message: string };
 
-const STREAM_RETRY = 500;
+const STREAM_RETRY_MS = 500;
 
 /** Reads keys and records, opens the feeds and starts to follow the chain. */
-export async function openGateway(given: GatewayConfig, log: Logger, now = Date.now): Promise<OpenResult> {
-  const records = await openRecords(given.dataDir, now);
-  const config = { ...given, dataDir: records.folder };
+export async function openGateway(baseConfig: GatewayConfig, log: Logger, now = Date.now): Promise<OpenResult> {
+  const records = await openChainFolders(baseConfig.dataDir, now);
+  const config = { ...baseConfig, dataDir: records.folder };
   const institutions = new Map<string, Institution>();
   const keyring = createKeyring();
-  const newcomers = await newcomersAmong(
+  const newBics = await findNewInstitutions(
     config.dataDir,
     config.institutions.map(({ bic }) => bic),
   );
   for (const { bic, keyFile, zone, webhook } of config.institutions) {
-    const followed = await followKeys(keyFile, keyring, log);
-    if (followed.kind === "invalid") {
+    const watched = await watchKeyFile(keyFile, keyring, log);
+    if (watched.kind === "invalid") {
       closeKeys(institutions, keyring);
-      return followed;
+      return watched;
     }
     const feeds = await openFeeds(records, bic, config.limits.feedBytes);
-    institutions.set(bic, { ...feeds, bic, keys: followed.keys, zone, webhook, isNew: newcomers.includes(bic) });
+    institutions.set(bic, { ...feeds, bic, keys: watched.keys, zone, webhook, isNew: newBics.includes(bic) });
   }
-  const followed = config.delegateKeyFile ? await followKeys(config.delegateKeyFile, keyring, log) : undefined;
+  const delegateKeys = config.delegateKeyFile ? await watchKeyFile(config.delegateKeyFile, keyring, log) : undefined;
   // An invalid delegate key stops no payments: each institution's own key signs them instead.
-  if (followed?.kind === "invalid") log.warn({ reason: followed.message }, "single payments are signed one by one");
-  const delegate = followed?.kind === "ok" ? followed.keys : undefined;
-  const intake = await openIntake(join(config.dataDir, "intake"), config.limits.maxRetainedPayments);
+  if (delegateKeys?.kind === "invalid")
+    log.warn({ reason: delegateKeys.message }, "single payments are signed one by one");
+  const delegate = delegateKeys?.kind === "ok" ? delegateKeys.keys : undefined;
+  const intake = await openStore(join(config.dataDir, "intake"), config.limits.maxRetainedPayments);
   return {
     kind: "ok",
-    gateway: start(config, log, records, institutions, delegate, keyring, intake, now),
+    gateway: assembleGateway(config, log, records, institutions, delegate, keyring, intake, now),
   };
 }
 
 /** Rejects when one of the tasks fails before the signal aborts. */
-function failureOf(tasks: readonly Promise<unknown>[], signal: AbortSignal): Promise<never> {
+function firstFailure(tasks: readonly Promise<unknown>[], signal: AbortSignal): Promise<never> {
   const failed = new Promise<never>((_, reject) => {
     for (const task of tasks) task.catch((error: unknown) => !signal.aborted && reject(error));
   });
-  // If nobody awaits it, its rejection must not crash the process.
+  // Avoids an unhandled rejection if the caller does not await it.
   failed.catch(() => undefined);
   return failed;
 }
@@ -112,26 +113,26 @@ async function measureVolume(dataDir: string, { volumeFree }: Metrics): Promise<
   if (found) volumeFree.set(found.bavail / found.blocks);
 }
 
-/** What all followers of the chain need once the directory is known. */
-function streamsOf({ validators, institutions, directory, log }: Omit<SettlingOptions, "owed">) {
+/** Options shared by all chain followers once the directory is known. */
+function streamOptionsOf({ validators, institutions, directory, log }: Omit<DispatcherOptions, "owed">) {
   const [only] = institutions.keys();
   return {
     validators,
     institution: institutions.size === 1 ? (directory()?.institution(only!) ?? ALL_INSTITUTIONS) : ALL_INSTITUTIONS,
     directory: () => directory()!,
     onWarning: (seat: string, message: string) => log.warn({ seat, reason: message }, "settlements cannot be followed"),
-    retryMs: STREAM_RETRY,
+    retryMs: STREAM_RETRY_MS,
   };
 }
 
-function start(
+function assembleGateway(
   config: GatewayConfig,
   log: Logger,
-  records: Records,
+  records: ChainFolders,
   institutions: ReadonlyMap<string, Institution>,
   delegate: Keys | undefined,
   keyring: Keyring,
-  intake: Intake,
+  intake: Store,
   now: () => number,
 ): Gateway {
   const metrics = createMetrics();
@@ -142,9 +143,9 @@ function start(
     validators,
     records,
     log,
-    timeoutMs: config.submitTimeout,
+    timeoutMs: config.submitTimeoutMs,
     signal,
-    onLook() {
+    onPoll() {
       for (const { bic, keys } of institutions.values()) metrics.keyUsable.set({ bic }, keys.usable() ? 1 : 0);
       void measureVolume(config.dataDir, metrics);
     },
@@ -152,49 +153,53 @@ function start(
   void watch.outdated.then(() => stop.abort());
   const served = () => watch.served;
 
-  const common = { validators, intake, metrics, submitTimeout: config.submitTimeout, signal };
-  const followed = { ...common, institutions, directory: () => watch.newest, log, files: () => files };
-  const { caughtUp, ...admitted } = admitNewcomers(config.dataDir, followed, () => streamsOf(followed));
-  const settling = createSettling({ ...followed, ...admitted });
-  const followUp = createFollowUp({
+  const common = { validators, intake, metrics, submitTimeoutMs: config.submitTimeoutMs, signal };
+  const dispatchOptions = { ...common, institutions, directory: () => watch.newest, log, files: () => files };
+  const { caughtUp, ...backfill } = startBackfill(config.dataDir, dispatchOptions, () =>
+    streamOptionsOf(dispatchOptions),
+  );
+  const dispatcher = createDispatcher({ ...dispatchOptions, ...backfill });
+  const resubmitter = createResubmitter({
     ...common,
     dataDir: config.dataDir,
     directory: served,
-    reached: settling.reached,
+    includedUpTo: dispatcher.includedUpTo,
     now,
   });
-  const files: Files = createFiles({
+  const files: FileSubmitter = createFileSubmitter({
     ...common,
-    sheets: createSheets({ keys: delegate, directory: served, followUp, now }),
-    followUp,
+    bundles: createBundles({ keys: delegate, directory: served, resubmitter, now }),
+    resubmitter,
     directory: served,
-    messageLifetime: config.messageLifetime,
+    messageLifetimeMs: config.messageLifetimeMs,
     now,
   });
-  const follow = async (): Promise<void> => {
-    while (watch.newest === undefined && !signal.aborted) await pause(50, signal);
+  const followChain = async (): Promise<void> => {
+    while (watch.newest === undefined && !signal.aborted) await sleep(50, signal);
     if (watch.newest === undefined) return;
     await files.resume(institutions);
-    const tidying = tidyEarlierChains({ records, days: config.earlierChainDays, metrics, log, now, signal });
+    const retention = runRetention({ records, days: config.earlierChainDays, metrics, log, now, signal });
     await followSettlements({
-      ...streamsOf(followed),
+      ...streamOptionsOf(dispatchOptions),
       height: intake.height,
-      onBlock: settling.take,
+      onBlock: dispatcher.dispatchBlock,
       onStream: (seat, open) => metrics.streams.set({ seat }, open ? 1 : 0),
       async onGap(first, last) {
         log.error({ first, last }, "no validator keeps these blocks: their payments are in no feed");
-        settling.missed();
-        await records.leaveOut(first, last);
+        dispatcher.markGap();
+        await records.recordGap(first, last);
       },
       signal,
     });
-    await tidying;
+    await retention;
   };
   const webhooks = [...institutions.values()]
     .filter(({ webhook }) => webhook !== undefined)
-    .map((institution) => workFor(institution.bic, () => pushFeeds({ ...followed, records }, institution)));
-  const running = [watch.running, follow(), caughtUp, ...webhooks];
-  const failed = failureOf([...running, settling.failed], signal);
+    .map((institution) =>
+      runAsInstitution(institution.bic, () => pushFeeds({ ...dispatchOptions, records }, institution)),
+    );
+  const running = [watch.running, followChain(), caughtUp, ...webhooks];
+  const failed = firstFailure([...running, dispatcher.failed], signal);
 
   return {
     config,
@@ -207,7 +212,7 @@ function start(
     directory: served,
     notReady: () => {
       if (served() === undefined) return "the gateway does not know the participants yet; try again";
-      return watch.isReachable ? undefined : "too few validators answer to believe an outcome";
+      return watch.isReachable ? undefined : "too few validators answer to confirm an outcome";
     },
     records,
     outdated: watch.outdated,
@@ -216,7 +221,7 @@ function start(
     async close() {
       stop.abort();
       await Promise.allSettled(running);
-      await settling.ended();
+      await dispatcher.awaitIdle();
       disconnect();
       delegate?.close();
       closeKeys(institutions, keyring);

@@ -1,24 +1,24 @@
 /**
- * What a gateway does before it stops. It may have been scaled away: nobody else knows the files that it took, sends
- * their messages again if a validator lost them, or reports that they expired.
+ * Graceful shutdown. The gateway may be scaled away, and no other gateway knows its files, resubmits their messages if
+ * a validator lost them, or reports their expiry.
  */
-import { pause } from "../lib/async/sleep.ts";
+import { sleep } from "../lib/async/sleep.ts";
 import type { Gateway } from "./gateway.ts";
 
-/** Interval between looks, ms. */
-const LOOK = 100;
+/** Interval between checks. */
+const POLL_INTERVAL_MS = 100;
 
 /**
- * Resolves once every accepted payment has an outcome, and the feeds have it, too; earlier when the signal aborts, or
- * too few validators of this chain answer to tell an outcome.
+ * Resolves once every accepted payment has an outcome that is also in the feeds; earlier if the signal aborts, or too
+ * few validators of this chain are reachable for a quorum.
  */
-export async function untilSettled(
+export async function awaitPendingOutcomes(
   { files, intake, notReady }: Pick<Gateway, "files" | "intake" | "notReady">,
   signal: AbortSignal,
 ): Promise<void> {
   if (!files.hasOpen()) return;
-  const isOver = () => signal.aborted || notReady() !== undefined;
-  while (files.hasOpen() && !isOver()) await pause(LOOK, signal);
-  const { taken } = intake;
-  while (intake.height < taken && !isOver()) await pause(LOOK, signal);
+  const shouldStop = () => signal.aborted || notReady() !== undefined;
+  while (files.hasOpen() && !shouldStop()) await sleep(POLL_INTERVAL_MS, signal);
+  const { appliedHeight } = intake;
+  while (intake.height < appliedHeight && !shouldStop()) await sleep(POLL_INTERVAL_MS, signal);
 }

@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
+import { startSwarm, type TestSwarm } from "./testing/fake-swarm.ts";
 import { writeFile as writePayments } from "./testing/files.ts";
 import { asSender } from "./testing/harness.ts";
-import { startSwarm, type TestSwarm } from "./testing/swarm.ts";
 
 let folder: string;
 
@@ -38,7 +38,7 @@ async function startGateway({ validators }: TestSwarm, port: number) {
   return startProcess();
 }
 
-test("a wrong configuration ends it with code 78 and a sentence", async () => {
+test("an invalid configuration exits with code 78 and a message", async () => {
   await writeFile(join(folder, "config.json"), "{}");
   const child = startProcess();
   const lines: string[] = [];
@@ -72,7 +72,7 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-test("asked to stop, it first tells what becomes of the payments that it took: it may not come back", async () => {
+test("on shutdown it first reports the outcomes of accepted payments, because it may not restart", async () => {
   const swarm = await startSwarm();
   const port = await freePort();
   const child = await startGateway(swarm, port);

@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { parseArgs } from "node:util";
 import { pino } from "pino";
 import { openGateway } from "./gateway.ts";
-import { untilSettled } from "./graceful-shutdown.ts";
+import { awaitPendingOutcomes } from "./graceful-shutdown.ts";
 import { createGatewayServer, createMetricsServer } from "./http/server.ts";
 import { readConfig } from "./runtime/config.ts";
 import { startTelemetry } from "./runtime/telemetry.ts";
@@ -16,11 +16,11 @@ const log = pino({ name: "gateway", level: process.env["LOG_LEVEL"] ?? "info" })
 const EX_CONFIG = 78;
 
 /** Interval between checks of the configuration, ms. */
-const configMs = 2_000;
+const configReloadMs = 2_000;
 
 /**
- * Time for answers under way and for outcomes of accepted payments, ms. Instant payments have theirs after 10 s, unless
- * no blocks come. With the pod's sleep before it, it is less than the 30 s in which a pod must end.
+ * Grace period for in-flight requests and for outcomes of accepted payments. Instant payments have theirs within 10 s
+ * unless the chain stalls. Together with the pod's preceding sleep, it is below the pod's 30 s limit.
  */
 const graceMs = 20_000;
 
@@ -33,7 +33,7 @@ async function main(): Promise<void> {
   log.info("stopped");
 }
 
-/** Serves until the gateway is told to stop, or has to open the records of another chain. */
+/** Serves until a stop signal arrives, or the gateway must open another chain's records. */
 async function serve(file: string): Promise<"stopped" | "outdated"> {
   const read = await readConfig(file);
   if (read.kind === "invalid") return fail(read.message);
@@ -49,21 +49,20 @@ async function serve(file: string): Promise<"stopped" | "outdated"> {
   const { port } = server.address() as AddressInfo;
   log.info({ host: config.listen.host, port, tls: config.listen.tls !== undefined }, "listening");
 
-  // Seats change hands while the gateway runs. A file that cannot be read, a half-written one for example, changes
-  // nothing.
-  const looking = setInterval(async () => {
+  // Validators change at run time. An unreadable file, such as a half-written one, is ignored.
+  const reloadTimer = setInterval(async () => {
     const now = await readConfig(file);
     if (now.kind === "ok") gateway.useValidators(now.config.validators);
-  }, configMs);
+  }, configReloadMs);
 
   const reason = await Promise.race([untilStopped(), gateway.outdated.then(() => "outdated" as const), gateway.failed]);
-  clearInterval(looking);
+  clearInterval(reloadTimer);
   const grace = AbortSignal.timeout(graceMs);
-  await drain.end(grace, untilSettled(gateway, grace));
-  // Files that were under way have been accepted meanwhile.
-  await untilSettled(gateway, grace);
+  await drain.end(grace, awaitPendingOutcomes(gateway, grace));
+  // In-flight files have been accepted meanwhile.
+  await awaitPendingOutcomes(gateway, grace);
   if (reason === "stopped" && gateway.files.hasOpen())
-    log.warn("accepted payments have no outcome yet: this gateway sees to them when it starts again");
+    log.warn("accepted payments have no outcome yet: this gateway resumes them after a restart");
   metrics.close();
   metrics.closeAllConnections();
   await gateway.close();

@@ -1,4 +1,4 @@
-/** Several gateways of a swarm look like one to the banks: each knows of files that another one took. */
+/** A swarm's gateways appear as one to banks: each knows the files that another accepted. */
 import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test } from "vitest";
@@ -8,7 +8,7 @@ import { harness, until } from "./testing/harness.ts";
 
 const it = harness();
 
-test("another gateway with the same keys makes the same messages of a file, whose answer was lost", async () => {
+test("another gateway with the same keys builds the same messages for a file whose response was lost", async () => {
   const file = writeFile({ creationTime: new Date().toISOString() });
   await it.post(file);
   await it.stop();
@@ -71,7 +71,7 @@ test("payments that were rejected through another gateway are not made when thei
   expect(it.swarm.submissions).toHaveLength(2);
 });
 
-test("rejected payments that are made later, through a gateway that never heard of them, are settled at every gateway", async () => {
+test("rejected payments that settle later, through a gateway unaware of the rejection, are settled at every gateway", async () => {
   const file = writeFile();
   await it.post(file);
   it.swarm.settle(() => 9);
@@ -90,7 +90,7 @@ test("rejected payments that are made later, through a gateway that never heard 
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
   await it.stop();
 
-  // A gateway that heard both outcomes keeps the second.
+  // A gateway that saw both outcomes keeps the second.
   it.swarm.keptFrom = 0;
   const other = { dataDir: join(it.folder, "other") };
   await it.start(other);
@@ -104,7 +104,7 @@ test("rejected payments that are made later, through a gateway that never heard 
   expect(it.swarm.submissions).toHaveLength(3);
 });
 
-test("a file that has left a gateway's memory is answered as before, and settles when another gateway makes its payment", async () => {
+test("an evicted file gets the same response, and settles when another gateway makes its payment", async () => {
   const little = { limits: { maxRetainedPayments: 1 } };
   await it.stop();
   await it.start(little);
@@ -127,7 +127,7 @@ test("a file that has left a gateway's memory is answered as before, and settles
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
 
-test("a payment that was made is settled, at every gateway, whatever became of other files that have it", async () => {
+test("a settled payment is settled at every gateway, whatever the outcome of other files that contain it", async () => {
   const status = async () => (await it.get(`/payments/${uetrAt(1)}`)).json();
   const settle = async (messageId: string, code = 0) => {
     expect((await it.post(writeFile({ messageId }))).status).toBe(202);
@@ -151,7 +151,7 @@ test("a payment that was made is settled, at every gateway, whatever became of o
 /** Asks for the status of the first file. */
 const statusRequest = `<Document xmlns="urn:iso:std:iso:20022:tech:xsd:pacs.028.001.03"><FIToFIPmtStsReq><GrpHdr><MsgId>ASK-1</MsgId><CreDtTm>2026-11-23T09:00:00Z</CreDtTm></GrpHdr><OrgnlGrpInf><OrgnlMsgId>FILE-1</OrgnlMsgId><OrgnlMsgNmId>pacs.008.001.08</OrgnlMsgNmId></OrgnlGrpInf></FIToFIPmtStsReq></Document>`;
 
-test("any gateway tells the same of a file, whoever took it", async () => {
+test("every gateway reports the same status for a file, whichever accepted it", async () => {
   const payments = [{}, {}, { uetr: undefined }];
   await it.post(writeFile({ payments }));
   await it.post(writeFile({ messageId: "FILE-2", version: 4, payments: [{ transactionId: "TX-9" }] }));
@@ -178,7 +178,7 @@ test("any gateway tells the same of a file, whoever took it", async () => {
   expect((await it.get("/messages/FILE-4")).status).toBe(404);
 });
 
-test("who asks for several payments gets the report on their file, and is refused if they name none", async () => {
+test("a request for several payments gets their file's report, and is refused if it names no file", async () => {
   await it.post(writeFile({ payments: [{}, {}] }));
   const payments = [1, 2].map((at) => `<TxInf><OrgnlUETR>${uetrAt(at)}</OrgnlUETR></TxInf>`).join("");
   const request = statusRequest.replace("</FIToFIPmtStsReq>", `${payments}</FIToFIPmtStsReq>`);
@@ -191,7 +191,7 @@ test("who asks for several payments gets the report on their file, and is refuse
   }
 });
 
-test("nobody is told that another gateway's file is not known while too few validators answer", async () => {
+test("another gateway's file is not reported as unknown while too few validators reply", async () => {
   await it.post(writeFile());
   await it.stop();
   await it.start({ dataDir: join(it.folder, "other") });
@@ -207,7 +207,7 @@ test("nobody is told that another gateway's file is not known while too few vali
   expect((await it.get("/messages/FILE-2")).status).toBe(404);
 });
 
-test("of two files that two gateways take under one message id, one is paid: the other hears so", async () => {
+test("of two files that two gateways accept under one message id, one is paid and the other is reported as a duplicate", async () => {
   await it.post(writeFile({ payments: [{ amount: "7.00" }] }));
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
   await it.stop();
@@ -246,7 +246,7 @@ test("a file with a corrected account is a duplicate at another gateway, too, on
   expect(await it.statusOf("FILE-2")).toMatchObject({ payments: [{ status: "RJCT", reason: { code: "DU01" } }] });
 });
 
-test("a payment told with a UETR and without one is paid once, whichever gateway heard it first", async () => {
+test("a payment submitted with and without a UETR is paid once, whichever gateway saw it first", async () => {
   const [withIt, without] = [{ uetr: uetrAt(1) }, { uetr: undefined }];
   const send = async (messageId: string, payment: object): Promise<string> => {
     const answer = await it.post(writeFile({ messageId, payments: [payment] }));
@@ -342,7 +342,7 @@ test("a file that expires while another one settles under its message id is repo
   expect(await it.statusOf()).toMatchObject({ status: "RJCT" });
 });
 
-test("a file that another gateway has settled gets that outcome, however late it is told again", async () => {
+test("a file that another gateway has settled gets that outcome, however late it is retried", async () => {
   const file = { payments: [{}, {}] };
   await it.post(writeFile(file));
   it.swarm.settle((payment) => (payment === 1 ? 9 : 0));
@@ -372,8 +372,10 @@ test("a file that another gateway has settled gets that outcome, however late it
   expect(await other.text()).toContain("<Cd>DU01</Cd>");
 });
 
-/** Settles two files. Then starts a gateway that does not know them, and a validator that alone takes all as new. */
-async function settleElsewhere(liar: number): Promise<void> {
+/**
+ * Settles two files. Then starts a gateway that does not know them, and one validator that accepts everything as new.
+ */
+async function settleElsewhere(byzantine: number): Promise<void> {
   await it.post(writeFile());
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
   it.swarm.settle();
@@ -388,10 +390,10 @@ async function settleElsewhere(liar: number): Promise<void> {
   await it.start(other);
   const known = { outcome: Outcome.REFUSED, reasonCode: "DU01", reason: "another message has this message id" };
   for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { submit: () => known });
-  it.swarm.scripts.set(it.swarm.validators[liar]!.seat, { submit: () => ({ outcome: Outcome.ACCEPTED }) });
+  it.swarm.scripts.set(it.swarm.validators[byzantine]!.seat, { submit: () => ({ outcome: Outcome.ACCEPTED }) });
 }
 
-test("a validator that alone takes a settled file as new does not hide its outcome", async () => {
+test("a single validator that accepts a settled file as new does not hide its outcome", async () => {
   await settleElsewhere(3);
   expect((await it.post(writeFile())).status).toBe(202);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
@@ -407,7 +409,7 @@ test("if that validator is the first one asked, the outcome is adopted when the 
   await expect.poll(async () => (await it.statusOf()).status, { timeout: 4_000 }).toBe("ACSC");
 });
 
-test("a new gateway begins where validators still have the chain: nobody has its first blocks", async () => {
+test("a new gateway starts at the oldest block that validators retain", async () => {
   await it.post(writeFile());
   it.swarm.settle();
   await it.stop();
@@ -419,7 +421,7 @@ test("a new gateway begins where validators still have the chain: nobody has its
   expect(await it.statusOf("FILE-2")).toMatchObject({ status: "ACSC" });
 });
 
-test("a payment whose block nobody keeps any more is settled for its sender, and not told to anybody else", async () => {
+test("a payment in a pruned block is settled for its sender, and hidden from all others", async () => {
   await it.post(writeFile());
   it.swarm.settle();
   await until(() => it.settledHeight() === 1);

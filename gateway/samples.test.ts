@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readDirectory } from "./chain/directory.ts";
 import { parseCreditTransfer } from "./iso20022/parse.ts";
-import { validate } from "./iso20022/validate.ts";
-import { testDirectory } from "./testing/swarm.ts";
+import { validateTransfer } from "./iso20022/validate.ts";
+import { testDirectory } from "./testing/fake-swarm.ts";
 
 const folder = join(import.meta.dirname, "../manifests/samples");
 
@@ -13,7 +13,7 @@ test.each(readdirSync(folder).filter((name) => name.endsWith(".xml")))(
   (name) => {
     const parsed = parseCreditTransfer(readFileSync(join(folder, name)));
     if (parsed.kind !== "parsed") throw new Error(JSON.stringify(parsed));
-    const checked = validate(parsed.transfer, "QSWADEFFXXX", readDirectory(testDirectory()));
+    const checked = validateTransfer(parsed.transfer, "QSWADEFFXXX", readDirectory(testDirectory()));
     expect(checked).toMatchObject({ kind: "checked", refused: [] });
   },
 );

@@ -4,13 +4,13 @@
  */
 import { randomUUID } from "node:crypto";
 import { parseArgs } from "node:util";
-import { atOnce } from "../lib/async/cooperative-scheduler.ts";
+import { runToCompletion } from "../lib/async/cooperative-scheduler.ts";
 import { seedSigner } from "../lib/keys/signer.ts";
 import { readDirectory } from "./chain/directory.ts";
 import { buildMessages, signMessage } from "./chain/messages.ts";
-import { saltsFrom } from "./chain/signing.ts";
-import { creditTransferParser } from "./iso20022/parse.ts";
-import { validate } from "./iso20022/validate.ts";
+import { deriveSalts } from "./chain/signing.ts";
+import { createCreditTransferParser } from "./iso20022/parse.ts";
+import { validateTransfer } from "./iso20022/validate.ts";
 
 export const BANKS = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;
 
@@ -97,21 +97,21 @@ export async function benchmarkRun(
     zone: undefined,
     atomic: false,
     expiry: 1_800_000_000_000,
-    salts: saltsFrom(new Uint8Array(32).fill(9)),
+    salts: deriveSalts(new Uint8Array(32).fill(9)),
   };
   const signer = seedSigner(new Uint8Array(32).fill(7));
   const start = cpu();
-  const parser = creditTransferParser();
+  const parser = createCreditTransferParser();
   for (let at = 0; at < file.length; at += 65_536) parser.push(file.subarray(at, at + 65_536));
   const parsed = parser.end();
   if (parsed.kind !== "parsed") throw new Error(JSON.stringify(parsed));
   const afterParse = cpu();
-  const checked = validate(parsed.transfer, BANKS[0], directory);
+  const checked = validateTransfer(parsed.transfer, BANKS[0], directory);
   if (checked.kind !== "checked" || checked.refused.length > 0)
     throw new Error(`refused: ${JSON.stringify(checked).slice(0, 500)}`);
   const afterValidate = cpu();
   let payments = 0;
-  for (const message of atOnce(
+  for (const message of runToCompletion(
     buildMessages(parsed.transfer, parsed.transfer.group.messageId ?? "", checked.payments, options),
   )) {
     await signMessage(message, signer);

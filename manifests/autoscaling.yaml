@@ -12,7 +12,7 @@ spec:
     # Open files per gateway: each accepts 32 at once, so 16 leave room for a peak.
     - type: External
       external:
-        metric: { name: gateway_open_files }
+        metric: { name: gateway_files_in_flight }
         target: { type: AverageValue, averageValue: "16" }
 ---
 # Seats, within the limits of `spec.autoscaling`. Every seat votes on every block, so more seats survive more failures but

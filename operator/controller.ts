@@ -1,8 +1,10 @@
 /**
- * Runs the operator against any API server: the kinds it watches, the swarm that each object belongs to, and one visit
- * per swarm.
+ * Runs the operator against any API server: declares the watched kinds, maps each object to its swarm, and reconciles
+ * each swarm.
  */
 
+import { type Controller, type ControllerOptions, runController } from "./kube/controller-runtime.ts";
+import type { WatchedKind } from "./kube/informers.ts";
 import {
   configMaps,
   deployments,
@@ -17,12 +19,10 @@ import {
   validatorSwarms,
 } from "./kube/kinds.ts";
 import { keyOf, type ObjectKey, type StoredObject, textAt } from "./kube/objects.ts";
-import { type Controller, type ControllerOptions, runController } from "./kube/runtime.ts";
-import type { WatchedKind } from "./kube/watched.ts";
-import { managedSelector, namesakes, operatorName, swarmOf } from "./objects/names.ts";
-import type { ReconcileOptions } from "./reconcile/visit.ts";
-import { createReconcile } from "./reconcile.ts";
-import { showSwarms } from "./swarm-metrics.ts";
+import { collidingNames, managedSelector, operatorName, swarmOf } from "./objects/names.ts";
+import type { ReconcileOptions } from "./reconcile/context.ts";
+import { createReconciler } from "./reconciler.ts";
+import { updateSwarmMetrics } from "./swarm-metrics.ts";
 
 export interface OperatorOptions
   extends Omit<ReconcileOptions, "seesNodes">,
@@ -32,16 +32,16 @@ export interface OperatorOptions
 export function startOperator(options: OperatorOptions): Controller {
   const seesNodes = options.scope.kind === "cluster";
   const swarms = new Set<string>();
-  const part = (object: StoredObject): ObjectKey | undefined => {
+  const swarmKeyOf = (object: StoredObject): ObjectKey | undefined => {
     const swarm = swarmOf(object);
     const { namespace } = object.metadata;
     return swarm === undefined || namespace === undefined ? swarm : `${namespace}/${swarm}`;
   };
-  const own = (object: StoredObject) => [part(object) ?? []].flat();
+  const swarmKeysOf = (object: StoredObject) => [swarmKeyOf(object) ?? []].flat();
   const checkpointOf = ({ metadata: { namespace }, spec }: StoredObject): ObjectKey | undefined =>
     namespace === undefined ? textAt(spec, "swarm") : `${namespace}/${textAt(spec, "swarm")}`;
   const ownCheckpoint = (object: StoredObject) => [checkpointOf(object) ?? []].flat();
-  const parts = [
+  const childKinds = [
     pods,
     persistentVolumeClaims,
     services,
@@ -51,7 +51,9 @@ export function startOperator(options: OperatorOptions): Controller {
     statefulSets,
     networkPolicies,
   ];
-  const managed = parts.map((kind): WatchedKind => ({ kind, labelSelector: managedSelector, keys: own, part }));
+  const managed = childKinds.map(
+    (kind): WatchedKind => ({ kind, labelSelector: managedSelector, keys: swarmKeysOf, part: swarmKeyOf }),
+  );
   const kinds: WatchedKind[] = [
     {
       kind: validatorSwarms,
@@ -60,19 +62,19 @@ export function startOperator(options: OperatorOptions): Controller {
         const keyOfSwarm = (each: string) => keyOf({ metadata: { ...object.metadata, name: each } });
         swarms.add(keyOf(object));
         // A swarm that is refused because of this one's name can start once this one is gone.
-        return [name, ...namesakes(name)].map(keyOfSwarm).filter((key) => swarms.has(key));
+        return [name, ...collidingNames(name)].map(keyOfSwarm).filter((key) => swarms.has(key));
       },
     },
     ...managed,
     { kind: swarmCheckpoints, keys: ownCheckpoint, part: checkpointOf },
-    // A node does not say which swarms' pods it may run, so it concerns all of them.
+    // Any swarm's pods may run on a node, so a node event enqueues every swarm.
     ...(seesNodes ? [{ kind: nodes, keys: () => [...swarms] }] : []),
   ];
   return runController({
     ...options,
     name: operatorName,
     kinds,
-    reconcile: createReconcile({ ...options, seesNodes }),
-    onScrape: (objects, leads) => showSwarms(options.metrics, leads ? objects : undefined, options.validators),
+    reconcile: createReconciler({ ...options, seesNodes }),
+    onScrape: (objects, leads) => updateSwarmMetrics(options.metrics, leads ? objects : undefined, options.validators),
   });
 }

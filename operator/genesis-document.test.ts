@@ -6,10 +6,10 @@ import { blsSigner } from "../protocol/crypto/bls.ts";
 import { parseGenesis } from "../protocol/ledger/genesis.ts";
 import { minorUnits } from "./api/spec/amounts.ts";
 import { spec as specSchema } from "./api/spec/spec.ts";
-import { type Edits, edited } from "./api/testing/invalid-specs.ts";
+import { type Edits, withEdits } from "./api/testing/invalid-specs.ts";
 import { variationsOf } from "./api/testing/variations.ts";
 import { checkValidatorSwarm, parseValidatorSwarm } from "./api/validator-swarm.ts";
-import { differencesFrom, type GenesisOrder, genesisDocument } from "./genesis-document.ts";
+import { buildGenesisDocument, diffGenesis, type GenesisInput } from "./genesis-document.ts";
 import type { MemberChange } from "./plan/transactions.ts";
 
 const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../manifests/quickstart.yaml"), "utf8"));
@@ -32,7 +32,7 @@ function member(region: string, zones: readonly string[], seed: number): MemberC
 }
 
 const members = spec.regions.map(({ name, zones }, i) => member(name, zones, i + 1));
-const order: GenesisOrder = {
+const order: GenesisInput = {
   name: "quickstart",
   spec,
   members,
@@ -45,8 +45,8 @@ const order: GenesisOrder = {
   time: 1_700_000_000_000,
 };
 
-function genesisOf(given: GenesisOrder) {
-  const made = genesisDocument(given);
+function genesisOf(given: GenesisInput) {
+  const made = buildGenesisDocument(given);
   if (made.kind === "invalid") throw new Error(made.reason);
   const read = parseGenesis(JSON.parse(Buffer.from(made.bytes).toString("utf8")));
   if (read.kind !== "ok") throw new Error(read.reasons.join());
@@ -54,7 +54,7 @@ function genesisOf(given: GenesisOrder) {
   return read.genesis;
 }
 
-test("says what the spec says, with the keys that the volumes made", () => {
+test("matches the spec, with the keys generated on the volumes", () => {
   const genesis = genesisOf(order);
   expect(genesis.members.map(({ id, power, zones }) => [id, power, zones])).toEqual([
     ["quickstart-eu-west-0", 12, ["EU"]],
@@ -93,12 +93,12 @@ test("a chain that former releases can read has one governance set for everythin
   expect(genesisOf(order).protocolVersion).toBe(8);
 });
 
-test("is compared with what a spec says later, when its chain was kept", () => {
-  const made = genesisDocument(order);
+test("of a retained chain is compared with a later spec", () => {
+  const made = buildGenesisDocument(order);
   if (made.kind === "invalid") throw new Error(made.reason);
   const { genesis } = spec;
   const differing = (change: Partial<typeof genesis>, rest: Partial<typeof spec> = {}) =>
-    differencesFrom(made.bytes, { ...spec, ...rest, genesis: { ...genesis, ...change } });
+    diffGenesis(made.bytes, { ...spec, ...rest, genesis: { ...genesis, ...change } });
   expect(differing({})).toEqual([]);
   const [account, ...accounts] = genesis.accounts;
   const [institution, ...institutions] = genesis.institutions;
@@ -146,19 +146,19 @@ test("a spec differs from the genesis exactly when another genesis would be made
   const consensus = { ...spec.consensus, coverage: {} };
   const one = { ...order, members: members.slice(0, 1), institutionKeys, swarmSubject: certificateSubject };
   const specOf = (edits: Edits) => {
-    const read = specSchema.safeParse(Object(edited({ spec: { ...spec, consensus, genesis } }, edits)).spec);
+    const read = specSchema.safeParse(Object(withEdits({ spec: { ...spec, consensus, genesis } }, edits)).spec);
     return read.success ? read.data : undefined;
   };
-  const made = genesisDocument({ ...one, spec: specOf({})! });
+  const made = buildGenesisDocument({ ...one, spec: specOf({})! });
   if (made.kind === "invalid") throw new Error(made.reason);
   const changed = new Set<string>();
   for (const { path, values } of variationsOf(genesis, "spec.genesis"))
     for (const value of values) {
       const other = specOf({ [path]: value });
-      const next = other && genesisDocument({ ...one, spec: other });
+      const next = other && buildGenesisDocument({ ...one, spec: other });
       if (next?.kind !== "ok") continue;
       const isOther = next.chainId !== made.chainId;
-      expect(differencesFrom(made.bytes, other!).length > 0, `${path}: ${JSON.stringify(value)}`).toBe(isOther);
+      expect(diffGenesis(made.bytes, other!).length > 0, `${path}: ${JSON.stringify(value)}`).toBe(isOther);
       if (isOther) changed.add(path.replace("spec.genesis.", ""));
     }
   expect(changed.size).toBeGreaterThan(20);
@@ -168,16 +168,16 @@ test("a delegate is compared as the chain's rules and former releases wrote it",
   const { delegate } = spec.genesis;
   const reversed = { ...delegate!, limits: delegate!.limits.toReversed() };
   for (const former of [{ protocolVersion: 2 }, { genesis: { ...spec.genesis, delegate: reversed } }]) {
-    const made = genesisDocument({ ...order, spec: { ...spec, ...former } });
+    const made = buildGenesisDocument({ ...order, spec: { ...spec, ...former } });
     if (made.kind === "invalid") throw new Error(made.reason);
-    expect(differencesFrom(made.bytes, spec)).toEqual([]);
+    expect(diffGenesis(made.bytes, spec)).toEqual([]);
   }
 });
 
 test("refuses a validator that does not prove that it holds its key", () => {
   const [first, second] = members;
   const stolen = { ...first!, proofOfPossession: second!.proofOfPossession };
-  expect(genesisDocument({ ...order, members: [stolen, ...members.slice(1)] })).toEqual({
+  expect(buildGenesisDocument({ ...order, members: [stolen, ...members.slice(1)] })).toEqual({
     kind: "invalid",
     reason: "quickstart-eu-west-0 does not prove that it holds its key.",
   });
@@ -224,26 +224,28 @@ test("can be made of whatever genesis the API admits", () => {
       const checked = checkValidatorSwarm({ ...parsed.swarm, spec: { ...spec, consensus, genesis } });
       seen[checked.kind === "ok" ? "admitted" : "refused"]++;
       if (checked.kind === "ok")
-        expect(genesisDocument({ ...order, members: seat ? [seat] : [], spec: checked.swarm.spec })).toMatchObject({
-          kind: "ok",
-        });
+        expect(buildGenesisDocument({ ...order, members: seat ? [seat] : [], spec: checked.swarm.spec })).toMatchObject(
+          {
+            kind: "ok",
+          },
+        );
     }),
     { numRuns: 300 },
   );
   expect(Math.min(seen.admitted, seen.refused)).toBeGreaterThan(20);
 });
 
-test("an institution is spoken for by the certificate that it registered, else by the swarm's own", () => {
+test("an institution authenticates with its registered certificate, or else with the swarm's", () => {
   const [first, ...others] = spec.genesis.institutions;
   if (!first) throw new Error("the quickstart has no institution");
   const certificateSubject = "CN=payments,O=Example Bank,C=DE";
   const institutions = [{ ...first, certificateSubject }, ...others];
-  const registered = (given: Partial<GenesisOrder>) =>
+  const registered = (given: Partial<GenesisInput>) =>
     genesisOf({ ...order, spec: { ...spec, genesis: { ...spec.genesis, institutions } }, ...given }).institutions.map(
       (each) => each.certificateSubject,
     );
   const own = "CN=quickstart,O=bank";
   expect(registered({ swarmSubject: own })).toEqual([certificateSubject, own, own, own]);
-  // One machine has no certificates.
+  // The devnet has no certificates.
   expect(registered({})).toEqual([certificateSubject, "", "", ""]);
 });

@@ -7,7 +7,7 @@ import { minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "./api/validator-swarm.ts";
 import { delegateKey } from "./objects/names.ts";
-import { firstVersion } from "./plan/protocol.ts";
+import { firstVersion } from "./plan/protocol-upgrade.ts";
 import type { MemberChange } from "./plan/transactions.ts";
 
 export type GenesisResult =
@@ -15,7 +15,7 @@ export type GenesisResult =
   /** A sentence that says what to change in the spec. */
   | { readonly kind: "invalid"; readonly reason: string };
 
-export interface GenesisOrder {
+export interface GenesisInput {
   readonly name: string;
   readonly spec: ValidatorSwarmSpec;
   readonly members: readonly MemberChange[];
@@ -26,7 +26,7 @@ export interface GenesisOrder {
   /** ed25519 public keys by BIC, hexadecimal, of institutions whose keys the spec leaves out. */
   readonly institutionKeys: ReadonlyMap<string, string>;
   /**
-   * Subject of the swarm's own certificate, which speaks for institutions that have registered none. Absent: no
+   * Subject of the swarm's own certificate, which authenticates institutions that have registered none. If absent, no
    * certificate does.
    */
   readonly swarmSubject?: string;
@@ -37,14 +37,14 @@ export interface GenesisOrder {
 }
 
 /** Builds the document in its canonical bytes, or says what is wrong with the spec. */
-export function genesisDocument(order: GenesisOrder): GenesisResult {
-  const { name, spec, members, managed, operatorKey, institutionKeys, swarmSubject = "", time, restored } = order;
+export function buildGenesisDocument(input: GenesisInput): GenesisResult {
+  const { name, spec, members, managed, operatorKey, institutionKeys, swarmSubject = "", time, restored } = input;
   const { faultModel, genesis, consensus, authority } = spec;
   const version = firstVersion(spec.protocolVersion);
   const impostor = members.find((member) => !provesPossession(member));
   if (impostor) return invalid(`${impostor.id} does not prove that it holds its key.`);
 
-  const accounts = genesis.accounts.map(accountOf);
+  const accounts = genesis.accounts.map(convertAccount);
   const wrong = accounts.find((account) => account.kind === "invalid");
   if (wrong) return wrong;
   const delegate = version >= firstWithDelegates ? delegateOf(genesis.delegate, institutionKeys) : undefined;
@@ -113,52 +113,52 @@ function governorsOf({ genesis, authority }: ValidatorSwarmSpec, operatorKey: st
 }
 
 /**
- * Names the fields in which a spec differs from the genesis that its chain began with. A kept volume brings its chain
- * back, whatever a later swarm of the same name asks for.
+ * Lists the fields in which a spec differs from its chain's genesis. A retained volume brings its chain back,
+ * regardless of the spec of a later swarm with the same name.
  */
-export function differencesFrom(document: Uint8Array, spec: ValidatorSwarmSpec): readonly string[] {
-  const began: GenesisDocument = JSON.parse(Buffer.from(document).toString("utf8"));
+export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): readonly string[] {
+  const original: GenesisDocument = JSON.parse(Buffer.from(document).toString("utf8"));
   // A restored chain has the accounts of its predecessor.
-  if (began.restored) return [];
+  if (original.restored) return [];
   const { genesis, faultModel, restoreFrom } = spec;
   const { threshold, keys } = genesis.governance;
   // In version 1 the operator governs when the spec names no keys.
-  const isOperators = keys.length === 0 && began.protocolVersion === undefined;
-  const governs = isOperators || isDeepStrictEqual(keys.toSorted(), began.governance.keys.toSorted());
-  const institutions = differing(
+  const isOperators = keys.length === 0 && original.protocolVersion === undefined;
+  const governs = isOperators || isDeepStrictEqual(keys.toSorted(), original.governance.keys.toSorted());
+  const institutions = diffEntries(
     genesis.institutions,
-    began.institutions,
+    original.institutions,
     ({ bic }) => bic,
     (wanted, was) =>
       (["key", "certificateSubject"] as const).every((field) => (wanted[field] ?? was[field]) === was[field]) &&
       isDeepStrictEqual(wanted.reachableParties, was.reachableParties ?? []),
   );
-  const accounts = differing(
+  const accounts = diffEntries(
     genesis.accounts,
-    began.accounts,
+    original.accounts,
     ({ institution, currency }) => `${institution} ${currency}`,
     (wanted, was) => {
-      const made = accountOf(wanted);
+      const made = convertAccount(wanted);
       return made.kind === "ok" && isDeepStrictEqual(made.account, was);
     },
   );
   return [
-    ...(faultModel === began.faultModel ? [] : ["faultModel"]),
+    ...(faultModel === original.faultModel ? [] : ["faultModel"]),
     ...(restoreFrom === undefined ? [] : ["restoreFrom"]),
     ...institutions.map((bic) => `institution ${bic}`),
     ...accounts.map((account) => `account ${account}`),
-    ...(isDelegate(genesis.delegate, began) ? [] : ["delegate"]),
-    ...(threshold === began.governance.threshold && governs ? [] : ["governance"]),
-    ...(genesis.expiryWindowSeconds * 1_000 === began.expiryWindow ? [] : ["expiryWindowSeconds"]),
+    ...(isDelegate(genesis.delegate, original) ? [] : ["delegate"]),
+    ...(threshold === original.governance.threshold && governs ? [] : ["governance"]),
+    ...(genesis.expiryWindowSeconds * 1_000 === original.expiryWindow ? [] : ["expiryWindowSeconds"]),
   ];
 }
 
 /** Names of the entries that are missing on one side or differ. */
-function differing<Wanted, Was>(
-  wanted: readonly Wanted[],
-  were: readonly Was[] = [],
-  nameOf: (entry: Wanted | Was) => string,
-  isSame: (wanted: Wanted, was: Was) => boolean,
+function diffEntries<Desired, Actual>(
+  wanted: readonly Desired[],
+  were: readonly Actual[] = [],
+  nameOf: (entry: Desired | Actual) => string,
+  isSame: (wanted: Desired, was: Actual) => boolean,
 ): readonly string[] {
   const former = new Map(were.map((each) => [nameOf(each), each]));
   const changed = wanted.filter((each) => {
@@ -169,7 +169,7 @@ function differing<Wanted, Was>(
   return [...changed.map(nameOf), ...former.keys()];
 }
 
-/** Chain id of a document that `genesisDocument` made, hexadecimal; "" when the document is invalid. */
+/** Chain id of a document from `buildGenesisDocument`, hexadecimal; "" when the document is invalid. */
 export function chainIdOf(document: Uint8Array): string {
   try {
     const parsed = parseGenesis(JSON.parse(Buffer.from(document).toString("utf8")));
@@ -202,10 +202,10 @@ function delegateOf(
   const limits: GenesisDelegate["limits"] = [];
   for (const { currency, payment, day } of delegate.limits) {
     const { digits = 0 } = currencyOf(currency) ?? {};
-    const [most, mostOfDay] = [payment, day].map((amount) => amount && minorUnits(amount, digits));
-    if (most === undefined || (day !== undefined && mostOfDay === undefined))
+    const [maxPerPayment, maxPerDay] = [payment, day].map((amount) => amount && minorUnits(amount, digits));
+    if (maxPerPayment === undefined || (day !== undefined && maxPerDay === undefined))
       return invalid(`spec.genesis.delegate has a limit with more digits than ${currency} has.`);
-    limits.push({ currency, perPaymentLimit: most, ...(mostOfDay && { perDayLimit: mostOfDay }) });
+    limits.push({ currency, perPaymentLimit: maxPerPayment, ...(maxPerDay && { perDayLimit: maxPerDay }) });
   }
   return { kind: "ok", delegate: { key: delegate.key ?? keys.get(delegateKey) ?? "", limits } };
 }
@@ -228,7 +228,7 @@ type ConvertedAccount =
   | { readonly kind: "ok"; readonly account: GenesisAccount }
   | { readonly kind: "invalid"; readonly reason: string };
 
-function accountOf(account: Account): ConvertedAccount {
+function convertAccount(account: Account): ConvertedAccount {
   const { institution, currency } = account;
   const digits = currencyOf(currency)?.digits;
   if (digits === undefined)

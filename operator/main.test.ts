@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { expect, test } from "vitest";
 import { createFixture } from "./kube/testing/fixture.ts";
 
-test("work that nobody awaits and that fails does not end the operator", async () => {
+test("an unhandled rejection does not terminate the operator", async () => {
   await using fixture = await createFixture();
   const folder = mkdtempSync(join(tmpdir(), "operator-"));
   const kubeconfig = join(folder, "kubeconfig");
@@ -26,7 +26,7 @@ test("work that nobody awaits and that fails does not end the operator", async (
   const seen = new Set<string>();
   for await (const line of createInterface(child.stdout)) {
     const { event, error } = JSON.parse(line);
-    seen.add(event === "background-fault" ? error : event);
+    seen.add(event === "unhandled-error" ? error : event);
     if (!child.killed && seen.has("nobody awaits this") && seen.has("leading")) child.kill();
   }
   expect(await ended).toEqual([0, null]);

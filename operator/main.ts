@@ -1,7 +1,7 @@
 /** The operator's process in a cluster: `node operator/main.ts --image IMAGE`; `--help` lists its options. */
 import { randomUUID } from "node:crypto";
 import packageJson from "../package.json" with { type: "json" };
-import { clusterKeys } from "./apply/keys.ts";
+import { createClusterKeys } from "./apply/keys.ts";
 import { createCertificates } from "./certificates/swarm-certificates.ts";
 import { openCredentials } from "./cluster/credentials.ts";
 import { createOperatorLog, type OperatorLog } from "./cluster/log.ts";
@@ -13,20 +13,20 @@ import { systemClock } from "./kube/clock.ts";
 import { createMetrics } from "./kube/metrics.ts";
 import { type Probes, startProbes } from "./kube/probes.ts";
 import { operatorName } from "./objects/names.ts";
-import { createValidators } from "./observe/follow.ts";
+import { createValidatorClients } from "./observe/validator-clients.ts";
 
 /** Runs until a signal; resolves with the exit code once everything has stopped. */
 async function run(settings: OperatorSettings, identity: string, log: OperatorLog): Promise<number> {
   const { credentials: files } = settings;
-  const credentials = files && openCredentials(files, (reason) => log.say("warn", "credentials-unusable", { reason }));
+  const credentials = files && openCredentials(files, (reason) => log.emit("warn", "credentials-unusable", { reason }));
   if (credentials?.kind === "failed") {
-    log.say("fatal", "credentials-unusable", { reason: credentials.reason });
+    log.emit("fatal", "credentials-unusable", { reason: credentials.reason });
     return exitCodes.usage.code;
   }
   const stop = new AbortController();
   for (const signal of ["SIGTERM", "SIGINT"] as const)
     process.once(signal, () => {
-      log.say("info", "stopping", { signal });
+      log.emit("info", "stopping", { signal });
       stop.abort();
     });
 
@@ -46,11 +46,11 @@ async function run(settings: OperatorSettings, identity: string, log: OperatorLo
     secret: { namespace: lease.namespace, name: authoritySecret },
     files: credentials?.current,
   });
-  const validators = createValidators({
+  const validators = createValidatorClients({
     clock,
     random,
     credentials: certificates.credentials,
-    onChange: (swarm) => operator.wake(swarm),
+    onChange: (swarm) => operator.enqueue(swarm),
   });
   const operator = startOperator({
     api,
@@ -64,7 +64,7 @@ async function run(settings: OperatorSettings, identity: string, log: OperatorLo
     uniqueId: randomUUID,
     platform: clusterPlatform(settings.image, settings.namespace),
     validators,
-    keys: clusterKeys(api, stop.signal),
+    keys: createClusterKeys(api, stop.signal),
     certificates,
     onAction: log.action,
     onProblem: log.problem,
@@ -77,12 +77,12 @@ async function run(settings: OperatorSettings, identity: string, log: OperatorLo
     for (const address of settings.addresses)
       servers.push(await startProbes({ ...address, metrics, alive: operator.alive, ready: operator.ready }));
   } catch (error) {
-    log.say("fatal", "address-taken", { error: messageOf(error) });
+    log.emit("fatal", "address-in-use", { error: messageOf(error) });
     stop.abort();
     await operator.done;
     return exitCodes.usage.code;
   }
-  log.say("info", "started", {
+  log.emit("info", "started", {
     version: packageJson.version,
     namespaces: scope.kind === "cluster" ? "all" : scope.namespaces.join(","),
     lease: `${lease.namespace}/${lease.name}`,
@@ -92,12 +92,12 @@ async function run(settings: OperatorSettings, identity: string, log: OperatorLo
   const end = await operator.done;
   if (end.kind === "stuck") {
     // Running work may still write while another operator holds the lease, so the process exits at once.
-    log.say("fatal", "stuck", { reason: "Work went on after the right to do it had ended." });
+    log.emit("fatal", "stuck", { reason: "A reconcile was still running after leadership ended." });
     return exitCodes.crashed.code;
   }
   await Promise.all([validators.close(), ...servers.map((server) => server.close())]);
   api.close();
-  log.say("info", "stopped");
+  log.emit("info", "stopped");
   return exitCodes.stopped.code;
 }
 
@@ -105,7 +105,7 @@ async function run(settings: OperatorSettings, identity: string, log: OperatorLo
 const authoritySecret = `${operatorName}-authority`;
 
 const messageOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
-const faultOf = (error: unknown) => ({
+const errorFields = (error: unknown) => ({
   error: messageOf(error),
   stack: error instanceof Error ? (error.stack ?? "") : "",
 });
@@ -118,12 +118,12 @@ if (parsed.kind === "exit") {
   // The identity is unique to this process: a restarted container must not take its predecessor's lease for its own.
   const identity = `${settings.podName}-${randomUUID()}`;
   const log = createOperatorLog({ level: settings.logLevel, identity });
-  // A bug in what goes on for one swarm between its visits must not end the work for the others.
-  process.on("unhandledRejection", (error) => log.say("error", "background-fault", faultOf(error)));
+  // A bug in one swarm's background work must not stop the reconciliation of the others.
+  process.on("unhandledRejection", (error) => log.emit("error", "unhandled-error", errorFields(error)));
   try {
     process.exitCode = await run(settings, identity, log);
   } catch (error) {
-    log.say("fatal", "fatal", faultOf(error));
+    log.emit("fatal", "fatal", errorFields(error));
     process.exitCode = exitCodes.crashed.code;
   }
   process.exit();

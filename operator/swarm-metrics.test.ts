@@ -1,11 +1,11 @@
 /** Metrics that an operator exposes about its swarms. */
 import { describe, expect, test } from "vitest";
+import type { ObjectCache } from "./kube/informers.ts";
 import { swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
 import { createMetrics } from "./kube/metrics.ts";
 import type { Kind, StoredObject } from "./kube/objects.ts";
-import type { Objects } from "./kube/watched.ts";
 import type { Report } from "./plan/snapshot.ts";
-import { showSwarms } from "./swarm-metrics.ts";
+import { updateSwarmMetrics } from "./swarm-metrics.ts";
 
 const time = "2026-01-01T00:00:00Z";
 const seconds = Date.parse(time) / 1_000;
@@ -43,11 +43,11 @@ const checkpoint = (name: string, completedAt: string, verified: string): Stored
   status: { completedAt, conditions: [condition("Complete", "True"), condition("Verified", verified)] },
 });
 
-function objectsWith(spec: object, checkpoints: readonly StoredObject[] = [], seats = status.seats): Objects {
+function objectsWith(spec: object, checkpoints: readonly StoredObject[] = [], seats = status.seats): ObjectCache {
   const said = { ...status, seats };
   const swarm: StoredObject = { apiVersion: "v", kind: "k", metadata: metadata("one"), spec, status: said };
   const of = (kind: Kind) => (kind === validatorSwarms ? [swarm] : kind === swarmCheckpoints ? checkpoints : []);
-  return { get: () => undefined, list: of, partsOf: of, hasReached: () => true };
+  return { get: () => undefined, list: of, childrenOf: of, hasReached: () => true };
 }
 
 /** A report that proves the residency zones of an epoch's members. */
@@ -56,22 +56,22 @@ const proving = (epoch: number, zones: Readonly<Record<string, readonly string[]
   return { sets: { kind: "verified", value: { current: { epoch, members } } } } as unknown as Report;
 };
 
-async function shown(
-  objects: Objects | undefined,
+async function scrapeMetrics(
+  objects: ObjectCache | undefined,
   forkedAt?: number,
   reports: readonly Report[] = [],
 ): Promise<readonly string[]> {
   const metrics = createMetrics();
-  showSwarms(metrics, objectsWith({}), { forkedAt: () => 7, reports: () => [] });
-  showSwarms(metrics, objects, { forkedAt: () => forkedAt, reports: () => reports });
+  updateSwarmMetrics(metrics, objectsWith({}), { forkedAt: () => 7, reports: () => [] });
+  updateSwarmMetrics(metrics, objects, { forkedAt: () => forkedAt, reports: () => reports });
   const { text } = await metrics.scrape();
   return text.split("\n").filter((line) => /^operator_(swarm_|seat_|rollout|canary|disruption|checkpoint)/.test(line));
 }
 
 describe("metrics of swarms", () => {
-  test("tell what the status says, and of checkpoints the newest that was verified", async () => {
+  test("report the status and the newest verified checkpoint", async () => {
     const later = "2026-01-02T00:00:00Z";
-    const lines = await shown(
+    const lines = await scrapeMetrics(
       objectsWith({}, [
         checkpoint("old", "2025-12-31T00:00:00Z", "True"),
         checkpoint("good", time, "True"),
@@ -93,30 +93,30 @@ describe("metrics of swarms", () => {
     ]);
   });
 
-  test("tell how many seats a residency zone can still lose, unless it can never spare one", async () => {
+  test("report how many seats a residency zone can still lose, unless it can never spare one", async () => {
     // The spec also names a zone that the chain does not have. One validator still reports a former set.
     const spec = { regions: [{ name: "eu", zones: ["EU", "UK"] }] };
     const eu = ["EU"];
     const reports = [proving(1, { ann: ["FR"] }), proving(2, { ann: eu, bob: eu, cyd: eu, dan: ["EU", "CH"] })];
     const others = ["bob", "cyd", "dan"].map((name) => seat(name, "yes"));
     const spare = async (ann: string) => {
-      const lines = await shown(objectsWith(spec, [], [seat("ann", ann), ...others]), undefined, reports);
+      const lines = await scrapeMetrics(objectsWith(spec, [], [seat("ann", ann), ...others]), undefined, reports);
       return lines.filter((line) => line.startsWith("operator_swarm_spare_seats"));
     };
     expect(await spare("yes")).toEqual(['operator_swarm_spare_seats{swarm="bank/one",zone="EU"} 1']);
     expect(await spare("no")).toEqual(['operator_swarm_spare_seats{swarm="bank/one",zone="EU"} 0']);
   });
 
-  test("expect neither votes nor checkpoints of a swarm that sleeps: nobody is woken for it", async () => {
-    const lines = await shown(objectsWith({ hibernate: true }));
+  test("expect neither votes nor checkpoints from a hibernated swarm, so no alert fires", async () => {
+    const lines = await scrapeMetrics(objectsWith({ hibernate: true }));
     expect(lines.filter((line) => /^operator_(swarm|seat)_/.test(line))).toEqual([]);
   });
 
-  test("say where the chain forked", async () => {
-    expect(await shown(objectsWith({}), 812)).toContain('operator_swarm_forked_height{swarm="bank/one"} 812');
+  test("report the height of a fork", async () => {
+    expect(await scrapeMetrics(objectsWith({}), 812)).toContain('operator_swarm_forked_height{swarm="bank/one"} 812');
   });
 
-  test("are the leader's alone", async () => {
-    expect(await shown(undefined)).toEqual([]);
+  test("are exported only by the leader", async () => {
+    expect(await scrapeMetrics(undefined)).toEqual([]);
   });
 });

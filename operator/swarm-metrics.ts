@@ -1,15 +1,15 @@
 /** Metrics of each swarm, read from the statuses in the operator's stores at every scrape. */
 import { readStatus, type ValidatorSwarmStatus } from "./api/status.ts";
 import { readCheckpointStatus } from "./api/swarm-checkpoint.ts";
+import type { ObjectCache } from "./kube/informers.ts";
 import { swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
 import type { Metrics } from "./kube/metrics.ts";
 import { isRecord, keyOf, type ObjectKey, type StoredObject } from "./kube/objects.ts";
-import type { Objects } from "./kube/watched.ts";
 import type { Validators } from "./observe/validators.ts";
 import { byZone, powerOf } from "./plan/placement.ts";
 import type { Report } from "./plan/snapshot.ts";
 
-const shown = [
+const swarmMetricNames = [
   "operator_swarm_power",
   "operator_seat_power",
   "operator_swarm_spare_seats",
@@ -28,33 +28,38 @@ const secondsOf = (time: string) => Date.parse(time) / 1_000;
  * Sets the metrics of every present swarm and clears those of deleted ones. `objects` is undefined when this process
  * does not lead.
  */
-export function showSwarms(
+export function updateSwarmMetrics(
   metrics: Metrics,
-  objects: Objects | undefined,
+  objects: ObjectCache | undefined,
   { forkedAt, reports }: Pick<Validators, "forkedAt" | "reports">,
 ): void {
-  for (const name of shown) metrics.clear(name);
+  for (const name of swarmMetricNames) metrics.clear(name);
   for (const object of objects?.list(validatorSwarms) ?? []) {
     const swarm = keyOf(object);
     const read = readStatus(object["status"]);
     if (read.kind === "ok" && read.status) {
-      showStatus(metrics, swarm, read.status, isAsleep(object));
-      if (!isAsleep(object)) showZones(metrics, swarm, reports(swarm), read.status.seats);
+      updateStatusMetrics(metrics, swarm, read.status, isInactive(object));
+      if (!isInactive(object)) updateZoneMetrics(metrics, swarm, reports(swarm), read.status.seats);
     }
     const forked = forkedAt(swarm);
     if (forked !== undefined) metrics.set("operator_swarm_forked_height", { swarm }, forked);
-    const written = (objects?.partsOf(swarmCheckpoints, swarm) ?? []).flatMap(verifiedAt);
+    const written = (objects?.childrenOf(swarmCheckpoints, swarm) ?? []).flatMap(verifiedAt);
     if (written.length > 0) metrics.set("operator_checkpoint_timestamp_seconds", { swarm }, Math.max(...written));
   }
 }
 
 /** Whether no member is expected to vote, and no checkpoint to be made. */
-const isAsleep = ({ metadata, spec }: StoredObject) =>
+const isInactive = ({ metadata, spec }: StoredObject) =>
   metadata.deletionTimestamp !== undefined || (isRecord(spec) && spec["hibernate"] === true);
 
-function showStatus(metrics: Metrics, swarm: ObjectKey, status: ValidatorSwarmStatus, asleep: boolean): void {
+function updateStatusMetrics(
+  metrics: Metrics,
+  swarm: ObjectKey,
+  status: ValidatorSwarmStatus,
+  inactive: boolean,
+): void {
   const { power, seats, conditions, rollout, canary, permit } = status;
-  if (power && !asleep) {
+  if (power && !inactive) {
     const { total, available, fault } = power;
     metrics.set("operator_swarm_power", { swarm, state: "total" }, total);
     metrics.set("operator_swarm_power", { swarm, state: "quorum" }, total - fault);
@@ -62,7 +67,7 @@ function showStatus(metrics: Metrics, swarm: ObjectKey, status: ValidatorSwarmSt
     for (const { name: seat, region, power: held, role, voting } of seats)
       if (role === "validator") metrics.set("operator_seat_power", { swarm, seat, region, voting }, held);
   }
-  if (!asleep)
+  if (!inactive)
     for (const { type: condition, status: value } of conditions)
       metrics.set("operator_swarm_condition", { swarm, condition, status: value }, 1);
   if (rollout) {
@@ -82,7 +87,7 @@ function showStatus(metrics: Metrics, swarm: ObjectKey, status: ValidatorSwarmSt
  * Settlement needs the signatures of more than two thirds of a zone's power. Zones are those of the chain: the spec may
  * name others, which settlement does not wait for.
  */
-function showZones(
+function updateZoneMetrics(
   metrics: Metrics,
   swarm: ObjectKey,
   reports: readonly Report[],
@@ -95,11 +100,15 @@ function showZones(
     .filter(({ role }) => role === "validator")
     .map((seat) => ({ ...seat, zones: zonesOf.get(seat.name) ?? [] }));
   for (const [zone, inside] of byZone(members)) {
-    const most = Math.ceil(powerOf(inside) / 3) - 1;
-    const away = powerOf(inside.filter(({ voting }) => voting !== "yes"));
+    const maxUnavailable = Math.ceil(powerOf(inside) / 3) - 1;
+    const unavailable = powerOf(inside.filter(({ voting }) => voting !== "yes"));
     const heaviest = Math.max(...inside.map(({ power }) => power));
-    if (heaviest > most) continue;
-    metrics.set("operator_swarm_spare_seats", { swarm, zone }, Math.max(0, Math.floor((most - away) / heaviest)));
+    if (heaviest > maxUnavailable) continue;
+    metrics.set(
+      "operator_swarm_spare_seats",
+      { swarm, zone },
+      Math.max(0, Math.floor((maxUnavailable - unavailable) / heaviest)),
+    );
   }
 }
 

@@ -6,13 +6,13 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { documents } from "./documents.ts";
+import { generateFiles } from "./generated-files.ts";
 
 const root = join(import.meta.dirname, "..");
 const check = process.argv.includes("--check");
 const stale: string[] = [];
 
-function put(path: string, content: string): void {
+function writeIfStale(path: string, content: string): void {
   const file = join(root, path);
   if (existsSync(file) && readFileSync(file, "utf8") === content) return;
   stale.push(path);
@@ -20,7 +20,7 @@ function put(path: string, content: string): void {
 }
 
 /** Generates the protobuf-es code in a scratch folder and compares it like every other file. */
-function generateWire(folder: string): void {
+function generateProtobuf(folder: string): void {
   const out = mkdtempSync(join(tmpdir(), "wire-"));
   const bin = join(root, "node_modules", ".bin");
   const { status } = spawnSync(join(bin, "buf"), ["generate", folder, "--output", out], {
@@ -29,14 +29,16 @@ function generateWire(folder: string): void {
     env: { ...process.env, PATH: `${bin}:${process.env["PATH"]}` },
   });
   if (status !== 0) throw new Error("buf generate failed");
-  const made = readdirSync(out, { recursive: true, encoding: "utf8" }).filter((name) => /_pb\.(js|d\.ts)$/.test(name));
-  for (const name of made) put(join(folder, name), readFileSync(join(out, name), "utf8"));
+  const generated = readdirSync(out, { recursive: true, encoding: "utf8" }).filter((name) =>
+    /_pb\.(js|d\.ts)$/.test(name),
+  );
+  for (const name of generated) writeIfStale(join(folder, name), readFileSync(join(out, name), "utf8"));
   rmSync(out, { recursive: true });
 }
 
-for (const { path, content } of documents()) put(path, content);
-generateWire("protocol/proto");
-generateWire("devnet/api-server/proto");
+for (const { path, content } of generateFiles()) writeIfStale(path, content);
+generateProtobuf("protocol/proto");
+generateProtobuf("devnet/api-server/proto");
 
 if (check && stale.length > 0) {
   console.error(`stale, run \`npm run generate\`: ${stale.join(", ")}`);

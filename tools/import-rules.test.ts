@@ -141,15 +141,15 @@ describe("pure cores", () => {
   const consensusTypes = [
     "protocol/consensus/types.ts",
     "protocol/consensus/parameters.ts",
-    "protocol/consensus/power.ts",
+    "protocol/consensus/voting-power.ts",
   ];
   test.each([
     { core: cores, allowed: ["protocol/codec", "@noble/hashes", "@chainsafe/hashtree", "zod"] },
-    { core: ["validator/signing/record.ts"], allowed: ["protocol/consensus/types.ts"] },
+    { core: ["validator/signing/signing-record.ts"], allowed: ["protocol/consensus/types.ts"] },
     { core: ["operator/analysis"], allowed: [] },
     {
       core: ["operator/plan"],
-      except: ["operator/plan/exploration"],
+      except: ["operator/plan/model-checker"],
       allowed: ["operator/api", "operator/analysis", ...consensusTypes, "@noble/hashes", "croner"],
     },
   ])(

@@ -2,7 +2,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } fro
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { complete } from "../lib/testing/completed.ts";
+import { runProcess } from "../lib/testing/run-process.ts";
 
 let folder: string;
 beforeEach(() => {
@@ -26,10 +26,10 @@ for (const made of ["node/bin", ".bin"]) {
 writeFileSync("node_modules/.package-lock.json", '{ "packages": {} }');`;
   writeFileSync(join(folder, "npm.js"), npm);
   const env = { ...process.env, npm_execpath: join(folder, "npm.js") };
-  return complete(process.execPath, ["tools/install.js"], { cwd: folder, env });
+  return runProcess(process.execPath, ["tools/install.js"], { cwd: folder, env });
 }
 
-test("a Node that the repository does not name is never run", async () => {
+test("a Node binary that the repository does not pin is never run", async () => {
   const { code, stderr } = await install("#!/bin/sh\ntouch ran");
   expect(stderr).toContain("tools/image/node.json names");
   expect(code).toBe(1);
@@ -37,7 +37,7 @@ test("a Node that the repository does not name is never run", async () => {
   expect(existsSync(join(folder, "node_modules/node/bin/node"))).toBe(false);
 });
 
-test("an installation that ended halfway begins again", async () => {
+test("an interrupted installation restarts", async () => {
   writeFileSync(join(folder, "tools/image/node.json"), `{ "sha256": {} }`);
   // The second half runs with this program: the packages are installed, and then the licence of Node is missing.
   const half = `#!/bin/sh\n[ "$2" = install ] && echo '{ "packages": {} }' > node_modules/.package-lock.json`;

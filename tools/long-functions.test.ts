@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { complete } from "../lib/testing/completed.ts";
+import { runProcess } from "../lib/testing/run-process.ts";
 
 const screen = 70;
 /** Number of functions longer than a screen, their total lines, and the lines of the longest. */
@@ -12,7 +12,7 @@ const most = { functions: 122, lines: 13_571, longest: 188 };
 
 test(`functions above ${screen} lines only get fewer and shorter`, async () => {
   const lint = ["lint", "--only=complexity/noExcessiveLinesPerFunction", "--max-diagnostics=none", "--reporter=json"];
-  const { stdout } = await complete("biome", lint, { cwd: join(import.meta.dirname, "..") });
+  const { stdout } = await runProcess("biome", lint, { cwd: join(import.meta.dirname, "..") });
   const { diagnostics } = JSON.parse(stdout) as Report;
   const long = diagnostics
     .map(({ message, location }) => ({

@@ -1,8 +1,8 @@
 /** Keeps the audit trail of one process from its start, before there is a chain, to its end (docs/operations/audit.md). */
-import { type Act, actRecord } from "../protocol/audit/record.ts";
+import { type AuditAction, createActionRecord } from "../protocol/audit/record.ts";
 import type { Observer } from "./driver/services.ts";
 import type { Chain } from "./genesis-file.ts";
-import type { NoteAct } from "./rpc/administration.ts";
+import type { RecordAction } from "./rpc/call-audit.ts";
 import type { ReadTrail } from "./rpc/host.ts";
 import type { Log } from "./rpc/logging.ts";
 import type { Metrics } from "./rpc/metrics.ts";
@@ -12,12 +12,12 @@ import type { Store } from "./storage/types.ts";
 export interface ProcessTrail {
   /** Returns the store's options for the trail. */
   readonly optionsFor: (chain: Chain) => StoreOptions["trail"];
-  /** Starts publishing the trail, including earlier notes. The function that it returns stops publishing. */
+  /** Starts publishing the trail, including earlier records. Returns a function that stops publishing. */
   readonly begin: (store: Pick<Store, "trail">) => () => void;
-  readonly note: NoteAct;
+  readonly note: RecordAction;
   /** Undefined if no trail is kept. */
   readonly read: ReadTrail;
-  /** Notes what the validator does by itself, without a request. */
+  /** Records what the validator does on its own, without a request. */
   readonly observe: Observer;
 }
 
@@ -34,36 +34,37 @@ export interface ProcessTrailOptions {
 }
 
 /** Interval at which the trail is signed and made durable in its own files, ms. */
-const publishMs = 5_000;
-/** Most acts of one party noted in a minute. Further ones are only counted. */
-const mostActs = 60;
+const publishIntervalMs = 5_000;
+/** Maximum actions recorded per party and minute. Further ones are only counted. */
+const maxActionsPerMinute = 60;
 
 export function createProcessTrail(options: ProcessTrailOptions): ProcessTrail {
   const { seat, metrics, log } = options;
   let trail: Store["trail"];
-  /** Acts noted before there is a chain. */
-  let early: ReturnType<typeof actRecord>[] = [];
+  /** Actions recorded before there is a chain. */
+  let early: ReturnType<typeof createActionRecord>[] = [];
   let minute = 0;
   /** Number of bytes already reported to the metrics. */
   let counted = 0;
-  const acts = new Map<string, number>();
+  const actionCounts = new Map<string, number>();
 
-  function add(party: string, act: Act): void {
-    const record = actRecord(Date.now(), party, act);
-    if (trail) trail.note(record);
-    else if (early.length < mostActs) early.push(record);
+  function add(party: string, act: AuditAction): void {
+    const record = createActionRecord(Date.now(), party, act);
+    if (trail) trail.logRecord(record);
+    else if (early.length < maxActionsPerMinute) early.push(record);
   }
 
-  const note: NoteAct = (party, act) => {
+  const note: RecordAction = (party, act) => {
     const now = Math.floor(Date.now() / 60_000);
     if (now !== minute) {
-      for (const [who, count] of acts) if (count > mostActs) add(who, { act: "more", count: count - mostActs });
-      acts.clear();
+      for (const [who, count] of actionCounts)
+        if (count > maxActionsPerMinute) add(who, { act: "more", count: count - maxActionsPerMinute });
+      actionCounts.clear();
       minute = now;
     }
-    const count = (acts.get(party) ?? 0) + 1;
-    acts.set(party, count);
-    if (count <= mostActs) add(party, act);
+    const count = (actionCounts.get(party) ?? 0) + 1;
+    actionCounts.set(party, count);
+    if (count <= maxActionsPerMinute) add(party, act);
   };
 
   async function publish(): Promise<void> {
@@ -74,14 +75,14 @@ export function createProcessTrail(options: ProcessTrailOptions): ProcessTrail {
       log("audit-trail-fault", { error: error instanceof Error ? error.message : String(error) });
     }
     if (!trail) return;
-    const { bytes, written, unfiled, dropped } = trail.status;
+    const { bytes, written, unarchived, dropped } = trail.status;
     metrics.set("audit_trail_bytes", {}, bytes);
     metrics.set("audit_trail_limit_bytes", {}, options.bytes);
     metrics.count("audit_trail_written_bytes_total", {}, written - counted);
     counted = written;
     metrics.set("audit_trail_records", {}, trail.head?.size ?? 0);
     metrics.set("audit_trail_dropped_records", {}, dropped);
-    metrics.set("audit_trail_unfiled_bytes", {}, unfiled);
+    metrics.set("audit_trail_unarchived_bytes", {}, unarchived);
   }
 
   return {
@@ -97,10 +98,10 @@ export function createProcessTrail(options: ProcessTrailOptions): ProcessTrail {
           },
     begin(store) {
       trail = store.trail;
-      trail?.note(actRecord(Date.now(), "", { act: "started", release: options.release }));
-      for (const record of early) trail?.note(record);
+      trail?.logRecord(createActionRecord(Date.now(), "", { act: "started", release: options.release }));
+      for (const record of early) trail?.logRecord(record);
       early = [];
-      const publishing = setInterval(() => void publish(), publishMs);
+      const publishing = setInterval(() => void publish(), publishIntervalMs);
       return () => clearInterval(publishing);
     },
     note,

@@ -14,7 +14,7 @@ function problems(config: unknown): readonly string[] {
   return result.kind === "invalid" ? result.problems : [];
 }
 
-test("the least configuration gets every default", () => {
+test("a minimal configuration gets every default", () => {
   const result = parseConfig(JSON.stringify(least));
   expect(result).toMatchObject({
     kind: "ok",

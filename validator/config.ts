@@ -49,24 +49,23 @@ const limits = z
         "Largest private payload of one message, bytes. Together with its batch it must fit into one frame between members (4 MiB).",
     }),
     inFlightBytes: z.int().min(8_388_608).max(4_294_967_296).default(67_108_864).meta({
-      description:
-        "Most bytes of submissions that are being received or answered. Above it, callers are told to try again.",
+      description: "Maximum bytes of submissions in flight. Above it, callers have to retry.",
     }),
     streamsPerConnection: z
       .int()
       .min(1)
       .max(10_000)
       .default(512)
-      .meta({ description: "Most calls that one connection may have open." }),
+      .meta({ description: "Maximum open calls per connection." }),
     connections: z
       .int()
       .min(1)
       .max(10_000)
       .default(256)
-      .meta({ description: "Most client connections. One certificate may have at most a quarter of them." }),
+      .meta({ description: "Maximum client connections. One certificate may have at most a quarter of them." }),
     watchers: z.int().min(1).max(10_000).default(512).meta({
       description:
-        "Most open WatchSettlements and WatchStatus calls together. One certificate may have at most a quarter of them.",
+        "Maximum open WatchSettlements and WatchStatus calls together. One certificate may have at most a quarter of them.",
     }),
   })
   .prefault({});
@@ -78,14 +77,14 @@ const parameters = z.strictObject(
       .filter((row) => row.scope !== "governed")
       .map((row) => [
         row.name,
-        (isWords(row.range) ? z.enum([...row.range]) : z.int().min(row.range[0]).max(row.range[1]))
+        (isEnumRange(row.range) ? z.enum([...row.range]) : z.int().min(row.range[0]).max(row.range[1]))
           .optional()
           .meta({ description: row.help }),
       ]),
   ),
 );
 
-function isWords(range: (typeof parameterTable)[number]["range"]): range is readonly string[] {
+function isEnumRange(range: (typeof parameterTable)[number]["range"]): range is readonly string[] {
   return typeof range[0] === "string";
 }
 
@@ -156,13 +155,13 @@ const configSchema = z.strictObject({
     .meta({ description: "Time without a message from a member after which it counts as unreachable, ms." }),
   historyBytes: z.int().min(67_108_864).max(Number.MAX_SAFE_INTEGER).optional().meta({
     description:
-      "Most bytes of settled blocks that are kept to report and prove their payments. The oldest are deleted first. Default: half of the space that the log leaves them.",
+      "Maximum bytes of settled blocks that are kept to report and prove their payments. The oldest are deleted first. Default: half of the space that the log leaves them.",
   }),
   audit: z
     .strictObject({
       bytes: z.int().min(0).max(Number.MAX_SAFE_INTEGER).default(2_147_483_648).meta({
         description:
-          "Most bytes that the audit trail takes on the volume. The oldest records are deleted first, and the trail records that. At least 16,777,216; 0: no trail is kept.",
+          "Maximum bytes of the audit trail on the volume. The oldest records are deleted first, and the trail records that. At least 16,777,216; 0: no trail is kept.",
       }),
       auditorKey: z.string().max(4_096).optional().meta({
         description:
@@ -199,9 +198,9 @@ export function parseConfig(text: string): ConfigResult {
     return { kind: "invalid", problems: [`not JSON: ${(error as SyntaxError).message}. Write one JSON object.`] };
   }
   const parsed = configSchema.safeParse(json, { reportInput: true });
-  if (!parsed.success) return { kind: "invalid", problems: parsed.error.issues.flatMap(explain) };
+  if (!parsed.success) return { kind: "invalid", problems: parsed.error.issues.flatMap(formatIssue) };
   const config: ValidatorConfig = { ...parsed.data, parameters: parsed.data.parameters as Partial<Parameters> };
-  const problems = crossChecks(config);
+  const problems = validateAcrossFields(config);
   return problems.length > 0 ? { kind: "invalid", problems } : { kind: "ok", config };
 }
 
@@ -210,7 +209,7 @@ export function isLoopback(address: string): boolean {
   return address === "localhost" || address === "::1" || /^127(\.\d{1,3}){3}$/.test(address);
 }
 
-const leastTrail = 16 << 20;
+const minTrailBytes = 16 << 20;
 
 /** Returns whether the text is a public RSA key (PEM). */
 function isAuditorKey(text: string): boolean {
@@ -221,7 +220,7 @@ function isAuditorKey(text: string): boolean {
   }
 }
 
-function crossChecks(config: ValidatorConfig): string[] {
+function validateAcrossFields(config: ValidatorConfig): string[] {
   const problems: string[] = [];
   if (!config.rpc.tls && !isLoopback(config.rpc.host))
     problems.push(`rpc.host: ${config.rpc.host} is reachable from other machines. Set rpc.tls, or bind 127.0.0.1.`);
@@ -229,8 +228,10 @@ function crossChecks(config: ValidatorConfig): string[] {
   for (const seat of new Set(seats.filter((name, i) => seats.indexOf(name) !== i)))
     problems.push(`peers: ${seat} is listed twice. Put all its addresses in one entry.`);
   if (seats.includes(config.seat)) problems.push(`peers: ${config.seat} is this process itself. Remove the entry.`);
-  if (config.audit.bytes > 0 && config.audit.bytes < leastTrail)
-    problems.push(`audit.bytes: ${config.audit.bytes} holds minutes. Use at least ${leastTrail}, or 0 for no trail.`);
+  if (config.audit.bytes > 0 && config.audit.bytes < minTrailBytes)
+    problems.push(
+      `audit.bytes: ${config.audit.bytes} holds minutes. Use at least ${minTrailBytes}, or 0 for no trail.`,
+    );
   if (config.audit.auditorKey !== undefined && !isAuditorKey(config.audit.auditorKey))
     problems.push("audit.auditorKey: it is no public RSA key in PEM. `swarm audit keys` makes one, trail.pub.");
   const { minTimeout, maxTimeout } = config.parameters;
@@ -239,7 +240,7 @@ function crossChecks(config: ValidatorConfig): string[] {
   return problems;
 }
 
-function explain(issue: z.core.$ZodIssue): string[] {
+function formatIssue(issue: z.core.$ZodIssue): string[] {
   const field = issue.path.map(String).join(".") || "(the file)";
   switch (issue.code) {
     case "unrecognized_keys":
@@ -302,7 +303,7 @@ export const exitCodes = {
 export type Exit = (typeof exitCodes)[keyof typeof exitCodes];
 
 /** Ends `run` with an exit code. The reason has already been logged or printed. */
-export class Stop extends Error {
+export class ExitError extends Error {
   readonly exit: Exit;
   constructor(exit: Exit, message: string) {
     super(message);
@@ -311,11 +312,11 @@ export class Stop extends Error {
 }
 
 /** Reads the file that a configuration field names, or ends the process. */
-export function readOrStop(path: string, field: string): Buffer {
+export function readFileOrExit(path: string, field: string): Buffer {
   try {
     return readFileSync(path);
   } catch (error) {
-    throw new Stop(exitCodes.usage, `${field}: cannot read ${path}: ${(error as NodeJS.ErrnoException).code}.`);
+    throw new ExitError(exitCodes.usage, `${field}: cannot read ${path}: ${(error as NodeJS.ErrnoException).code}.`);
   }
 }
 

@@ -1,4 +1,4 @@
-/** Keeps the genesis document on the volume: it is checked first, kept once, and never replaced. */
+/** Stores the genesis document on the volume: it is validated first, written once, and never replaced. */
 import { toHex } from "../protocol/codec/bytes.ts";
 import type { Digest } from "../protocol/consensus/types.ts";
 import { type Genesis, parseGenesis } from "../protocol/ledger/genesis.ts";
@@ -51,16 +51,16 @@ export function checkGenesis(document: Uint8Array, own: OwnSeat): GenesisCheck {
   return { kind: "ok", chain: { genesis, chainId } };
 }
 
-/** Returns the kept document's bytes; undefined if there is none. */
+/** Returns the stored document's bytes; undefined if there is none. */
 export function readGenesis(disk: Disk, dataDir: string): Promise<Uint8Array | undefined> {
-  return readFile(disk, pathIn(dataDir));
+  return readFile(disk, genesisPath(dataDir));
 }
 
-/** Keeps the document. Durable when it resolves. */
-export function keepGenesis(disk: Disk, dataDir: string, document: Uint8Array): Promise<void> {
-  return replaceFile(disk, pathIn(dataDir), [document]);
+/** Stores the document. Durable when it resolves. */
+export function saveGenesis(disk: Disk, dataDir: string, document: Uint8Array): Promise<void> {
+  return replaceFile(disk, genesisPath(dataDir), [document]);
 }
 
-function pathIn(dataDir: string): string {
+function genesisPath(dataDir: string): string {
   return `${dataDir}/genesis.json`;
 }

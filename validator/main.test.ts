@@ -24,8 +24,8 @@ import { sha256 } from "../protocol/crypto/hash.ts";
 import { canonicalJson } from "../protocol/ledger/genesis.ts";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
 import { bundleInto } from "../tools/image/bundle.ts";
-import { allInstitutions } from "./rpc/settlement.ts";
-import { clients } from "./rpc/testing/servers.ts";
+import { allInstitutions } from "./rpc/settlement-service.ts";
+import { createClients } from "./rpc/testing/servers.ts";
 import { volumeFormats } from "./storage/volume-format.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "validator-"));
@@ -106,7 +106,7 @@ async function freePorts(count: number): Promise<number[]> {
   }
 }
 
-function alone(dataDir: string, ports: readonly number[] = [0, 0, 0]): object {
+function standaloneConfig(dataDir: string, ports: readonly number[] = [0, 0, 0]): object {
   return {
     seat: "one",
     dataDir: join(directory, dataDir),
@@ -122,7 +122,7 @@ const institutions = ["BANKDEFFXXX", "BANKFRPPXXX"].map((bic) => ({
 }));
 const governor = ed25519Signer(sha256(Buffer.from("governance")));
 
-interface Asked extends Pick<ReturnType<typeof clients>, "admin"> {
+interface Asked extends Pick<ReturnType<typeof createClients>, "admin"> {
   readonly name: string;
 }
 
@@ -158,7 +158,7 @@ describe("exit codes", () => {
     await Promise.all([...running].map((seat) => seat.ended));
   });
 
-  test("2 and a sentence for wrong arguments and configuration", async () => {
+  test("2 and an error message for invalid arguments and configuration", async () => {
     const cases: [readonly string[], RegExp][] = [
       [[], /--config FILE is missing/],
       [["--config", join(directory, "absent.json")], /cannot read .*absent\.json: ENOENT/],
@@ -169,7 +169,7 @@ describe("exit codes", () => {
       expect(await seat.ended).toBe(2);
       expect(seat.stderr()).toMatch(expected);
     }
-    const wrong = launch("wrong", { ...alone("wrong"), rpc: { host: "0.0.0.0", port: 1 } });
+    const wrong = launch("wrong", { ...standaloneConfig("wrong"), rpc: { host: "0.0.0.0", port: 1 } });
     expect(await wrong.ended).toBe(2);
     expect(wrong.stderr()).toMatch(/rpc\.host: 0\.0\.0\.0 is reachable from other machines/);
   });
@@ -178,44 +178,44 @@ describe("exit codes", () => {
     const holder = createServer().listen(0, "127.0.0.1");
     await once(holder, "listening");
     const { port } = holder.address() as { port: number };
-    const seat = launch("taken", alone("taken", [0, port, 0]));
+    const seat = launch("taken", standaloneConfig("taken", [0, port, 0]));
     expect(await seat.ended).toBe(4);
-    expect(await seat.logged("address-taken")).toMatchObject({ level: "fatal" });
+    expect(await seat.logged("address-in-use")).toMatchObject({ level: "fatal" });
     holder.close();
   });
 
   test("5 when the genesis document is wrong", async () => {
     const file = join(directory, "genesis-wrong.json");
     writeFileSync(file, "{}");
-    const seat = launch("genesis", { ...alone("genesis"), genesis: file });
+    const seat = launch("genesis", { ...standaloneConfig("genesis"), genesis: file });
     expect(await seat.ended).toBe(5);
     expect(existsSync(join(directory, "genesis", "genesis.json"))).toBe(false);
   });
 
   test("6 when another process runs on the volume, on whatever ports", async () => {
-    const first = launch("first", alone("shared"));
+    const first = launch("first", standaloneConfig("shared"));
     await first.logged("waiting-for-genesis");
-    const second = launch("second", alone("shared"));
+    const second = launch("second", standaloneConfig("shared"));
     expect(await second.ended).toBe(6);
     expect(await second.logged("volume-busy")).toMatchObject({ level: "fatal" });
     // The kernel releases the volume of a killed process.
     first.process.kill("SIGKILL");
     await first.ended;
-    await launch("third", alone("shared")).logged("waiting-for-genesis");
+    await launch("third", standaloneConfig("shared")).logged("waiting-for-genesis");
   });
 
   test("8 on the volume of a later release, which stays as it is", async () => {
     const volume = join(directory, "later");
     mkdirSync(volume);
     writeFileSync(join(volume, "format"), `${volumeFormats.reads + 1}\n`);
-    const seat = launch("later", alone("later"));
+    const seat = launch("later", standaloneConfig("later"));
     expect(await seat.ended).toBe(8);
-    expect(await seat.logged("volume-of-later-release")).toMatchObject({ level: "fatal" });
+    expect(await seat.logged("volume-format-unsupported")).toMatchObject({ level: "fatal" });
     expect(readdirSync(volume)).toEqual(["format"]);
   });
 
   test("0 on SIGTERM while it waits for its genesis", async () => {
-    const seat = launch("waiting", alone("waiting"));
+    const seat = launch("waiting", standaloneConfig("waiting"));
     await seat.logged("waiting-for-genesis");
     seat.process.kill("SIGTERM");
     expect(await seat.ended).toBe(0);
@@ -223,11 +223,11 @@ describe("exit codes", () => {
   });
 });
 
-test("a genesis document that the disk did not take is taken at the next call", async () => {
+test("a genesis document that failed to be written is accepted on the next call", async () => {
   const [port = 0] = await freePorts(1);
-  const seat = launch("unlucky", alone("unlucky", [0, port, 0]));
+  const seat = launch("unlucky", standaloneConfig("unlucky", [0, port, 0]));
   await seat.logged("waiting-for-genesis");
-  const { admin } = clients(`http://127.0.0.1:${port}`);
+  const { admin } = createClients(`http://127.0.0.1:${port}`);
   const genesis = await genesisOf([{ name: "one", admin }]);
   // A folder is in the way of the file, so that writing fails as on a full disk.
   const obstacle = join(directory, "unlucky", "genesis.json.tmp");
@@ -247,7 +247,7 @@ describe("four seats", () => {
   let chainId: string;
 
   const config = (index: number): object => ({
-    ...alone(names[index] ?? "", ports.slice(3 * index, 3 * index + 3)),
+    ...standaloneConfig(names[index] ?? "", ports.slice(3 * index, 3 * index + 3)),
     seat: names[index],
     peers: names
       .map((seat, i) => ({ seat, addresses: [`/ip4/127.0.0.1/tcp/${ports[3 * i]}`] }))
@@ -259,7 +259,7 @@ describe("four seats", () => {
     seats[index] = seat;
     return seat;
   };
-  const at = (index: number) => clients(`http://127.0.0.1:${ports[3 * index + 1]}`);
+  const at = (index: number) => createClients(`http://127.0.0.1:${ports[3 * index + 1]}`);
   const text = async (index: number, path: string): Promise<string> =>
     (await fetch(`http://127.0.0.1:${ports[3 * index + 2]}${path}`)).text();
   const ready = (index: number) => expect.poll(() => text(index, "/readyz").catch(String)).toBe("ready\n");
@@ -338,7 +338,7 @@ describe("four seats", () => {
     expect(other?.code).toBe(Code.FailedPrecondition);
   });
 
-  test("metrics move where the events are", async () => {
+  test("metrics follow the events", async () => {
     await expect.poll(() => text(0, "/metrics")).toMatch(/peer_rtt_seconds\{.*peer="us-east-0".*\} /);
     const metrics = await text(0, "/metrics");
     const value = (name: string): number =>
@@ -362,7 +362,7 @@ describe("four seats", () => {
       expect(value(name), name).toBeGreaterThan(0);
   });
 
-  test("kill -9 of one: the others go on and call it a partition once; it comes back to the same state", async () => {
+  test("kill -9 of one: the others continue and report one partition; it recovers to the same state", async () => {
     const killed = seats[3];
     killed?.process.kill("SIGKILL");
     expect(await killed?.ended).toBe("SIGKILL");
@@ -409,7 +409,7 @@ describe("four seats", () => {
       }
   });
 
-  test("alone after a restart, one still shows how far the chain was: an alert compares heights", async () => {
+  test("a restarted validator without peers still reports its height, which an alert compares", async () => {
     const seat = start(3);
     await seat.logged("chain-started");
     expect(await text(3, "/metrics")).toMatch(/^consensus_height\{.*state="settled".*\} [1-9]/m);
@@ -417,7 +417,7 @@ describe("four seats", () => {
     expect(await seat.ended).toBe(0);
   });
 
-  test("a validator whose record is gone is retired: it signs nothing and says who it was", async () => {
+  test("a validator without its signing record is retired: it signs nothing and reports its identity", async () => {
     rmSync(join(directory, names[0], "log"), { recursive: true });
     const seat = start(0);
     expect(await seat.logged("volume-fault")).toMatchObject({ level: "fatal" });
@@ -431,7 +431,7 @@ describe("four seats", () => {
     expect(await seat.ended).toBe(0);
   });
 
-  test("so is one whose keys have signed what its volume does not know, and an alert sees it", async () => {
+  test("a validator with a stale signing record is retired too, and exposes that for an alert", async () => {
     writeFileSync(join(directory, names[2], "identity", "outdated"), "an old copy");
     const seat = start(2);
     expect(await seat.logged("volume-fault")).toMatchObject({ level: "fatal", fault: "outdated" });
@@ -441,7 +441,7 @@ describe("four seats", () => {
     expect(await seat.ended).toBe(0);
   }, 30_000);
 
-  test("3 when the keys are gone too: there is nobody to speak for", async () => {
+  test("3 when the keys are missing too: there is no identity to report", async () => {
     mkdirSync(join(directory, names[1], "log"), { recursive: true });
     rmSync(join(directory, names[1], "identity", "peer.key"));
     const seat = start(1);

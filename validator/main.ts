@@ -16,13 +16,21 @@ import { memberSigners, type Signers } from "../protocol/crypto/certificates.ts"
 import { signChallenge } from "../protocol/crypto/challenge.ts";
 import type { Recovery } from "../protocol/ledger/genesis.ts";
 import { createProcessTrail, type ProcessTrail } from "./audit-trail.ts";
-import { type Exit, exitCodes, helpText, parseConfig, readOrStop, Stop, type ValidatorConfig } from "./config.ts";
-import { createStateIntake, type StateIntake } from "./driver/catch-up/restored-state.ts";
+import {
+  type Exit,
+  ExitError,
+  exitCodes,
+  helpText,
+  parseConfig,
+  readFileOrExit,
+  type ValidatorConfig,
+} from "./config.ts";
+import { createStateReceiver, type StateReceiver } from "./driver/catch-up/state-receiver.ts";
 import { startDriver } from "./driver/driver.ts";
 import type { Network } from "./driver/ports.ts";
 import type { Observer, ValidatorServices } from "./driver/services.ts";
 import { createSystemClock } from "./driver/system-clock.ts";
-import { type Chain, checkGenesis, keepGenesis, type OwnSeat, readGenesis } from "./genesis-file.ts";
+import { type Chain, checkGenesis, type OwnSeat, readGenesis, saveGenesis } from "./genesis-file.ts";
 import { createNetwork } from "./network/host.ts";
 import { defaultNetworkLimits } from "./network/limits.ts";
 import { peerName } from "./network/peer-name.ts";
@@ -32,14 +40,14 @@ import { createLog, type Log } from "./rpc/logging.ts";
 import { createMetrics, type Metrics } from "./rpc/metrics.ts";
 import { createObservation, type Observation, observeStore } from "./rpc/observer.ts";
 import { startRpc } from "./rpc/rpc.ts";
-import type { RpcServer, TlsTexts } from "./rpc/server.ts";
+import type { RpcServer, TlsPems } from "./rpc/server.ts";
 import { noTelemetry, startTelemetry, type Telemetry } from "./rpc/telemetry.ts";
-import { holdVolume } from "./rpc/volume-lock.ts";
+import { lockVolume } from "./rpc/volume-lock.ts";
 import { openIdentity } from "./storage/identity.ts";
 import { createNodeDisk } from "./storage/node-disk.ts";
 import { openStore } from "./storage/store.ts";
 import type { StorageFault, Store } from "./storage/types.ts";
-import { agreeOnFormat } from "./storage/volume-format.ts";
+import { checkVolumeFormat } from "./storage/volume-format.ts";
 import { watchVolume } from "./storage/volume-watch.ts";
 
 /** Parts that a program embedding this one may replace. */
@@ -55,7 +63,7 @@ const certificateCheckMs = 60_000;
 /** Interval at which silent members are looked for, ms. */
 const reachabilityCheckMs = 250;
 
-/** Runs a process that serves its ports. `closers` gets what closes it, from the last to the first. */
+/** Starts the process and serves its ports. Pushes cleanup functions to `closers`, to be run in reverse order. */
 async function run(
   config: ValidatorConfig,
   log: Log,
@@ -70,20 +78,21 @@ async function run(
 
   const disk = createNodeDisk(dataDir);
   await disk.makeDirectory(dataDir);
-  if (!(await holdVolume(statSync(dataDir)))) throw new Stop(exitCodes.busy, `${dataDir} is in use by another process`);
-  const unread = await agreeOnFormat(disk, dataDir);
-  if (unread !== "") {
-    log("volume-of-later-release", { path: dataDir, reason: unread });
-    throw new Stop(exitCodes.later, unread);
+  if (!(await lockVolume(statSync(dataDir))))
+    throw new ExitError(exitCodes.busy, `${dataDir} is in use by another process`);
+  const formatError = await checkVolumeFormat(disk, dataDir);
+  if (formatError !== "") {
+    log("volume-format-unsupported", { path: dataDir, reason: formatError });
+    throw new ExitError(exitCodes.later, formatError);
   }
   const opening = await openIdentity(disk, dataDir);
-  if (opening.kind === "fault") throw volumeStop(log, opening.fault);
+  if (opening.kind === "fault") throw reportVolumeFault(log, opening.fault);
   const { identity } = opening;
   /** Why this identity signs nothing any more. The process keeps running to report it, so that it gets replaced. */
   let retired = "";
   const retire = (fault: StorageFault): void => {
-    const { exit } = volumeStop(log, fault);
-    if (exit !== exitCodes.volume) throw new Stop(exit, fault.message);
+    const { exit } = reportVolumeFault(log, fault);
+    if (exit !== exitCodes.volume) throw new ExitError(exit, fault.message);
     retired = fault.message;
     if (fault.kind === "outdated") metrics.set("signing_record_outdated", {}, 1);
   };
@@ -108,11 +117,11 @@ async function run(
   const chainClosers: typeof closers = [];
   const start = async (chain: Chain): Promise<void> => {
     await startOn(chain);
-    // Not before: the store would close under whoever replays its blocks.
+    // Registered only now: otherwise the store could close while its blocks are being replayed.
     closers.splice(closers.indexOf(telemetry.close) + 1, 0, ...chainClosers);
     started.resolve();
   };
-  let intake: StateIntake | undefined;
+  let stateReceiver: StateReceiver | undefined;
   const startOn = async (chain: Chain): Promise<void> => {
     observation ??= createObservation({
       metrics,
@@ -132,7 +141,7 @@ async function run(
     // A member that joins later fetches a peer's checkpoint instead.
     if (restored && isMember && !opened.store.recovered.checkpoint) {
       log("waiting-for-state", { restores: restored.statement.chainId, height: restored.statement.height });
-      await takeState(chain, restored, opened.store);
+      await receiveState(chain, restored, opened.store);
       return startOn(chain);
     }
     chainClosers.push(() => opened.store.close(), trail.begin(opened.store));
@@ -155,38 +164,38 @@ async function run(
   };
 
   /** Resolves when the restored state is on the volume and the store is closed. */
-  const takeState = async (chain: Chain, recovery: Recovery, store: Store): Promise<void> => {
-    const taken = Promise.withResolvers<void>();
-    const inner = createStateIntake(chain, recovery, store);
+  const receiveState = async (chain: Chain, recovery: Recovery, store: Store): Promise<void> => {
+    const restoredState = Promise.withResolvers<void>();
+    const inner = createStateReceiver(chain, recovery, store);
     let busy: Promise<unknown> = Promise.resolve();
-    intake = {
-      take: (part) => {
-        const result = busy.then(() => inner.take(part));
+    stateReceiver = {
+      receivePart: (part) => {
+        const result = busy.then(() => inner.receivePart(part));
         busy = result.catch(() => {});
-        return result.then((said) => {
-          if (said.kind === "restored") taken.resolve();
-          return said;
+        return result.then((outcome) => {
+          if (outcome.kind === "restored") restoredState.resolve();
+          return outcome;
         });
       },
     };
-    await taken.promise;
-    intake = undefined;
+    await restoredState.promise;
+    stateReceiver = undefined;
     await store.close();
   };
 
   // There is one document, whether it comes from the volume, a file or a call.
   let document = await readGenesis(disk, dataDir);
-  let taking: Promise<GenesisResult> | undefined;
-  const take = async (offered: Uint8Array): Promise<GenesisResult> => {
+  let pendingGenesis: Promise<GenesisResult> | undefined;
+  const acceptGenesis = async (offered: Uint8Array): Promise<GenesisResult> => {
     if (document && !Buffer.from(document).equals(offered))
       return { kind: "refused", reason: "the volume holds another genesis document" };
     const checked = checkGenesis(offered, own);
     if (checked.kind === "refused") return checked;
     const { chain } = checked;
     if (!document) {
-      await keepGenesis(disk, dataDir, offered);
+      await saveGenesis(disk, dataDir, offered);
       document = offered;
-      start(chain).catch(crash(log));
+      start(chain).catch(createCrashHandler(log));
     }
     return { kind: "taken", chainId: hexToBytes(chain.chainId) };
   };
@@ -201,20 +210,21 @@ async function run(
     note: trail.note,
     readTrail: trail.read,
     answerChallenge: (challenge) => signChallenge(signers.peer, own.blsKey, challenge),
-    waitsFor: () => (intake ? "state" : "genesis"),
+    waitsFor: () => (stateReceiver ? "state" : "genesis"),
     provideState: async (part) => {
-      if (!intake) return { kind: "refused", reason: "this validator does not wait for a state" };
-      const result = await intake.take(part);
+      if (!stateReceiver) return { kind: "refused", reason: "this validator does not wait for a state" };
+      const result = await stateReceiver.receivePart(part);
       if (result.kind === "restored") log("state-restored", { height: result.height, root: result.root });
       return result;
     },
-    // One follows the other, even one that a full disk refused, because two different ones must not both be kept.
+    // Calls are serialized, even after one that failed on a full disk, so that two different documents are never
+    // stored.
     provideGenesis: (offered) => {
-      taking = Promise.allSettled([taking]).then(() => take(offered));
-      return taking;
+      pendingGenesis = Promise.allSettled([pendingGenesis]).then(() => acceptGenesis(offered));
+      return pendingGenesis;
     },
   };
-  const ports = await listen(
+  const ports = await startServers(
     config,
     host,
     {
@@ -231,20 +241,20 @@ async function run(
   const ticking = setInterval(() => observation?.tick(), reachabilityCheckMs);
   closers.push(() => clearInterval(ticking));
 
-  const file = config.genesis === undefined ? undefined : readOrStop(config.genesis, "genesis");
+  const file = config.genesis === undefined ? undefined : readFileOrExit(config.genesis, "genesis");
   const known = document ?? file;
   if (retired !== "") return;
   if (!known) return log("waiting-for-genesis", { blsKey: toHex(own.blsKey), peerKey: toHex(own.peerKey) });
   if (document && file && !Buffer.from(document).equals(file))
-    throw refusedGenesis(log, "the volume holds another genesis document than the file");
+    throw reportInvalidGenesis(log, "the volume holds another genesis document than the file");
   const checked = checkGenesis(known, own);
-  if (checked.kind === "refused") throw refusedGenesis(log, checked.reason);
-  if (!document) await keepGenesis(disk, dataDir, known);
+  if (checked.kind === "refused") throw reportInvalidGenesis(log, checked.reason);
+  if (!document) await saveGenesis(disk, dataDir, known);
   document = known;
   await start(checked.chain);
 }
 
-interface ChainStart {
+interface StartChainOptions {
   readonly config: ValidatorConfig;
   readonly chain: Chain;
   readonly store: Store;
@@ -259,10 +269,10 @@ interface ChainStart {
 }
 
 /** Joins the network, and runs the driver with it and the volume's record. */
-async function startChain(options: ChainStart): Promise<ValidatorServices> {
+async function startChain(options: StartChainOptions): Promise<ValidatorServices> {
   const { store, config, chain, log, observation, telemetry, closers } = options;
   const clock = createSystemClock();
-  closers.push(watchVolume(store, clock, volumeCheckMs, (fault) => end(volumeStop(log, fault).exit)));
+  closers.push(watchVolume(store, clock, volumeCheckMs, (fault) => exitProcess(reportVolumeFault(log, fault).exit)));
   const network = await createNetwork({
     peerKeySeed: options.peerSeed,
     listen: config.p2p.listen,
@@ -276,13 +286,13 @@ async function startChain(options: ChainStart): Promise<ValidatorServices> {
   });
   closers.push(() => network.stop());
 
-  const hearers = [
+  const observers = [
     observation.observe,
     options.trail.observe,
     ...(telemetry === noTelemetry ? [] : [telemetry.observe]),
   ];
   const observe: Observer = (event) => {
-    for (const hear of hearers) hear(event);
+    for (const observer of observers) observer(event);
   };
   // Addresses belong to seats, so a seat with new keys keeps its address.
   const addresses = new Map(config.peers.map(({ seat, addresses: where }) => [seat, where]));
@@ -297,10 +307,10 @@ async function startChain(options: ChainStart): Promise<ValidatorServices> {
     parameters: config.parameters,
     rehearseProtocol: config.rehearseProtocol,
     observe,
-    onFatal: crash(log),
-    onMoved: () => end(exitCodes.moved),
+    onFatal: createCrashHandler(log),
+    onMoved: () => exitProcess(exitCodes.moved),
     // The restarted process keeps running to report that it is retired.
-    onRetired: (fault) => end(volumeStop(log, fault).exit),
+    onRetired: (fault) => exitProcess(reportVolumeFault(log, fault).exit),
   });
   closers.push(() => driver.stop());
   return driver.services;
@@ -315,7 +325,7 @@ interface Instruments {
 }
 
 /** Binds the ports of the services and of health checks. */
-async function listen(
+async function startServers(
   config: ValidatorConfig,
   host: Host,
   instruments: Instruments,
@@ -327,24 +337,24 @@ async function listen(
   closers.push(health.close);
   const rpc = await startRpc({ config: config.rpc, tls, host, ...instruments });
   closers.push(rpc.close);
-  if (tls) closers.push(followTls(tls, () => readTls(files), rpc, instruments.log));
+  if (tls) closers.push(watchTlsFiles(tls, () => readTls(files), rpc, instruments.log));
   return { rpcPort: rpc.port, metricsPort: health.port };
 }
 
 type TlsFiles = NonNullable<ValidatorConfig["rpc"]["tls"]>;
 
-function readTls(files: TlsFiles): TlsTexts {
+function readTls(files: TlsFiles): TlsPems {
   return {
-    cert: readOrStop(files.cert, "rpc.tls.cert").toString("utf8"),
-    key: readOrStop(files.key, "rpc.tls.key").toString("utf8"),
-    clientCa: readOrStop(files.clientCa, "rpc.tls.clientCa").toString("utf8"),
+    cert: readFileOrExit(files.cert, "rpc.tls.cert").toString("utf8"),
+    key: readFileOrExit(files.key, "rpc.tls.key").toString("utf8"),
+    clientCa: readFileOrExit(files.clientCa, "rpc.tls.clientCa").toString("utf8"),
   };
 }
 
 /** Replaces certificates that were renewed, because a validator runs for years. Unusable files change nothing. */
-function followTls(first: TlsTexts, read: () => TlsTexts, rpc: RpcServer, log: Log): () => void {
+function watchTlsFiles(first: TlsPems, read: () => TlsPems, rpc: RpcServer, log: Log): () => void {
   let seen = JSON.stringify(first);
-  const looking = setInterval(() => {
+  const pollTimer = setInterval(() => {
     try {
       const texts = read();
       const now = JSON.stringify(texts);
@@ -356,36 +366,36 @@ function followTls(first: TlsTexts, read: () => TlsTexts, rpc: RpcServer, log: L
       log("certificate-unusable", { error: error instanceof Error ? error.message : String(error) });
     }
   }, certificateCheckMs);
-  return () => clearInterval(looking);
+  return () => clearInterval(pollTimer);
 }
 
-/** Returns how to end after a fault: after a full or failing disk to be restarted, otherwise for good. */
-function volumeStop(log: Log, fault: StorageFault): Stop {
+/** Returns the exit for a storage fault: restartable after a full or failing disk, otherwise permanent. */
+function reportVolumeFault(log: Log, fault: StorageFault): ExitError {
   log("volume-fault", { fault: fault.kind, path: fault.path, offset: fault.offset ?? -1, error: fault.message });
-  const passing = fault.kind === "no-space" || fault.kind === "input-output";
-  return new Stop(passing ? exitCodes.crashed : exitCodes.volume, fault.message);
+  const isTransient = fault.kind === "no-space" || fault.kind === "input-output";
+  return new ExitError(isTransient ? exitCodes.crashed : exitCodes.volume, fault.message);
 }
 
-function refusedGenesis(log: Log, reason: string): Stop {
+function reportInvalidGenesis(log: Log, reason: string): ExitError {
   log("genesis-refused", { reason });
-  return new Stop(exitCodes.genesis, reason);
+  return new ExitError(exitCodes.genesis, reason);
 }
 
 /** Returns a handler that logs an unforeseen error and ends the process. */
-function crash(log: Log): (error: unknown) => void {
+function createCrashHandler(log: Log): (error: unknown) => void {
   return (error) => {
-    if (error instanceof Stop) return end(error.exit);
+    if (error instanceof ExitError) return exitProcess(error.exit);
     const { message, stack = "" } = error instanceof Error ? error : new Error(String(error));
     if (/EADDRINUSE|EADDRNOTAVAIL|listen EACCES/.test(message)) {
-      log("address-taken", { error: message });
-      return end(exitCodes.address);
+      log("address-in-use", { error: message });
+      return exitProcess(exitCodes.address);
     }
     log("fatal", { error: message, stack });
-    end(exitCodes.crashed);
+    exitProcess(exitCodes.crashed);
   };
 }
 
-function end(exit: Exit): never {
+function exitProcess(exit: Exit): never {
   process.exit(exit.code);
 }
 
@@ -394,7 +404,7 @@ async function shutDown(log: Log, signal: string, closers: (() => Promise<void> 
   log("stopping", { signal });
   for (const close of closers.splice(0).reverse()) await close();
   log("stopped", {});
-  return end(exitCodes.stopped);
+  return exitProcess(exitCodes.stopped);
 }
 
 export function main(composition: Composition = {}): void {
@@ -405,7 +415,7 @@ export function main(composition: Composition = {}): void {
   setFlagsFromString("--invocation-count-for-maglev=100");
   const usage = (message: string): never => {
     process.stderr.write(`${message}\n`);
-    return end(exitCodes.usage);
+    return exitProcess(exitCodes.usage);
   };
   let values: { readonly config?: string | undefined; readonly help?: boolean | undefined };
   try {
@@ -428,17 +438,17 @@ export function main(composition: Composition = {}): void {
   const config = composition.config?.(parsed.config) ?? parsed.config;
   const log = createLog({ level: config.log.level, seat: config.seat });
   const closers: (() => Promise<void> | void)[] = [];
-  const crashed = crash(log);
+  const crashed = createCrashHandler(log);
   process.on("uncaughtException", crashed);
   process.on("unhandledRejection", crashed);
   for (const signal of ["SIGTERM", "SIGINT"] as const)
     process.once(signal, () => {
-      process.once(signal, () => end(exitCodes.crashed));
+      process.once(signal, () => exitProcess(exitCodes.crashed));
       shutDown(log, signal, closers).catch(crashed);
     });
   run(config, log, closers, composition).catch((error: unknown) => {
-    if (error instanceof Stop && error.exit === exitCodes.usage) return usage(error.message);
-    if (error instanceof Stop && error.exit === exitCodes.busy) log("volume-busy", { path: config.dataDir });
+    if (error instanceof ExitError && error.exit === exitCodes.usage) return usage(error.message);
+    if (error instanceof ExitError && error.exit === exitCodes.busy) log("volume-busy", { path: config.dataDir });
     crashed(error);
   });
 }

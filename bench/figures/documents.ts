@@ -1,22 +1,22 @@
 /**
- * (h) Documents of one payment per second, as instant payments arrive: from POST until both banks know that the payment
- * has settled.
+ * (h) Throughput of single-payment documents, as with instant payments: from POST until both banks are notified of
+ * settlement.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { type Banks, connectBanks, type Flight } from "../load/banks.ts";
-import { cpuSeconds } from "../processes.ts";
+import { type Banks, connectBanks, type DocumentTimings } from "../load/banks.ts";
+import { cpuSeconds } from "../process-stats.ts";
 import { percentiles } from "../statistics.ts";
-import type { GatewayOfChain } from "../system.ts";
+import type { GatewayProcess } from "../system.ts";
 import type { Figure, FigureRun, RunContext } from "./figure.ts";
 
 /** Simultaneous documents: about as many as the gateway accepts at once from four banks. */
 const window = 800;
-/** Least warm-up, ms: the compiler needs that long, and until then a document costs several times as much. */
-const leastWarmupMs = 30_000;
+/** Minimum warm-up for the JIT; until then a document costs several times as much. */
+const minWarmupMs = 30_000;
 /** Time limit after the last document was posted, ms. */
 const drainMs = 120_000;
 
-export const documents: Figure = {
+export const instantPayments: Figure = {
   letter: "h",
   title: "documents of one payment, from POST until both banks know",
   async run(context) {
@@ -26,7 +26,7 @@ export const documents: Figure = {
       if (gateway === undefined) throw new Error(`${context.system.name} has no gateway`);
       const banks = await connectBanks(gateway.url);
       const validators = chain.pids().filter((pid) => pid !== undefined);
-      return await measure(context, banks, () => usageOf(gateway, validators)).finally(banks.close);
+      return await measureDocuments(context, banks, () => usageOf(gateway, validators)).finally(banks.close);
     } finally {
       await chain.close();
     }
@@ -34,7 +34,7 @@ export const documents: Figure = {
 };
 
 /** The current time, ms, and the CPU seconds used so far. */
-function usageOf(gateway: GatewayOfChain, validators: readonly number[]) {
+function usageOf(gateway: GatewayProcess, validators: readonly number[]) {
   const { user, system } = process.cpuUsage();
   return {
     at: performance.now(),
@@ -44,18 +44,18 @@ function usageOf(gateway: GatewayOfChain, validators: readonly number[]) {
   };
 }
 
-async function measure(
+async function measureDocuments(
   { warmupMs, measureMs, signal }: RunContext,
   banks: Banks,
   usage: () => ReturnType<typeof usageOf>,
 ): Promise<FigureRun> {
-  const flights: Flight[] = [];
-  const warm = Math.max(warmupMs, leastWarmupMs);
+  const flights: DocumentTimings[] = [];
+  const warm = Math.max(warmupMs, minWarmupMs);
   const until = performance.now() + warm + measureMs;
-  let underWay = window;
+  let inFlight = window;
   const send = async () => {
     while (performance.now() < until && !signal.aborted) flights.push(await banks.send());
-    underWay -= 1;
+    inFlight -= 1;
   };
   const all = Promise.all(Array.from({ length: window }, send));
   const after = async (ms: number) => {
@@ -65,7 +65,7 @@ async function measure(
   const start = await after(warm);
   const end = await after(measureMs);
   await Promise.race([all, delay(drainMs, undefined, { ref: false })]);
-  if (underWay > 0) throw new Error(`${underWay} documents got no final report`);
+  if (inFlight > 0) throw new Error(`${inFlight} documents got no final report`);
 
   const done = flights.filter(({ reported, delivered }) => {
     const known = Math.max(reported, delivered);

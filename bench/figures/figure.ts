@@ -94,4 +94,4 @@ export async function underLoad<Started extends Chain, Result>(
 }
 
 /** Payments per message at saturation. */
-export const fullMessage = 1_000;
+export const fullMessagePayments = 1_000;

@@ -2,10 +2,10 @@
  * (g) CPU time of the validators per payment, at the same rate for every system, so that changes of a few percent show.
  */
 import type { LoadGenerator } from "../load/generator.ts";
-import { cpuSeconds } from "../processes.ts";
+import { cpuSeconds } from "../process-stats.ts";
 import type { Chain } from "../system.ts";
 import { type Figure, onFreshChain } from "./figure.ts";
-import { sound, withoutSamples } from "./saturation.ts";
+import { assertAllSettled, withoutSamples } from "./saturation.ts";
 
 /**
  * Messages per second, few enough to leave cores idle. Without idle cores, more expensive blocks would only become
@@ -20,8 +20,8 @@ export const fixedRate: Figure = {
   async run(context) {
     const { warmupMs, measureMs } = context;
     return onFreshChain(context, {}, async (chain, load) => {
-      await offer(chain, load, perSecond, warmupMs);
-      const { result, cpu } = await offer(chain, load, perSecond, measureMs);
+      await offerFixedRate(chain, load, perSecond, warmupMs);
+      const { result, cpu } = await offerFixedRate(chain, load, perSecond, measureMs);
       const seconds = cpu.reduce((sum, each) => sum + each, 0);
       const rate = `${perSecond} messages/s of ${payments} payments`;
       const microseconds = (seconds * 1e6) / (result.samples.length * payments);
@@ -40,11 +40,11 @@ export const fixedRate: Figure = {
  * Offers messages of 500 payments at this rate. Ends when every payment has settled, and returns the CPU time that each
  * validator took for them, seconds.
  */
-export async function offer({ pids }: Chain, load: LoadGenerator, perSecond: number, measureMs: number) {
+export async function offerFixedRate({ pids }: Chain, load: LoadGenerator, perSecond: number, measureMs: number) {
   await load.prepare(Math.ceil((measureMs / 1000) * perSecond), payments);
   const before = pids().map(cpuOf);
   const result = await load.run({ kind: "open", perSecond, warmupMs: 0, measureMs });
-  sound(result);
+  assertAllSettled(result);
   return { result, cpu: pids().map((pid, at) => cpuOf(pid) - (before[at] ?? 0)) };
 }
 

@@ -1,8 +1,8 @@
 /** (d) Payments per second that one core of the gateway accepts as XML: over HTTP, with the swarm behind it. */
 import { awaitSettlement, submitFile } from "../../cli/client/gateway-client.ts";
 import { benchmarkFile, benchmarkRun } from "../../gateway/xml.bench.ts";
-import { here } from "../peers/build/checkout.ts";
-import { cpuSeconds } from "../processes.ts";
+import { workingTree } from "../peers/build/checkout.ts";
+import { cpuSeconds } from "../process-stats.ts";
 import { startWithGateway } from "../with-gateway.ts";
 import type { Figure } from "./figure.ts";
 
@@ -15,7 +15,7 @@ export const gatewayXml: Figure = {
   letter: "d",
   title: "payments from XML per gateway core",
   async run(context) {
-    const chain = await startWithGateway(here, context);
+    const chain = await startWithGateway(workingTree, context);
     try {
       const { url: gateway, pid } = chain.gateway;
       let files = 0;

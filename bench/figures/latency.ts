@@ -1,44 +1,44 @@
 /** (b) From acceptance to settlement at fixed rates: 100 messages a second, and half of saturation. */
 import { createClient } from "@connectrpc/connect";
-import { createSession } from "../../lib/net/session.ts";
-import { validatorTransport } from "../../lib/net/validator-transport.ts";
+import { createSession } from "../../lib/net/http2-session.ts";
+import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
 import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { IntervalHooks } from "../load/generator.ts";
 import type { LoadResult } from "../load/protocol.ts";
-import { cpuSeconds } from "../processes.ts";
+import { cpuSeconds } from "../process-stats.ts";
 import type { Chain } from "../system.ts";
-import { type Figure, fullMessage, type Measurement, onFreshChain } from "./figure.ts";
-import { sound, withoutSamples } from "./saturation.ts";
+import { type Figure, fullMessagePayments, type Measurement, onFreshChain } from "./figure.ts";
+import { assertAllSettled, withoutSamples } from "./saturation.ts";
 
 const lightRate = 100;
 const lightPayments = 1;
-/** Least warm-up at the light rate, ms: with few blocks a second the compiler needs that long. */
-const leastWarmupMs = 30_000;
+/** Minimum warm-up at the light rate: with few blocks per second the JIT needs that long. */
+const minWarmupMs = 30_000;
 
 export const latency: Figure = {
   letter: "b",
   title: "latency at fixed rates, open loop",
   async run(context) {
     const { warmupMs, measureMs } = context;
-    const halfRate = (await context.saturation(fullMessage)).paymentsPerSecond / 2 / fullMessage;
+    const halfRate = (await context.saturation(fullMessagePayments)).paymentsPerSecond / 2 / fullMessagePayments;
     return onFreshChain(context, {}, async (chain, load) => {
-      const at = async (perSecond: number, payments: number, warm: number, hooks?: IntervalHooks) => {
+      const runAtRate = async (perSecond: number, payments: number, warm: number, hooks?: IntervalHooks) => {
         await load.prepare(Math.ceil(((warm + measureMs) / 1000) * perSecond) + 1, payments);
         const result = await load.run({ kind: "open", perSecond, warmupMs: warm, measureMs }, hooks);
-        sound(result);
+        assertAllSettled(result);
         return result;
       };
       const usages: Promise<Usage>[] = [];
-      const look = () => chain.target.system === "validator-swarm" && usages.push(usageOf(chain));
-      const hooks = { measuring: look, measured: look };
-      const light = await at(lightRate, lightPayments, Math.max(warmupMs, leastWarmupMs), hooks);
-      const half = await at(halfRate, fullMessage, warmupMs);
+      const sampleUsage = () => chain.target.system === "validator-swarm" && usages.push(usageOf(chain));
+      const hooks = { measuring: sampleUsage, measured: sampleUsage };
+      const light = await runAtRate(lightRate, lightPayments, Math.max(warmupMs, minWarmupMs), hooks);
+      const half = await runAtRate(halfRate, fullMessagePayments, warmupMs);
       return {
         measurements: [
-          ...rows(`${lightRate} messages/s of ${lightPayments} payment`, light, 20),
+          ...latencyRows(`${lightRate} messages/s of ${lightPayments} payment`, light, 20),
           ...blockRows(await Promise.all(usages)),
-          { name: "half of saturation, offered", value: halfRate * fullMessage, unit: "payments/s" },
-          ...rows(`half of saturation, messages of ${fullMessage} payments`, half),
+          { name: "half of saturation, offered", value: halfRate * fullMessagePayments, unit: "payments/s" },
+          ...latencyRows(`half of saturation, messages of ${fullMessagePayments} payments`, half),
         ],
         details: { light: withoutSamples(light), half: { perSecond: halfRate, ...withoutSamples(half) } },
       };
@@ -56,7 +56,7 @@ async function usageOf({ target, pids }: Chain): Promise<Usage> {
   const times = pids().flatMap((pid) => (pid === undefined ? [] : [cpuSeconds(pid)]));
   const [url = ""] = target.urls;
   const session = createSession(url, () => ({}));
-  const admin = createClient(AdminService, validatorTransport(url, session, 2 ** 20));
+  const admin = createClient(AdminService, createValidatorTransport(url, session, 2 ** 20));
   const { finalizedHeight } = await admin.getStatus({}).finally(session.end);
   return { blocks: Number(finalizedHeight), cpu: times.reduce((sum, time) => sum + time) / times.length };
 }
@@ -68,7 +68,7 @@ function blockRows([from, to]: readonly Usage[]): Measurement[] {
   return [{ name, value, unit: "ms", goal: { bound: "at-most", value: 12 } }];
 }
 
-function rows(what: string, { settlement, total }: LoadResult, goal?: number): Measurement[] {
+function latencyRows(what: string, { settlement, total }: LoadResult, goal?: number): Measurement[] {
   const bound = goal === undefined ? {} : { goal: { bound: "at-most", value: goal } as const };
   return [
     { name: `acceptance to settlement p50, ${what}`, value: settlement.p50, unit: "ms", ...bound },

@@ -5,7 +5,7 @@
 import type { Sample } from "../load/protocol.ts";
 import { percentiles } from "../statistics.ts";
 import { type Figure, type Measurement, onFreshChain } from "./figure.ts";
-import { sound, withoutSamples } from "./saturation.ts";
+import { assertAllSettled, withoutSamples } from "./saturation.ts";
 
 const perSecond = 100;
 /**
@@ -37,9 +37,9 @@ export const leaderKill: Figure = {
           },
         },
       );
-      sound(result);
+      assertAllSettled(result);
       return {
-        measurements: afterKill(result.samples, warmupMs, deadMs),
+        measurements: measureKillImpact(result.samples, warmupMs, deadMs),
         details: { victim: await victim, ...withoutSamples(result) },
       };
     });
@@ -47,7 +47,7 @@ export const leaderKill: Figure = {
 };
 
 /** The effect of a kill at `killMs` of the samples' clock. */
-export function afterKill(samples: readonly Sample[], killMs: number, afterMs: number): readonly Measurement[] {
+export function measureKillImpact(samples: readonly Sample[], killMs: number, afterMs: number): readonly Measurement[] {
   const settledOf = (from: number, to: number) =>
     samples.filter(({ intended, settled }) => intended >= from && intended < to && settled >= 0);
   const healthy = settledOf(killMs - healthyMs, killMs);
@@ -65,13 +65,15 @@ export function afterKill(samples: readonly Sample[], killMs: number, afterMs: n
       value: within(samples.map(({ settled }) => settled)),
       unit: "ms",
     },
-    ...latencies("acceptance to settlement", healthy, dead, ({ accepted, settled }) => Math.max(0, settled - accepted)),
+    ...compareLatencies("acceptance to settlement", healthy, dead, ({ accepted, settled }) =>
+      Math.max(0, settled - accepted),
+    ),
     // The latency for a client includes its attempts at the killed member.
-    ...latencies("due to settlement", healthy, dead, ({ intended, settled }) => settled - intended),
+    ...compareLatencies("due to settlement", healthy, dead, ({ intended, settled }) => settled - intended),
   ];
 }
 
-function latencies(
+function compareLatencies(
   what: string,
   before: readonly Sample[],
   after: readonly Sample[],

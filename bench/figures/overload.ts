@@ -1,24 +1,24 @@
 /**
- * (j) Offers twice of what the swarm can take, with and without another program on a core: what still settles, and
- * whether votes get through.
+ * (j) Offers twice the swarm's capacity, with and without a competing process on one core. Measures settled throughput
+ * and vote delay.
  */
 import { spawn } from "node:child_process";
 import type { BenchFleet } from "../fleet.ts";
 import type { LoadGenerator, LoadRun } from "../load/generator.ts";
 import type { LoadResult } from "../load/protocol.ts";
-import { loopDelayP99, scrape, sumOf } from "../scrape.ts";
-import { type Figure, fullMessage, type Measurement, onFreshChain, type RunContext } from "./figure.ts";
-import { leastWarmupMs, messagesFor, sound, withoutSamples } from "./saturation.ts";
+import { loopDelayP99, scrapeMetrics, sumOf } from "../scrape.ts";
+import { type Figure, fullMessagePayments, type Measurement, onFreshChain, type RunContext } from "./figure.ts";
+import { assertAllSettled, messagesFor, minWarmupMs, withoutSamples } from "./saturation.ts";
 
 /** Messages of one payment a second that leave the swarm idle between its blocks. */
 const lightRate = 100;
-const overloaded = 2;
+const overloadFactor = 2;
 
 interface Offer {
   /** Payments in each message. */
   readonly payments: number;
   readonly paymentsPerSecond: number;
-  /** Messages under way in a closed loop, whose rate is only expected; absent for an open loop. */
+  /** Messages in flight in a closed loop, where the rate is only an estimate; absent for an open loop. */
   readonly window?: number;
   readonly busy: boolean;
 }
@@ -33,27 +33,27 @@ interface Outcome {
 
 export const overload: Figure = {
   letter: "j",
-  title: "twice of what it can take, and a core less",
+  title: "twice the capacity, and one core fewer",
   async run(context) {
-    const light = await offer(context, { payments: 1, paymentsPerSecond: lightRate, busy: false });
+    const light = await offerLoad(context, { payments: 1, paymentsPerSecond: lightRate, busy: false });
     const measurements: Measurement[] = [
       { name: "blocks at 100 messages/s of 1 payment", value: light.blocksPerSecond, unit: "blocks/s" },
     ];
     const details: unknown[] = [withoutSamples(light.result)];
-    for (const payments of [1, fullMessage])
+    for (const payments of [1, fullMessagePayments])
       for (const busy of [false, true]) {
-        const best = await offer(context, { ...(await context.saturation(payments)), payments, busy });
-        const paymentsPerSecond = overloaded * best.result.paymentsPerSecond;
-        const over = await offer(context, { paymentsPerSecond, payments, busy });
-        measurements.push(...rows(`messages of ${payments}${busy ? ", a core busy" : ""}`, best, over, light));
+        const best = await offerLoad(context, { ...(await context.saturation(payments)), payments, busy });
+        const paymentsPerSecond = overloadFactor * best.result.paymentsPerSecond;
+        const over = await offerLoad(context, { paymentsPerSecond, payments, busy });
+        measurements.push(...overloadRows(`messages of ${payments}${busy ? ", a core busy" : ""}`, best, over, light));
         details.push({ payments, busy, best: withoutSamples(best.result), over: withoutSamples(over.result) });
       }
     return { measurements, details };
   },
 };
 
-/** Runs `work` while another process computes without a pause, if `busy`. */
-async function beside<Result>(busy: boolean, work: () => Promise<Result>): Promise<Result> {
+/** Runs `work`, next to a busy-looping process if `busy`. */
+async function withCpuContention<Result>(busy: boolean, work: () => Promise<Result>): Promise<Result> {
   const other = busy ? spawn(process.execPath, ["-e", "for (;;);"], { stdio: "ignore" }) : undefined;
   try {
     return await work();
@@ -63,8 +63,8 @@ async function beside<Result>(busy: boolean, work: () => Promise<Result>): Promi
 }
 
 /** Each load has a new chain: on a shared one, later loads would meet merges of executed keys that earlier ones did not. */
-async function offer(context: RunContext, { payments, paymentsPerSecond, window, busy }: Offer): Promise<Outcome> {
-  const times = { warmupMs: Math.max(context.warmupMs, leastWarmupMs), measureMs: context.measureMs };
+async function offerLoad(context: RunContext, { payments, paymentsPerSecond, window, busy }: Offer): Promise<Outcome> {
+  const times = { warmupMs: Math.max(context.warmupMs, minWarmupMs), measureMs: context.measureMs };
   const run: LoadRun = window
     ? { kind: "closed", window, ...times }
     : { kind: "open", perSecond: paymentsPerSecond / payments, ...times };
@@ -72,14 +72,14 @@ async function offer(context: RunContext, { payments, paymentsPerSecond, window,
   return onFreshChain(context, {}, async (chain, load) => {
     await load.prepare(messages, payments);
     // This figure only measures systems of this working tree.
-    return beside(busy, () => observe(chain as BenchFleet, load, run));
+    return withCpuContention(busy, () => observeLoad(chain as BenchFleet, load, run));
   });
 }
 
-async function observe(fleet: BenchFleet, load: LoadGenerator, run: LoadRun): Promise<Outcome> {
+async function observeLoad(fleet: BenchFleet, load: LoadGenerator, run: LoadRun): Promise<Outcome> {
   const urls = fleet.fleet.view.endpoints.seats.map(({ metrics }) => metrics);
   // Each scrape begins a new interval of the event loop's statistics.
-  const all = () => Promise.all(urls.map(scrape));
+  const all = () => Promise.all(urls.map(scrapeMetrics));
   let before: Promise<readonly string[]> | undefined;
   let after: Promise<readonly string[]> | undefined;
   const result = await load.run(run, {
@@ -90,7 +90,7 @@ async function observe(fleet: BenchFleet, load: LoadGenerator, run: LoadRun): Pr
       after = all();
     },
   });
-  sound(result);
+  assertAllSettled(result);
   const [from, to] = [await before, await after];
   if (!from || !to) throw new Error("nothing was measured");
   const blocks = (scraped: readonly string[]) => sumOf(scraped[0] ?? "", "consensus_blocks_total");
@@ -101,18 +101,23 @@ async function observe(fleet: BenchFleet, load: LoadGenerator, run: LoadRun): Pr
   };
 }
 
-function rows(what: string, best: Outcome, over: Outcome, light: Outcome): readonly Measurement[] {
-  const least = (value: number) => ({ goal: { bound: "at-least", value } as const });
-  const [most, still] = [best.result.paymentsPerSecond, over.result.paymentsPerSecond];
+function overloadRows(what: string, best: Outcome, over: Outcome, light: Outcome): readonly Measurement[] {
+  const atLeast = (value: number) => ({ goal: { bound: "at-least", value } as const });
+  const [peakRate, overloadRate] = [best.result.paymentsPerSecond, over.result.paymentsPerSecond];
   return [
-    { name: `settled at saturation, ${what}`, value: most, unit: "payments/s" },
-    { name: `settled when twice that is offered, ${what}`, value: (100 * still) / most, unit: "%", ...least(80) },
+    { name: `settled at saturation, ${what}`, value: peakRate, unit: "payments/s" },
+    {
+      name: `settled when twice that is offered, ${what}`,
+      value: (100 * overloadRate) / peakRate,
+      unit: "%",
+      ...atLeast(80),
+    },
     { name: `told to wait, ${what}`, value: (1000 * over.result.retries) / over.result.elapsedMs, unit: "answers/s" },
     {
       name: `blocks at saturation against those of the light load, ${what}`,
       value: (100 * best.blocksPerSecond) / light.blocksPerSecond,
       unit: "%",
-      ...least(50),
+      ...atLeast(50),
     },
     { name: `a vote waits for the event loop, p99, ${what}`, value: best.loopDelayP99, unit: "ms" },
     { name: `the same when twice that is offered, ${what}`, value: over.loopDelayP99, unit: "ms" },

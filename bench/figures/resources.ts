@@ -3,13 +3,20 @@
  * same with messages of one payment.
  */
 import { setInterval as every } from "node:timers/promises";
-import { diskBytes } from "../disk.ts";
+import { diskBytes } from "../disk-usage.ts";
 import type { BenchFleet } from "../fleet.ts";
-import { anonymousBytes, cpuSeconds, waitedSeconds, writtenBytes } from "../processes.ts";
-import { scrape, stageSeconds, sumOf } from "../scrape.ts";
+import { anonymousBytes, cpuSeconds, runQueueWaitSeconds, writtenBytes } from "../process-stats.ts";
+import { scrapeMetrics, stageSeconds, sumOf } from "../scrape.ts";
 import { slope } from "../statistics.ts";
-import { type Figure, type FigureRun, fullMessage, type Measurement, type RunContext, underLoad } from "./figure.ts";
-import { sound, withoutSamples } from "./saturation.ts";
+import {
+  type Figure,
+  type FigureRun,
+  fullMessagePayments,
+  type Measurement,
+  type RunContext,
+  underLoad,
+} from "./figure.ts";
+import { assertAllSettled, withoutSamples } from "./saturation.ts";
 
 const sampleMs = 5_000;
 const megabyte = 1_000_000;
@@ -35,10 +42,10 @@ interface Usage {
   readonly stages: ReadonlyMap<string, number>;
 }
 
-export const resources = resourcesOf("e", fullMessage);
-export const resourcesOfSingles = resourcesOf("k", 1);
+export const resources = createResourceFigure("e", fullMessagePayments);
+export const singlePaymentResources = createResourceFigure("k", 1);
 
-function resourcesOf(letter: Figure["letter"], payments: number): Figure {
+function createResourceFigure(letter: Figure["letter"], payments: number): Figure {
   const title = `memory, CPU by stage and disk at half of saturation, messages of ${payments}`;
   return { letter, title, run: (context) => measureResources(context, payments) };
 }
@@ -59,18 +66,18 @@ async function measureResources(context: RunContext, perMessage: number): Promis
       { kind: "open", perSecond: rate, ...times },
       {
         measuring: () => {
-          before = usage(fleet);
+          before = readUsage(fleet);
           void takeSamples(fleet, samples, over.signal);
         },
         measured: () => {
           over.abort();
-          after = usage(fleet);
+          after = readUsage(fleet);
         },
       },
     );
     // After a failure the sampling has to be ended explicitly: its timer would keep the benchmark running.
     const result = await offered.finally(() => over.abort());
-    sound(result);
+    assertAllSettled(result);
     const [from, to] = [await before, await after];
     if (!from || !to) throw new Error("nothing was measured");
     const payments = result.paymentsPerSecond * (result.elapsedMs / 1000);
@@ -83,7 +90,7 @@ async function measureResources(context: RunContext, perMessage: number): Promis
 
 const pidsOf = (fleet: BenchFleet) => fleet.pids().filter((pid) => pid !== undefined);
 
-async function usage(fleet: BenchFleet): Promise<readonly Usage[]> {
+async function readUsage(fleet: BenchFleet): Promise<readonly Usage[]> {
   const pids = pidsOf(fleet);
   return Promise.all(
     fleet.fleet.view.endpoints.seats.map(async ({ metrics }, at) => {
@@ -92,7 +99,7 @@ async function usage(fleet: BenchFleet): Promise<readonly Usage[]> {
       const volume = fleet.volumes[at] ?? "";
       return {
         cpu: cpuSeconds(pid),
-        waited: waitedSeconds(pid),
+        waited: runQueueWaitSeconds(pid),
         written: writtenBytes(pid),
         kept: diskBytes(volume),
         stages: await stageSeconds(metrics),
@@ -104,25 +111,25 @@ async function usage(fleet: BenchFleet): Promise<readonly Usage[]> {
 /** Takes samples until aborted. */
 async function takeSamples(fleet: BenchFleet, into: Sample[], signal: AbortSignal): Promise<void> {
   const url = fleet.fleet.view.endpoints.seats[0]?.metrics ?? "";
-  const take = async () => {
+  const recordSample = async () => {
     const sample = { atMs: performance.now(), bytes: Math.max(...pidsOf(fleet).map(anonymousBytes)) };
-    into.push({ ...sample, settled: sumOf(await scrape(url), "ledger_payments_total", 'result="settled"') });
+    into.push({ ...sample, settled: sumOf(await scrapeMetrics(url), "ledger_payments_total", 'result="settled"') });
   };
-  await take();
+  await recordSample();
   try {
-    for await (const _ of every(sampleMs, undefined, { signal })) await take();
+    for await (const _ of every(sampleMs, undefined, { signal })) await recordSample();
   } catch {
     // The interval is over.
   }
 }
 
 function sampleRows(samples: readonly Sample[]): readonly Measurement[] {
-  const most = Math.max(...samples.map(({ bytes }) => bytes));
+  const maxBytes = Math.max(...samples.map(({ bytes }) => bytes));
   const growth = slope(samples.map(({ atMs, bytes }) => [atMs / 60_000, bytes] as const));
   return [
     {
       name: "anonymous memory, the largest validator's most",
-      value: most / megabyte,
+      value: maxBytes / megabyte,
       unit: "MB",
       goal: { bound: "at-most", value: 300 },
     },

@@ -3,7 +3,7 @@ import type { LoadGenerator } from "../load/generator.ts";
 import type { LoadResult } from "../load/protocol.ts";
 import {
   type Figure,
-  fullMessage,
+  fullMessagePayments,
   type Measurement,
   onFreshChain,
   type RunContext,
@@ -11,7 +11,7 @@ import {
 } from "./figure.ts";
 
 /** A larger window has to beat the best one by this factor, because it only increases the waiting time otherwise. */
-const worthwhile = 1.05;
+const minImprovement = 1.05;
 /**
  * The windows to try, and the expected payments per second for which messages are prepared, by payments per message.
  */
@@ -19,14 +19,14 @@ const screens = {
   full: { windows: [32, 64, 128, 256], expected: 200_000 },
   single: { windows: [1_024, 4_096, 16_384, 65_536], expected: 20_000 },
 } as const;
-/** Least warm-up, ms: the compiler needs that long with messages of one payment. */
-export const leastWarmupMs = 20_000;
+/** Minimum warm-up: the JIT needs that long with single-payment messages. */
+export const minWarmupMs = 20_000;
 const screenWarmupMs = 2_000;
 const screenMs = 3_000;
 /** A window that would take longer to settle is not tried, s: its last messages would count as lost. */
-const longestWindow = 15;
-/** Factor of additional prepared messages, so that a faster run has to make few while it is measured. */
-const spare = 1.6;
+const maxWindowSeconds = 15;
+/** Headroom of prepared messages, so that a faster run has to build few during measurement. */
+const headroomFactor = 1.6;
 
 /** Tries the windows in turn on one chain, and returns the smallest that no larger one clearly beats. */
 export async function screenSaturation(
@@ -38,16 +38,16 @@ export async function screenSaturation(
     let best: Saturation = { window: 0, paymentsPerSecond: 0 };
     let expected: number = screen.expected;
     for (const window of screen.windows) {
-      if (best.window > 0 && window * payments > longestWindow * best.paymentsPerSecond) break;
+      if (best.window > 0 && window * payments > maxWindowSeconds * best.paymentsPerSecond) break;
       await load.prepare(messagesFor(expected, screenWarmupMs + screenMs, payments) + window, payments);
       const result = await load.run({ kind: "closed", window, warmupMs: screenWarmupMs, measureMs: screenMs });
-      sound(result);
+      assertAllSettled(result);
       const settled = Math.round(result.paymentsPerSecond);
       context.progress(
         `screening ${context.system.name}: ${window} messages of ${payments} under way: ${settled} payments/s`,
       );
       expected = Math.max(expected, result.paymentsPerSecond);
-      if (result.paymentsPerSecond > best.paymentsPerSecond * worthwhile)
+      if (result.paymentsPerSecond > best.paymentsPerSecond * minImprovement)
         best = { window, paymentsPerSecond: result.paymentsPerSecond };
       else if (window > best.window * 2) break;
     }
@@ -59,19 +59,19 @@ export const saturation: Figure = {
   letter: "a",
   title: "saturation, closed loop",
   async run(context) {
-    const sizes = [fullMessage, 1];
+    const sizes = [fullMessagePayments, 1];
     for (const payments of sizes) await context.saturation(payments);
     return onFreshChain(context, {}, async (chain, load) => {
       const results: { readonly payments: number; readonly window: number; readonly result: LoadResult }[] = [];
       for (const payments of sizes) {
         const screened = await context.saturation(payments);
         const result = await saturate(load, context, payments, screened);
-        for (const row of result.rows ?? []) await chain.verifyRow?.(row);
+        for (const entry of result.rows ?? []) await chain.verifyRow?.(entry);
         context.saturated(payments, { ...screened, paymentsPerSecond: result.paymentsPerSecond });
         results.push({ payments, window: screened.window, result });
       }
       return {
-        measurements: results.flatMap(({ payments, result }) => rows(payments, result)),
+        measurements: results.flatMap(({ payments, result }) => saturationRows(payments, result)),
         details: results.map(({ window, result }) => ({ window, ...withoutSamples(result) })),
       };
     });
@@ -84,16 +84,16 @@ async function saturate(
   payments: number,
   { window, paymentsPerSecond }: Saturation,
 ): Promise<LoadResult> {
-  const warm = Math.max(warmupMs, leastWarmupMs);
+  const warm = Math.max(warmupMs, minWarmupMs);
   await load.prepare(messagesFor(paymentsPerSecond, warm + measureMs, payments) + window, payments);
   const result = await load.run({ kind: "closed", window, warmupMs: warm, measureMs });
-  sound(result);
+  assertAllSettled(result);
   return result;
 }
 
-function rows(payments: number, result: LoadResult): Measurement[] {
+function saturationRows(payments: number, result: LoadResult): Measurement[] {
   const what = payments === 1 ? "messages of 1 payment" : `messages of ${payments} payments`;
-  const goal = payments === fullMessage ? { goal: { bound: "at-least", value: 200_000 } as const } : {};
+  const goal = payments === fullMessagePayments ? { goal: { bound: "at-least", value: 200_000 } as const } : {};
   return [
     { name: `settled at saturation, ${what}`, value: result.paymentsPerSecond, unit: "payments/s", ...goal },
     { name: `due to settlement p50 at saturation, ${what}`, value: result.total.p50, unit: "ms" },
@@ -104,11 +104,11 @@ function rows(payments: number, result: LoadResult): Measurement[] {
 
 /** Number of messages to prepare for a rate and a duration. */
 export function messagesFor(paymentsPerSecond: number, ms: number, payments: number): number {
-  return Math.ceil((spare * paymentsPerSecond * ms) / 1000 / payments);
+  return Math.ceil((headroomFactor * paymentsPerSecond * ms) / 1000 / payments);
 }
 
 /** Throws for a run in which payments were lost, refused or left unsettled: it measured something else. */
-export function sound(result: LoadResult): void {
+export function assertAllSettled(result: LoadResult): void {
   if (result.unsettled > 0) throw new Error(`${result.unsettled} messages did not settle`);
   if (result.rejectedPayments > 0) throw new Error(`${result.rejectedPayments} payments were rejected`);
 }

@@ -6,9 +6,9 @@ import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { BANKS } from "../../gateway/testing/swarm.ts";
+import { BANKS } from "../../gateway/testing/fake-swarm.ts";
 import { benchmarkFile } from "../../gateway/xml.bench.ts";
-import { cpuSeconds } from "../processes.ts";
+import { cpuSeconds } from "../process-stats.ts";
 
 export interface Load {
   readonly files: number;
@@ -24,10 +24,10 @@ const clients = `http://127.0.0.1:${ports.clients}`;
 /**
  * Returns CPU microseconds per payment, after a warm-up with half as many payments. `directory` has to be on a disk.
  */
-export async function measure(tree: string, load: Load, directory: string): Promise<number> {
+export async function measureGatewayCpu(tree: string, load: Load, directory: string): Promise<number> {
   mkdirSync(directory, { recursive: true });
   const folder = mkdtempSync(join(directory, "gateway-"));
-  const swarm = fork(join(import.meta.dirname, "swarm.ts"));
+  const swarm = fork(join(import.meta.dirname, "fake-swarm.ts"));
   const [validators] = await once(swarm, "message");
   const institutions = BANKS.map((bic, at) => ({ bic, keyFile: join(folder, bic), seed: String(at).repeat(64) }));
   for (const { keyFile, seed } of institutions) writeFileSync(keyFile, seed);
@@ -45,9 +45,9 @@ export async function measure(tree: string, load: Load, directory: string): Prom
   try {
     while (!(await isReady())) await delay(50);
     const cursors = new Map<string, string>();
-    await take({ ...load, files: Math.ceil(load.files / 2) }, "WARM", cursors);
+    await submitAndAwaitDelivery({ ...load, files: Math.ceil(load.files / 2) }, "WARM", cursors);
     const before = cpuSeconds(gateway.pid!);
-    await take(load, "RUN", cursors);
+    await submitAndAwaitDelivery(load, "RUN", cursors);
     return ((cpuSeconds(gateway.pid!) - before) * 1e6) / (load.files * load.paymentsPerFile);
   } finally {
     const ended = once(gateway, "exit");
@@ -64,15 +64,15 @@ async function isReady(): Promise<boolean> {
 }
 
 /** Sends files and reads the creditors' feeds, each from its cursor, until every payment has arrived. */
-async function take(load: Load, name: string, cursors: Map<string, string>): Promise<void> {
+async function submitAndAwaitDelivery(load: Load, name: string, cursors: Map<string, string>): Promise<void> {
   const { files, paymentsPerFile, parallel } = load;
   const bodies = Array.from({ length: files }, (_, i) => benchmarkFile(paymentsPerFile, `${name}-${i}`)).values();
   const send = async () => {
     for (const body of bodies) {
       const headers = { "x-institution": sender, "content-type": "application/xml" };
       const answer = await fetch(`${clients}/iso20022`, { method: "POST", headers, body });
-      const said = await answer.text();
-      if (answer.status !== 202) throw new Error(`a file was not accepted: ${answer.status} ${said}`);
+      const responseText = await answer.text();
+      if (answer.status !== 202) throw new Error(`a file was not accepted: ${answer.status} ${responseText}`);
     }
   };
   await Promise.all(Array.from({ length: parallel }, send));

@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { BANKS, benchmarkFile } from "../../gateway/xml.bench.ts";
 
 /** Times of a document, ms since the process began. */
-export interface Flight {
+export interface DocumentTimings {
   readonly posted: number;
   /** Number of 429 answers before it was accepted. */
   readonly busy: number;
@@ -19,7 +19,7 @@ export interface Flight {
 
 export interface Banks {
   /** Resolves once both banks know that the payment has settled. */
-  send(): Promise<Flight>;
+  send(): Promise<DocumentTimings>;
   close(): void;
 }
 
@@ -53,18 +53,18 @@ export async function connectBanks(gateway: string): Promise<Banks> {
       const from = sent++ % BANKS.length;
       const body = benchmarkFile(1, `SINGLE-${sent}`, from);
       const uetr = uuid.exec(Buffer.from(body).toString("latin1"))?.[0] ?? "";
-      const told = Promise.all([entry("reports", uetr), entry("feed", uetr)]);
+      const notifications = Promise.all([entry("reports", uetr), entry("feed", uetr)]);
       const posted = performance.now();
       let busy = 0;
       for (;;) {
-        const { status, retryAfterMs } = await post(agent, gateway, BANKS[from]!, body);
+        const { status, retryAfterMs } = await postDocument(agent, gateway, BANKS[from]!, body);
         if (status === 202) break;
         if (status !== 429) throw new Error(`a document was answered ${status}`);
         busy += 1;
         await delay(retryAfterMs);
       }
       const accepted = performance.now();
-      const [reported, delivered] = await told;
+      const [reported, delivered] = await notifications;
       return { posted, accepted, busy, reported, delivered };
     },
     close() {
@@ -78,21 +78,21 @@ const uuid = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/;
 /** An entry's first bytes contain the payment's reference, before the XML. */
 const headBytes = 600;
 
-function readEntries(source: NodeJS.ReadableStream, take: (uetr: string) => void): void {
+function readEntries(source: NodeJS.ReadableStream, onEntry: (uetr: string) => void): void {
   let rest: Buffer = Buffer.alloc(0);
   source.on("data", (chunk: Buffer) => {
     const bytes = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
     let at = 0;
     for (let end = bytes.indexOf(10); end >= 0; end = bytes.indexOf(10, at)) {
       const uetr = uuid.exec(bytes.toString("latin1", at, Math.min(end, at + headBytes)))?.[0];
-      if (uetr !== undefined) take(uetr);
+      if (uetr !== undefined) onEntry(uetr);
       at = end + 1;
     }
     rest = bytes.subarray(at);
   });
 }
 
-function post(
+function postDocument(
   agent: Agent,
   gateway: string,
   bic: string,

@@ -1,12 +1,13 @@
 /** Sends messages and follows each to its settlement. */
-import { type PreparedMessage, sheetMaker } from "./messages.ts";
+
+import { createBundleQueue } from "./bundle-queue.ts";
+import { createBundleMaker, type PreparedMessage } from "./messages.ts";
 import type { SwarmTarget } from "./protocol.ts";
-import { createSheetQueue } from "./sheet-queue.ts";
 import { createSubmitter } from "./submitter.ts";
 import { startWatch } from "./watch.ts";
 
 /** A message that was sent, with times in ms of `performance.now()`; -1 for events that have not happened yet. */
-export interface Flight {
+export interface TrackedMessage {
   /** Number of its message (`PreparedMessage`). The body is not kept, because a long run has many. */
   readonly number: number;
   readonly payments: number;
@@ -20,13 +21,17 @@ export interface Flight {
 
 export interface Engine {
   /** Submits the message now and calls `done` when it has settled. */
-  readonly send: (message: PreparedMessage, intended: number, done?: (flight: Flight) => void) => Flight;
+  readonly send: (
+    message: PreparedMessage,
+    intended: number,
+    done?: (flight: TrackedMessage) => void,
+  ) => TrackedMessage;
   /** Number of messages that were sent and have not settled. */
-  readonly underway: () => number;
+  readonly inFlight: () => number;
   readonly retries: () => number;
   readonly rejected: () => number;
   /** Call this after the last message has settled: it replaces estimated times by exact ones. */
-  readonly resolve: (flights: readonly Flight[]) => Promise<void>;
+  readonly resolve: (flights: readonly TrackedMessage[]) => Promise<void>;
   readonly close: () => void;
 }
 
@@ -35,43 +40,43 @@ export interface EngineOptions {
   readonly watch: number;
   readonly finality: boolean;
   /** Called when a message is refused, which is an error of the benchmark. */
-  readonly refused: (reason: string) => void;
+  readonly onRefused: (reason: string) => void;
 }
 
 /** Creates the record of a message that is sent now. */
-export function takeOff({ number, payments }: PreparedMessage, intended: number): Flight {
+export function trackMessage({ number, payments }: PreparedMessage, intended: number): TrackedMessage {
   return { number, payments, intended, accepted: -1, final: -1, settled: -1, height: 0 };
 }
 
-function noteAccepted(flights: readonly Flight[]): void {
+function markAccepted(flights: readonly TrackedMessage[]): void {
   const now = performance.now();
   for (const flight of flights) flight.accepted = now;
 }
 
-interface Underway {
-  readonly flight: Flight;
-  readonly done: ((flight: Flight) => void) | undefined;
+interface InFlightEntry {
+  readonly flight: TrackedMessage;
+  readonly done: ((flight: TrackedMessage) => void) | undefined;
   /** Validators that have reported it, one bit each: a stream that starts again may report it twice. */
   reports: number;
 }
 
-const bitsOf = (set: number): number => (set === 0 ? 0 : (set & 1) + bitsOf(set >>> 1));
+const popCount = (set: number): number => (set === 0 ? 0 : (set & 1) + popCount(set >>> 1));
 
-export function createEngine({ target, watch, finality, refused }: EngineOptions): Engine {
+export function createEngine({ target, watch, finality, onRefused }: EngineOptions): Engine {
   const submitters = target.urls.map(createSubmitter);
-  const flights = new Map<number, Underway>();
+  const flights = new Map<number, InFlightEntry>();
   const finalTimes = new Map<number, number>();
   let finalHeight = 0;
-  let turn = 0;
+  let nextValidator = 0;
   let retries = 0;
   let rejected = 0;
 
   const watcher = startWatch(target.urls.slice(0, watch), target.settledBy, finality, {
-    reported(who, number, height, refusedPayments) {
+    reported(validator, number, height, refusedPayments) {
       const entry = flights.get(number);
       if (entry === undefined) return;
-      entry.reports |= 1 << who;
-      if (bitsOf(entry.reports) < target.settledBy) return;
+      entry.reports |= 1 << validator;
+      if (popCount(entry.reports) < target.settledBy) return;
       flights.delete(number);
       const { flight, done } = entry;
       flight.settled = performance.now();
@@ -87,36 +92,38 @@ export function createEngine({ target, watch, finality, refused }: EngineOptions
     },
   });
 
-  const attempt = (body: Uint8Array, to: number, sent: readonly Flight[], accepted = () => {}): void => {
+  const attempt = (body: Uint8Array, to: number, sent: readonly TrackedMessage[], accepted = () => {}): void => {
     submitters[to % submitters.length]?.submit(body, (answer) => {
       switch (answer.kind) {
         case "accepted":
-          noteAccepted(sent);
+          markAccepted(sent);
           return accepted();
         case "refused":
-          return refused(answer.reason);
+          return onRefused(answer.reason);
         case "later":
           retries += 1;
           setTimeout(() => attempt(body, to + 1, sent, accepted), answer.afterMs);
       }
     });
   };
-  const seal = sheetMaker(target);
+  const seal = createBundleMaker(target);
   /** One queue of single payments per validator, as in a gateway. */
   const queues = submitters.map((_, to) =>
-    createSheetQueue<Flight>((rows, sent) => new Promise((resolve) => attempt(seal(rows), to, sent, resolve))),
+    createBundleQueue<TrackedMessage>(
+      (entries, sent) => new Promise((resolve) => attempt(seal(entries), to, sent, resolve)),
+    ),
   );
 
   return {
     send(message, intended, done) {
-      const flight = takeOff(message, intended);
+      const flight = trackMessage(message, intended);
       flights.set(message.number, { flight, done, reports: 0 });
-      const to = turn++;
-      if (message.inSheet) queues[to % queues.length]?.(message.body, flight);
+      const to = nextValidator++;
+      if (message.inBundle) queues[to % queues.length]?.(message.body, flight);
       else attempt(message.body, to, [flight]);
       return flight;
     },
-    underway: () => flights.size,
+    inFlight: () => flights.size,
     retries: () => retries,
     rejected: () => rejected,
     async resolve(all) {

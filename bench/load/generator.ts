@@ -40,18 +40,22 @@ export async function startGenerator(target: LoadTarget, options: GeneratorOptio
     ...(options.signal && { signal: options.signal }),
   });
   let listener: (event: LoadEvent) => void = () => {};
-  let broke: (error: Error) => void = () => {};
+  let onFailure: (error: Error) => void = () => {};
   const exited = new Promise<void>((resolve) => child.once("exit", () => resolve()));
   child.on("message", (event: LoadEvent) => {
-    if (event.kind === "failed") broke(new Error(`load generator: ${event.reason}`));
+    if (event.kind === "failed") onFailure(new Error(`load generator: ${event.reason}`));
     else listener(event);
   });
-  child.once("error", (error) => broke(error));
-  child.once("exit", (code, signal) => broke(new Error(`the load generator ended (${signal ?? code})`)));
+  child.once("error", (error) => onFailure(error));
+  child.once("exit", (code, signal) => onFailure(new Error(`the load generator ended (${signal ?? code})`)));
 
-  const say = <Event extends LoadEvent["kind"]>(command: LoadCommand, until: Event, hooks: IntervalHooks = {}) =>
+  const sendCommand = <Event extends LoadEvent["kind"]>(
+    command: LoadCommand,
+    until: Event,
+    hooks: IntervalHooks = {},
+  ) =>
     new Promise<Extract<LoadEvent, { kind: Event }>>((resolve, reject) => {
-      broke = reject;
+      onFailure = reject;
       listener = (event) => {
         if (event.kind === "measuring") hooks.measuring?.();
         if (event.kind === "measured") hooks.measured?.();
@@ -61,14 +65,14 @@ export async function startGenerator(target: LoadTarget, options: GeneratorOptio
     });
 
   const { watch = target.system === "cometbft" ? 0 : target.settledBy, finality = false } = options;
-  await say({ kind: "connect", target, watch, finality }, "ready");
+  await sendCommand({ kind: "connect", target, watch, finality }, "ready");
   return {
     async prepare(messages, payments) {
-      await say({ kind: "prepare", messages, payments }, "ready");
+      await sendCommand({ kind: "prepare", messages, payments }, "ready");
     },
-    run: async (command, hooks) => (await say(command, "result", hooks)).result,
+    run: async (command, hooks) => (await sendCommand(command, "result", hooks)).result,
     async close() {
-      broke = () => {};
+      onFailure = () => {};
       if (child.connected) child.disconnect();
       await exited;
     },

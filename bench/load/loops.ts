@@ -14,8 +14,8 @@ export type Send = (message: PreparedMessage, intended: number, done?: () => voi
 /** Returns the next message to send. */
 export type Supply = () => PreparedMessage;
 
-/** Keeps `window` messages under way: when one settles, the next is sent at once. */
-export async function closedLoop(
+/** Keeps `window` messages in flight: when one settles, the next is sent at once. */
+export async function runClosedLoop(
   send: Send,
   supply: Supply,
   window: number,
@@ -34,8 +34,8 @@ export async function closedLoop(
   stopped = true;
 }
 
-/** Longest time for which late messages are sent without a turn of the event loop, ms. */
-const mostAtOnceMs = 2;
+/** Maximum time spent sending overdue messages without yielding to the event loop. */
+const maxBurstMs = 2;
 
 /** Time at which message `index` of an open loop is due, ms after the first, whatever happened to earlier ones. */
 export function dueAt(index: number, perSecond: number): number {
@@ -45,7 +45,7 @@ export function dueAt(index: number, perSecond: number): number {
 /**
  * Sends messages at fixed times. After a late timer it sends all due messages at once; each counts from its due time.
  */
-export async function openLoop(
+export async function runOpenLoop(
   send: Send,
   supply: Supply,
   perSecond: number,
@@ -55,28 +55,28 @@ export async function openLoop(
   const begin = performance.now();
   const until = times.warmupMs + times.measureMs;
   let measuring = false;
-  let left = begin;
+  let lastYieldAt = begin;
   for (let at = 0; ; at++) {
     const due = dueAt(at, perSecond);
     if (due >= times.warmupMs && !measuring) {
       measuring = true;
-      await reach(begin + times.warmupMs);
+      await sleepUntil(begin + times.warmupMs);
       interval.start();
     }
     if (due >= until) break;
     const now = performance.now();
     // A sender that is late still has to read answers and settlements.
-    if (now < begin + due || now - left > mostAtOnceMs) {
+    if (now < begin + due || now - lastYieldAt > maxBurstMs) {
       await (now < begin + due ? delay(begin + due - now) : turn());
-      left = performance.now();
+      lastYieldAt = performance.now();
     }
     send(supply(), begin + due);
   }
-  await reach(begin + until);
+  await sleepUntil(begin + until);
   interval.end();
 }
 
-async function reach(time: number): Promise<void> {
+async function sleepUntil(time: number): Promise<void> {
   const wait = time - performance.now();
   if (wait > 0) await delay(wait);
 }
@@ -85,7 +85,7 @@ async function reach(time: number): Promise<void> {
  * Sends one message at a time, with a pause in which the swarm becomes idle. The pause varies, so that it does not
  * synchronize with timers.
  */
-export async function alone(
+export async function runSerialLoop(
   send: Send,
   supply: Supply,
   times: { readonly warmup: number; readonly count: number },

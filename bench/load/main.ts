@@ -2,8 +2,8 @@
 import { setTimeout as delay, setImmediate as turn } from "node:timers/promises";
 import { createCometEngine, createCometMessageMaker } from "../peers/cometbft/load.ts";
 import { percentiles } from "../statistics.ts";
-import { createEngine, type Engine, type Flight } from "./engine.ts";
-import { alone, closedLoop, type Interval, openLoop, type Send, type Supply } from "./loops.ts";
+import { createEngine, type Engine, type TrackedMessage } from "./engine.ts";
+import { type Interval, runClosedLoop, runOpenLoop, runSerialLoop, type Send, type Supply } from "./loops.ts";
 import { createMessageMaker, type PreparedMessage } from "./messages.ts";
 import type { LoadCommand, LoadEvent, LoadResult } from "./protocol.ts";
 import { createSample } from "./sample.ts";
@@ -12,47 +12,50 @@ import { createSample } from "./sample.ts";
 const drainMs = 120_000;
 
 /** A parent that has closed the channel is about to end this process. */
-const tell = (event: LoadEvent): void => {
+const emitEvent = (event: LoadEvent): void => {
   process.send?.(event, undefined, undefined, () => {});
 };
-const fail = (reason: string): void => tell({ kind: "failed", reason });
+const fail = (reason: string): void => emitEvent({ kind: "failed", reason });
 
 let engine: Engine | undefined;
 let make: ((payments: number) => PreparedMessage) | undefined;
 /** Limit of prepared bytes; further messages are made when they are due. */
-const mostPrepared = 2 ** 31;
+const maxPreparedBytes = 2 ** 31;
 const prepared: PreparedMessage[] = [];
-/** Most messages whose times are kept. Collecting the garbage of millions would take the validators' cores. */
-const mostSamples = 2 ** 19;
-const mostRows = 12;
+/** Maximum messages whose timings are kept. Garbage-collecting millions would take CPU from the validators. */
+const maxSamples = 2 ** 19;
+const maxSampledEntries = 12;
 let payments = 0;
-const supply: Supply = () => prepared.pop() ?? connected(make)(payments);
+const supply: Supply = () => prepared.pop() ?? requireConnected(make)(payments);
 
-async function perform(command: LoadCommand): Promise<void> {
+async function handleCommand(command: LoadCommand): Promise<void> {
   switch (command.kind) {
     case "connect":
       await connect(command);
-      return tell({ kind: "ready" });
+      return emitEvent({ kind: "ready" });
     case "prepare":
-      await prepare(command);
-      return tell({ kind: "ready" });
+      await prepareMessages(command);
+      return emitEvent({ kind: "ready" });
     case "closed":
-      return measure((send, interval) => closedLoop(send, supply, command.window, command, interval), "settled");
+      return measureLoad((send, interval) => runClosedLoop(send, supply, command.window, command, interval), "settled");
     case "open":
-      return measure((send, interval) => openLoop(send, supply, command.perSecond, command, interval), "intended");
+      return measureLoad(
+        (send, interval) => runOpenLoop(send, supply, command.perSecond, command, interval),
+        "intended",
+      );
     case "alone":
-      return measure((send, interval) => alone(send, supply, command, interval), "intended");
+      return measureLoad((send, interval) => runSerialLoop(send, supply, command, interval), "intended");
   }
 }
 
 /** Prepares messages, and drops those that an earlier load left. */
-async function prepare(command: Extract<LoadCommand, { kind: "prepare" }>): Promise<void> {
+async function prepareMessages(command: Extract<LoadCommand, { kind: "prepare" }>): Promise<void> {
   prepared.length = 0;
   payments = command.payments;
-  for (let bytes = 0; prepared.length < command.messages && bytes < mostPrepared; ) {
-    const message = connected(make)(payments);
-    // A row is made when it is due, which costs less than keeping it.
-    if (message.inSheet) return;
+  for (let bytes = 0; prepared.length < command.messages && bytes < maxPreparedBytes; ) {
+    const message = requireConnected(make)(payments);
+    // A bundle entry is built when it is due, which is cheaper than storing it.
+    if (message.inBundle) return;
     bytes += message.body.length;
     prepared.push(message);
     // Lets the event loop answer pings, which keep the connections open.
@@ -61,22 +64,22 @@ async function prepare(command: Extract<LoadCommand, { kind: "prepare" }>): Prom
 }
 
 async function connect({ target, watch, finality }: Extract<LoadCommand, { kind: "connect" }>): Promise<void> {
-  const refused = (reason: string) => fail(`a message was refused: ${reason}`);
+  const onRefused = (reason: string) => fail(`a message was refused: ${reason}`);
   if (target.system === "cometbft") {
     make = createCometMessageMaker();
-    engine = await createCometEngine(target, refused);
+    engine = await createCometEngine(target, onRefused);
   } else {
     make = createMessageMaker(target);
-    engine = createEngine({ target, watch, finality, refused });
+    engine = createEngine({ target, watch, finality, onRefused });
   }
 }
 
 /** `counts` selects the messages: those that settled in the interval (closed loop), or those that were due in it. */
-async function measure(
+async function measureLoad(
   offer: (send: Send, interval: Interval) => Promise<void>,
   counts: "settled" | "intended",
 ): Promise<void> {
-  const running = connected(engine);
+  const running = requireConnected(engine);
   const begin = performance.now();
   let [start, end] = [begin, begin];
   let cpu = process.cpuUsage();
@@ -87,25 +90,25 @@ async function measure(
       start = performance.now();
       cpu = process.cpuUsage();
       retries = running.retries();
-      tell({ kind: "measuring" });
+      emitEvent({ kind: "measuring" });
     },
     end: () => {
       end = performance.now();
       cpu = process.cpuUsage(cpu);
       retries = running.retries() - retries;
-      tell({ kind: "measured" });
+      emitEvent({ kind: "measured" });
     },
   };
-  const sample = createSample<Flight>(mostSamples);
-  const rows = createSample<Uint8Array>(mostRows);
+  const sample = createSample<TrackedMessage>(maxSamples);
+  const entries = createSample<Uint8Array>(maxSampledEntries);
   const send: Send = (message, intended, done) => {
     sample.add(running.send(message, intended, done));
-    if (message.inSheet) rows.add(message.body);
+    if (message.inBundle) entries.add(message.body);
   };
   await offer(send, interval);
   const { items: flights, weight } = sample;
   const until = performance.now() + drainMs;
-  while (running.underway() > 0 && performance.now() < until) await delay(10);
+  while (running.inFlight() > 0 && performance.now() < until) await delay(10);
   await running.resolve(flights);
 
   const within = (time: number): boolean => time >= start && time < end;
@@ -132,22 +135,22 @@ async function measure(
       final: relative(final),
       settled: relative(settled),
     })),
-    rows: rows.items,
+    rows: entries.items,
     retries,
-    unsettled: Math.max(running.underway(), flights.filter(({ settled }) => settled < 0).length),
+    unsettled: Math.max(running.inFlight(), flights.filter(({ settled }) => settled < 0).length),
     rejectedPayments: running.rejected() - rejectedBefore,
     generatorCpu: (cpu.user + cpu.system) / 1000 / (end - start),
   };
-  tell({ kind: "result", result });
+  emitEvent({ kind: "result", result });
 }
 
-function connected<Part>(part: Part | undefined): Part {
+function requireConnected<Part>(part: Part | undefined): Part {
   if (part === undefined) throw new Error("not connected");
   return part;
 }
 
 process.on("message", (command: LoadCommand) => {
-  perform(command).catch((error: unknown) =>
+  handleCommand(command).catch((error: unknown) =>
     fail(error instanceof Error ? (error.stack ?? error.message) : String(error)),
   );
 });

@@ -1,16 +1,16 @@
-/** Makes signed messages as request bodies, and the rows of sheets. */
+/** Builds signed messages as request bodies, and bundle entries. */
 import { randomFillSync, randomInt } from "node:crypto";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { buildBundle, entryOffset } from "../../protocol/codec/bundle.ts";
 import { viewOf, writeU64 } from "../../protocol/codec/bytes.ts";
 import {
   buildMessage,
   creditTransfer,
+  entryLength,
   recordLength,
   recordOffset,
-  rowLength,
 } from "../../protocol/codec/payment-message.ts";
-import { buildSheet, rowOffset } from "../../protocol/codec/sheet.ts";
 import { digest } from "../../protocol/consensus/types.ts";
 import { SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { SwarmTarget } from "./protocol.ts";
@@ -21,25 +21,24 @@ export interface PreparedMessage {
   readonly number: number;
   readonly payments: number;
   /**
-   * The encoded request: a `SubmitRequest` for validators, a JSON-RPC call for CometBFT, or the row of a payment in a
-   * sheet.
+   * The encoded request: a `SubmitRequest` for validators, a JSON-RPC call for CometBFT, or a payment's bundle entry.
    */
   readonly body: Uint8Array;
-  /** Whether it is sent in a sheet, as by a gateway. */
-  readonly inSheet?: boolean;
+  /** Whether it is sent in a bundle, as by a gateway. */
+  readonly inBundle?: boolean;
 }
 
 /** Follows the number in each message key of this process. The rest of a key is random. */
-const mark = randomInt(1, 2 ** 32);
+const processMarker = randomInt(1, 2 ** 32);
 
 function writeNumber(view: DataView, at: number, number: number): void {
   view.setUint32(at, number);
-  view.setUint32(at + 4, mark);
+  view.setUint32(at + 4, processMarker);
 }
 
 /** Returns the number of the message whose key begins here; −1 if another process made it. */
 export const readNumber = (view: DataView, at: number): number =>
-  view.getUint32(at + 4) === mark ? view.getUint32(at) : -1;
+  view.getUint32(at + 4) === processMarker ? view.getUint32(at) : -1;
 
 /**
  * Returns a function that makes messages, by each sender in turn; every record is a different payment between random
@@ -60,7 +59,7 @@ export function createMessageMaker(target: SwarmTarget): (payments: number) => P
   type Sender = (typeof senders)[number];
   const { expiry } = target;
   const chainId = digest(target.chainId);
-  const draw = generator(0x9e3779b9);
+  const draw = createXorshift(0x9e3779b9);
   const random = createRandomBytes();
   let made = 0;
 
@@ -78,17 +77,17 @@ export function createMessageMaker(target: SwarmTarget): (payments: number) => P
     for (let at = recordOffset.commitment; at < recordLength; at += 4) view.setUint32(start + at, 0);
   }
 
-  function rowBy(sender: Sender, number: number): PreparedMessage {
-    const body = random(rowLength).fill(0, rowOffset.institution);
+  function createEntry(sender: Sender, number: number): PreparedMessage {
+    const body = random(entryLength).fill(0, entryOffset.institution);
     const view = viewOf(body);
     writePayment(view, 0, sender);
-    view.setUint32(rowOffset.institution, sender.index, true);
-    writeU64(view, rowOffset.expiry, expiry);
-    writeNumber(view, rowOffset.messageKey, number);
-    return { number, payments: 1, body, inSheet: true };
+    view.setUint32(entryOffset.institution, sender.index, true);
+    writeU64(view, entryOffset.expiry, expiry);
+    writeNumber(view, entryOffset.messageKey, number);
+    return { number, payments: 1, body, inBundle: true };
   }
 
-  function messageBy(sender: Sender, number: number, payments: number): PreparedMessage {
+  function createMessage(sender: Sender, number: number, payments: number): PreparedMessage {
     const records = random(payments * recordLength);
     const view = viewOf(records);
     for (let at = 0; at < records.length; at += recordLength) writePayment(view, at, sender);
@@ -103,11 +102,13 @@ export function createMessageMaker(target: SwarmTarget): (payments: number) => P
   return (payments) => {
     const sender = senders[made++ % senders.length];
     if (sender === undefined) throw new Error("the chain has no institution");
-    return payments === 1 && target.delegate !== undefined ? rowBy(sender, made) : messageBy(sender, made, payments);
+    return payments === 1 && target.delegate !== undefined
+      ? createEntry(sender, made)
+      : createMessage(sender, made, payments);
   };
 }
 
-/** Returns a source of random bytes that draws many at once: a call to the system's costs more than a row. */
+/** Returns a pooled source of random bytes: a system call costs more than building an entry. */
 function createRandomBytes(): (length: number) => Uint8Array {
   let pool = new Uint8Array(0);
   let used = 0;
@@ -118,18 +119,18 @@ function createRandomBytes(): (length: number) => Uint8Array {
   };
 }
 
-/** Returns a function that makes and signs a sheet's request body at the time of sending. */
-export function sheetMaker(target: SwarmTarget): (rows: Uint8Array) => Uint8Array {
+/** Returns a function that makes and signs a bundle's request body at the time of sending. */
+export function createBundleMaker(target: SwarmTarget): (entries: Uint8Array) => Uint8Array {
   const { publicKey, sign } = ed25519Signer(Buffer.from(target.delegate ?? "00".repeat(32), "hex"));
   const fields = { chainId: digest(target.chainId), zone: 0, delegate: publicKey, privateRoot: new Uint8Array(32) };
-  return (rows) => {
-    const message = buildSheet({ ...fields, signedAt: Date.now() }, rows, sign);
+  return (entries) => {
+    const message = buildBundle({ ...fields, signedAt: Date.now() }, entries, sign);
     return toBinary(SubmitRequestSchema, create(SubmitRequestSchema, { message }));
   };
 }
 
 /** xorshift32: the choice of accounts has to be spread and the same in every run, not unpredictable. */
-function generator(seed: number): () => number {
+function createXorshift(seed: number): () => number {
   let state = seed;
   return () => {
     state ^= state << 13;

@@ -25,7 +25,7 @@ export interface SwarmTarget {
   /** Senders, each with its ed25519 seed, hexadecimal. */
   readonly institutions: readonly { readonly index: number; readonly seed: string }[];
   /**
-   * ed25519 seed of the delegate that signs all senders' single payments in sheets, hexadecimal; without it each sender
+   * ed25519 seed of the delegate that signs all senders' single payments in bundles, hexadecimal; without it each sender
    * signs its own.
    */
   readonly delegate?: string | undefined;
@@ -71,7 +71,7 @@ export interface LoadResult {
    * happened. Empty after more than half a million messages.
    */
   readonly samples: readonly Sample[];
-  /** A few of the rows that were sent in sheets, spread over the whole load. Absent in earlier builds. */
+  /** A sample of the entries sent in bundles, spread over the whole load. */
   readonly rows?: readonly Uint8Array[];
   /** Number of submissions in the measured interval that are repeated after "later" or a lost answer. */
   readonly retries: number;
@@ -94,7 +94,7 @@ export type LoadEvent =
   | { readonly kind: "ready" }
   /** The warm-up is over. */
   | { readonly kind: "measuring" }
-  /** The measured interval is over; messages under way may still settle. */
+  /** The measured interval is over; in-flight messages may still settle. */
   | { readonly kind: "measured" }
   | { readonly kind: "result"; readonly result: LoadResult }
   | { readonly kind: "failed"; readonly reason: string };

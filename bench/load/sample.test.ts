@@ -7,7 +7,7 @@ function sampleOf(count: number) {
   return { items: sample.items, weight: sample.weight };
 }
 
-test("a short series is kept whole, of a long one evenly spaced items that stand for the others", () => {
+test("keeps all of a short series, and evenly spaced, weighted items of a long one", () => {
   expect(sampleOf(10)).toEqual({ items: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9], weight: 1 });
   expect(sampleOf(50)).toEqual({ items: [0, 9, 18, 27, 36, 45], weight: 9 });
 });

@@ -9,14 +9,14 @@ export interface Sample<Item> {
 /** Factor by which a full sample is thinned. It is odd, because messages go to four validators in turn. */
 const thinning = 3;
 
-export function createSample<Item>(most: number): Sample<Item> {
+export function createSample<Item>(maxItems: number): Sample<Item> {
   let seen = 0;
   const sample = {
     items: [] as Item[],
     weight: 1,
     add(item: Item) {
       if (seen++ % sample.weight === 0) sample.items.push(item);
-      if (sample.items.length <= most) return;
+      if (sample.items.length <= maxItems) return;
       sample.items = sample.items.filter((_, at) => at % thinning === 0);
       sample.weight *= thinning;
     },

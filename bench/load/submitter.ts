@@ -6,22 +6,22 @@ import {
   SubmitResponseSchema,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 
-export type Answer =
+export type SubmitResult =
   | { readonly kind: "accepted" }
   | { readonly kind: "refused"; readonly reason: string }
   /** The validator is busy, not ready or gone: the same bytes may be sent to another. */
   | { readonly kind: "later"; readonly afterMs: number; readonly reason: string };
 
 export interface Submitter {
-  readonly submit: (body: Uint8Array, answered: (answer: Answer) => void) => void;
+  readonly submit: (body: Uint8Array, answered: (answer: SubmitResult) => void) => void;
   readonly close: () => void;
 }
 
 const path = "/validator.v1.SettlementService/Submit";
-/** Pause before the next attempt at a validator that is gone, ms. */
-const goneMs = 20;
-/** Pause after a validator said that the connection has too many open calls, ms. */
-const calmMs = 1_000;
+/** Delay before retrying an unreachable validator. */
+const unreachableRetryMs = 20;
+/** Delay after a validator reports too many open calls on the connection. */
+const throttledRetryMs = 1_000;
 const windowBytes = 16 * 1024 * 1024;
 
 export function createSubmitter(url: string): Submitter {
@@ -43,14 +43,14 @@ export function createSubmitter(url: string): Submitter {
     submit(body, answered) {
       const current = session === undefined || session.destroyed || session.closed ? open() : session;
       let done = false;
-      const answer = (value: Answer): void => {
+      const answer = (value: SubmitResult): void => {
         if (!done) answered(value);
         done = true;
       };
       const lost = (reason: string): void =>
         answer({
           kind: "later",
-          afterMs: stream.rstCode === constants.NGHTTP2_ENHANCE_YOUR_CALM ? calmMs : goneMs,
+          afterMs: stream.rstCode === constants.NGHTTP2_ENHANCE_YOUR_CALM ? throttledRetryMs : unreachableRetryMs,
           reason,
         });
       const stream = current.request({
@@ -60,11 +60,11 @@ export function createSubmitter(url: string): Submitter {
         "connect-protocol-version": "1",
       });
       let status = 0;
-      let retryAfter = goneMs;
+      let retryAfter = unreachableRetryMs;
       const chunks: Buffer[] = [];
       stream.on("response", (headers) => {
         status = headers[":status"] ?? 0;
-        retryAfter = Number(headers["retry-after-ms"] ?? goneMs);
+        retryAfter = Number(headers["retry-after-ms"] ?? unreachableRetryMs);
       });
       stream.on("data", (chunk: Buffer) => chunks.push(chunk));
       stream.on("error", (error) => lost(error.message));
@@ -74,7 +74,7 @@ export function createSubmitter(url: string): Submitter {
         // sent again.
         if (status === 0) return lost("the stream ended without an answer");
         const bytes = Buffer.concat(chunks);
-        if (status !== 200) return answer(failure(status, retryAfter, bytes.toString("utf8")));
+        if (status !== 200) return answer(classifyFailure(status, retryAfter, bytes.toString("utf8")));
         const response = fromBinary(SubmitResponseSchema, bytes);
         answer(
           response.outcome === Outcome.ACCEPTED
@@ -96,7 +96,7 @@ export function createSubmitter(url: string): Submitter {
  * 429 and 503 ask the client to try later (Connect's RESOURCE_EXHAUSTED and UNAVAILABLE); 504 is a deadline. Others are
  * bugs.
  */
-function failure(status: number, afterMs: number, text: string): Answer {
+function classifyFailure(status: number, afterMs: number, text: string): SubmitResult {
   return status === 429 || status === 503 || status === 504
     ? { kind: "later", afterMs, reason: text }
     : { kind: "refused", reason: `HTTP ${status}: ${text}` };

@@ -1,12 +1,12 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
+import { readEntry } from "../../protocol/codec/bundle.ts";
 import { parseMessage } from "../../protocol/codec/payment-message.ts";
-import { readRow } from "../../protocol/codec/sheet.ts";
 import { SettledBlockSchema, SubmitRequestSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { createMessageMaker } from "./messages.ts";
 import { readBlock } from "./watch.ts";
 
-test("a block reports this process's rows and messages by their numbers, with what was rejected of them", () => {
+test("a block reports this process's entries and messages by number, with their rejected payments", () => {
   const seed = "11".repeat(32);
   const make = createMessageMaker({
     system: "validator-swarm",
@@ -22,7 +22,7 @@ test("a block reports this process's rows and messages by their numbers, with wh
   const read = parseMessage(fromBinary(SubmitRequestSchema, file.body).message);
   if (read.kind === "refused") throw new Error(read.error.reason);
   const messages = [
-    { institution: 1, messageKey: readRow(row.body, 0).messageKey, settled: 1, creditors: [0] },
+    { institution: 1, messageKey: readEntry(row.body, 0).messageKey, settled: 1, creditors: [0] },
     { messageKey: read.value.header.messageKey, rejected: 300, reasons: new Uint8Array(300).fill(4) },
     { messageKey: new Uint8Array(32), settled: 1 },
   ];

@@ -4,8 +4,8 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { createClient } from "@connectrpc/connect";
 import { encodeEnvelope, transformSplitEnvelope } from "@connectrpc/connect/protocol";
-import { createSession } from "../../lib/net/session.ts";
-import { validatorTransport } from "../../lib/net/validator-transport.ts";
+import { createSession } from "../../lib/net/http2-session.ts";
+import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
 import { viewOf } from "../../protocol/codec/bytes.ts";
 import {
   AdminService,
@@ -16,8 +16,8 @@ import {
 import { readNumber } from "./messages.ts";
 
 export interface WatchHandlers {
-  /** Called when validator `who` reports the message with this number. `rejected` of its payments did not settle. */
-  readonly reported: (who: number, number: number, height: number, rejected: number) => void;
+  /** Called when `validator` reports the message with this number. `rejected` of its payments did not settle. */
+  readonly reported: (validator: number, number: number, height: number, rejected: number) => void;
   /** Called when every height up to this one is final at `settledBy` validators. */
   readonly final: (height: number) => void;
 }
@@ -27,11 +27,11 @@ export interface Watch {
 }
 
 const allInstitutions = 0xffff_ffff;
-const largest = 2 ** 32 - 1;
-/** Least interval of WatchStatus, ms, and so the resolution of commit latencies. */
+const maxMessageBytes = 2 ** 32 - 1;
+/** Minimum interval of WatchStatus, and so the resolution of commit latencies. */
 export const statusEveryMs = 20;
 
-/** A gateway's connection. The windows of Connect's own are so small that reports of a busy swarm come seconds late. */
+/** Connects as a gateway does. Connect's default flow-control windows delay a busy swarm's reports by seconds. */
 const sessionWith = (url: string) => createSession(url, () => ({}));
 
 /** The streams start at the chain's first block, so nothing is missed, however late they open. */
@@ -46,7 +46,7 @@ export function startWatch(
   const heights = urls.map(() => 0);
   let finalHeight = 0;
 
-  const followSettlements = async (url: string, who: number): Promise<void> => {
+  const followSettlements = async (url: string, validator: number): Promise<void> => {
     const { parent, name, input } = SettlementService.method.watchSettlements;
     const headers = { "content-type": "application/connect+proto" };
     const session = sessionWith(url);
@@ -57,8 +57,8 @@ export function startWatch(
         const request = create(input, { fromHeight: BigInt(from), institution: allInstitutions });
         stream.end(encodeEnvelope(0, toBinary(input, request)));
         // Only the envelope that ends the stream has flags.
-        for await (const { flags, data } of transformSplitEnvelope(largest)(stream))
-          if (flags === 0) from = readBlock(data, who, handlers) + 1;
+        for await (const { flags, data } of transformSplitEnvelope(maxMessageBytes)(stream))
+          if (flags === 0) from = readBlock(data, validator, handlers) + 1;
       } catch {
         // The validator is gone for now.
       }
@@ -66,12 +66,12 @@ export function startWatch(
     }
   };
 
-  const followFinality = async (url: string, who: number): Promise<void> => {
-    const client = createClient(AdminService, validatorTransport(url, sessionWith(url), largest));
+  const followFinality = async (url: string, validator: number): Promise<void> => {
+    const client = createClient(AdminService, createValidatorTransport(url, sessionWith(url), maxMessageBytes));
     while (!signal.aborted) {
       try {
         for await (const status of client.watchStatus({ intervalMs: statusEveryMs }, { signal })) {
-          heights[who] = Math.max(heights[who] ?? 0, Number(status.finalizedHeight));
+          heights[validator] = Math.max(heights[validator] ?? 0, Number(status.finalizedHeight));
           const agreed = [...heights].sort((a, b) => b - a)[settledBy - 1] ?? 0;
           if (agreed <= finalHeight) continue;
           finalHeight = agreed;
@@ -83,9 +83,9 @@ export function startWatch(
     }
   };
 
-  urls.forEach((url, who) => {
-    void followSettlements(url, who);
-    if (finality) void followFinality(url, who);
+  urls.forEach((url, validator) => {
+    void followSettlements(url, validator);
+    if (finality) void followFinality(url, validator);
   });
   return { close: () => closing.abort() };
 }
@@ -94,10 +94,10 @@ const blockField = SettledBlockSchema.field;
 const outcomeField = MessageOutcomeSchema.field;
 
 /**
- * Reports the messages of an encoded `SettledBlock`, and returns its height. As objects of the protobuf library, the
- * rows of a busy swarm would take a tenth of the cores that the validators need.
+ * Reports the messages of an encoded `SettledBlock`, and returns its height. Decoding a busy swarm's entries into
+ * protobuf objects would take a tenth of the cores that the validators need.
  */
-export function readBlock(bytes: Uint8Array, who: number, { reported }: Pick<WatchHandlers, "reported">): number {
+export function readBlock(bytes: Uint8Array, validator: number, { reported }: Pick<WatchHandlers, "reported">): number {
   const reader = new BinaryReader(bytes);
   const view = viewOf(bytes);
   let height = 0;
@@ -120,6 +120,6 @@ export function readBlock(bytes: Uint8Array, who: number, { reported }: Pick<Wat
       if (tag >>> 3 === outcomeField.messageKey.number) number = readNumber(view, reader.pos);
       if ((tag & 7) === WireType.LengthDelimited) reader.pos += value;
     }
-    reported(who, number, height, rejected);
+    reported(validator, number, height, rejected);
   }
 }

@@ -22,9 +22,9 @@ import { createMetrics, type Metrics } from "../../operator/kube/metrics.ts";
 import { arrayAt, isRecord, numberAt, pathOf, type StoredObject, textAt } from "../../operator/kube/objects.ts";
 import { startModelKubelet } from "../../operator/testing/model-kubelet.ts";
 import { createModelValidators, modelKey } from "../../operator/testing/model-validators.ts";
-import { describeMachine, machineLoad } from "../machine.ts";
+import { describeHost, loadAverage } from "../host-info.ts";
 import { percentiles, spread } from "../statistics.ts";
-import { align, number } from "../table.ts";
+import { formatMarkdownTable, formatNumber } from "../table.ts";
 
 const namespace = "default";
 const help = `npm run bench:operator -- [options]
@@ -58,17 +58,17 @@ interface Measured {
 }
 
 setFlagsFromString("--expose-gc");
-const collect: () => void = runInNewContext("gc");
+const collectGarbage: () => void = runInNewContext("gc");
 
 /** Memory in use after a garbage collection. */
-function memory(): { readonly heap: number; readonly resident: number } {
-  collect();
+function measureMemory(): { readonly heap: number; readonly resident: number } {
+  collectGarbage();
   const { heapUsed, external, rss } = process.memoryUsage();
   return { heap: heapUsed + external, resident: rss };
 }
 
 /** Counts the requests of a client: Events, and all others by method. */
-function counting(api: ApiClient): { readonly api: ApiClient; readonly counts: Map<string, number> } {
+function withRequestCounts(api: ApiClient): { readonly api: ApiClient; readonly counts: Map<string, number> } {
   const counts = new Map<string, number>();
   const count = (what: string) => counts.set(what, (counts.get(what) ?? 0) + 1);
   return {
@@ -85,19 +85,19 @@ function counting(api: ApiClient): { readonly api: ApiClient; readonly counts: M
 
 const nameOf = (i: number) => `swarm-${String(i).padStart(3, "0")}`;
 
-async function run(): Promise<readonly Measured[]> {
+async function runBenchmark(): Promise<readonly Measured[]> {
   const { signal, ...stop } = (() => {
     const controller = new AbortController();
     return { signal: controller.signal, abort: () => controller.abort() };
   })();
-  const before = memory();
+  const before = measureMemory();
   const opened = await createApiServer({ clock: systemClock });
   if (opened.kind === "failed") throw new Error(opened.message);
   const { server } = opened;
-  const people = server.client("people");
+  const userClient = server.client("people");
   const send = async (method: "POST" | "PATCH", path: string, value: unknown) => {
     const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
-    const answer = await people.request({ method, path, body: { type, value }, signal, deadlineMs: 60_000 });
+    const answer = await userClient.request({ method, path, body: { type, value }, signal, deadlineMs: 60_000 });
     if (answer.kind === "failed") throw new Error(answer.failure.message);
   };
   // One node in each region, so that seats can be placed, and the node on which the simulated kubelet puts every pod.
@@ -109,17 +109,17 @@ async function run(): Promise<readonly Measured[]> {
     await send("PATCH", pathOf(nodes, undefined, name, "status"), { status: { conditions } });
   }
 
-  const visits: number[] = [];
+  const reconcileDurations: number[] = [];
   const shipped = createMetrics();
   const metrics: Metrics = {
     ...shipped,
     record(name, labels, value) {
-      if (name === "operator_reconcile_duration_seconds") visits.push(value * 1_000);
+      if (name === "operator_reconcile_duration_seconds") reconcileDurations.push(value * 1_000);
       shipped.record(name, labels, value);
     },
   };
-  const validators = createModelValidators((key) => operator.wake(key));
-  const own = counting(server.client("operator"));
+  const validators = createModelValidators((key) => operator.enqueue(key));
+  const own = withRequestCounts(server.client("operator"));
   const operator = startOperator({
     api: own.api,
     clock: systemClock,
@@ -139,24 +139,24 @@ async function run(): Promise<readonly Measured[]> {
     },
   });
   const kubelet = startModelKubelet(server.client("kubelet"), signal);
-  const settled = watchSettled(server.client("watcher"), signal);
+  const awaitReconciled = watchReconciled(server.client("watcher"), signal);
 
   const measured: Measured[] = [];
   const stage = async (name: string, act: () => Promise<void>, replicas: number) => {
-    visits.length = 0;
+    reconcileDurations.length = 0;
     own.counts.clear();
     const [started, cpu] = [performance.now(), process.cpuUsage()];
     await act();
-    await settled(replicas);
+    await awaitReconciled(replicas);
     const [ms, used] = [performance.now() - started, process.cpuUsage(cpu)];
-    const { p50, p99, max, count } = percentiles(visits);
+    const { p50, p99, max, count } = percentiles(reconcileDurations);
     const per = (what: string) => (own.counts.get(what) ?? 0) / swarms;
     measured.push(
       { name: `${name}: all ${swarms} settled after`, unit: "s", value: ms / 1_000 },
       { name: `${name}: reconcile p50`, unit: "ms", value: p50 },
       { name: `${name}: reconcile p99`, unit: "ms", value: p99 },
       { name: `${name}: reconcile longest`, unit: "ms", value: max },
-      { name: `${name}: visits per swarm`, unit: "", value: count / swarms },
+      { name: `${name}: reconciles per swarm`, unit: "", value: count / swarms },
       ...["GET", "POST", "PATCH", "DELETE"].map((method) => ({
         name: `${name}: ${method} per swarm`,
         unit: "",
@@ -187,7 +187,7 @@ async function run(): Promise<readonly Measured[]> {
     5,
   );
 
-  const after = memory();
+  const after = measureMemory();
   measured.push(
     {
       name: "memory per swarm, with API server and models",
@@ -199,7 +199,7 @@ async function run(): Promise<readonly Measured[]> {
   // Events are sent at a limited rate; wait until none are left, because they do not belong to the idle state.
   const sent = () => own.counts.get("events") ?? 0;
   for (let before = -1; before !== sent(); await delay(2_000)) before = sent();
-  visits.length = 0;
+  reconcileDurations.length = 0;
   own.counts.clear();
   const cpu = process.cpuUsage();
   await delay(restSeconds * 1_000);
@@ -212,7 +212,11 @@ async function run(): Promise<readonly Measured[]> {
       unit: "% of a core",
       value: (used.user + used.system) / 1e4 / restSeconds,
     },
-    { name: "at rest: visits per swarm and minute", unit: "", value: (visits.length * minute) / swarms },
+    {
+      name: "at rest: reconciles per swarm and minute",
+      unit: "",
+      value: (reconcileDurations.length * minute) / swarms,
+    },
     { name: "at rest: requests per minute, all swarms and the lease", unit: "", value: requests * minute },
   );
   stop.abort();
@@ -225,28 +229,28 @@ const regions = (): readonly string[] => arrayAt(quickstart["spec"], "regions").
 
 const manifest = (name: string) => ({ ...quickstart, metadata: { name } });
 
-/** Resolves when every swarm has that many seats, all of them vote, and nothing is under way. */
-function watchSettled(api: ApiClient, signal: AbortSignal): (replicas: number) => Promise<void> {
-  let look = () => {};
+/** Resolves when every swarm has that many seats, all of them vote, and no change is in progress. */
+function watchReconciled(api: ApiClient, signal: AbortSignal): (replicas: number) => Promise<void> {
+  let check = () => {};
   const { store } = startListWatch({
     api,
     clock: systemClock,
     random: Math.random,
     signal,
     selection: { kind: validatorSwarms, namespace },
-    onChange: () => look(),
+    onChange: () => check(),
   });
   return (replicas) => {
     const { promise, resolve } = Promise.withResolvers<void>();
-    look = () => {
-      if (store.list().filter((swarm) => isSettled(swarm, replicas)).length === swarms) resolve();
+    check = () => {
+      if (store.list().filter((swarm) => isReconciled(swarm, replicas)).length === swarms) resolve();
     };
-    look();
+    check();
     return promise;
   };
 }
 
-function isSettled({ metadata, status }: StoredObject, replicas: number): boolean {
+function isReconciled({ metadata, status }: StoredObject, replicas: number): boolean {
   const is = (type: string, value: string) =>
     arrayAt(status, "conditions").some((each) => textAt(each, "type") === type && textAt(each, "status") === value);
   const seen = numberAt(status, "observedGeneration") === metadata.generation;
@@ -258,20 +262,20 @@ function isSettled({ metadata, status }: StoredObject, replicas: number): boolea
 const results: (readonly Measured[])[] = [];
 const loads: number[] = [];
 for (let i = 0; i < runs; i++) {
-  loads.push(machineLoad());
+  loads.push(loadAverage());
   console.log(`run ${i + 1} of ${runs}, load ${loads.at(-1)}`);
-  results.push(await run());
+  results.push(await runBenchmark());
 }
 const rows = (results[0] ?? []).map(({ name, unit }, i) => {
   const { min, median, max } = spread(results.map((result) => result[i]?.value ?? Number.NaN));
-  return [name, unit, [min, median, max].map(number).join(" / ")];
+  return [name, unit, [min, median, max].map(formatNumber).join(" / ")];
 });
-const { cpu, cores, kernel, node } = describeMachine(".");
+const { cpu, cores, kernel, node } = describeHost(".");
 const report = [
   `- ${swarms} swarms of four seats, ${runs} runs; ${cores} cores (${cpu}), Linux ${kernel}, Node ${node}`,
   `- load average before each run: ${loads.map((load) => load.toFixed(2)).join(", ")}`,
   "",
-  align([["", "unit", "min / median / max"], ...rows]),
+  formatMarkdownTable([["", "unit", "min / median / max"], ...rows]),
 ].join("\n");
 console.log(`\n${report}`);
 if (values.write !== undefined) {

@@ -2,7 +2,7 @@
  * Members with faulty communication: the shipped validator over a network that drops or delays some of its messages.
  */
 
-import { decodeGossip } from "../../protocol/codec/peer.ts";
+import { decodeGossip } from "../../protocol/codec/gossip.ts";
 import type { Network } from "../../validator/driver/ports.ts";
 
 /**
@@ -13,12 +13,12 @@ export const faults = ["slow-leading", "payload-withholding", "finalize-withhold
 export type Fault = (typeof faults)[number];
 
 /**
- * Delay of a slow leader's proposals, ms: longer than any honest leader of the matrix takes, and shorter than the least
+ * Delay of a slow leader's proposals: longer than any honest leader of the matrix takes, and shorter than the minimum
  * timeout.
  */
 export const slowMs = 250;
 
-export function misbehaving(network: Network, fault: Fault): Network {
+export function withFault(network: Network, fault: Fault): Network {
   const kindOf = (bytes: Uint8Array) => {
     const decoded = decodeGossip(bytes);
     if (decoded.kind === "refused") return "";

@@ -1,7 +1,7 @@
 /**
  * `npm run bench:wan`: four validator processes in four regions, with every pair connected through a link with the
- * regions' published delay (`matrix.ts`); then the same with one member that leads slowly, withholds payloads, or
- * withholds finalize votes.
+ * regions' published delay (`latency-matrix.ts`); then the same with one member that leads slowly, withholds payloads,
+ * or withholds finalize votes.
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,15 +9,15 @@ import { parseArgs } from "node:util";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
-import { fullMessage, underLoad } from "../figures/figure.ts";
+import { fullMessagePayments, underLoad } from "../figures/figure.ts";
 import { startBenchFleet } from "../fleet.ts";
+import { describeHost, loadAverage } from "../host-info.ts";
 import type { LoadResult } from "../load/protocol.ts";
-import { describeMachine, machineLoad } from "../machine.ts";
 import { benchmarkSwarm } from "../manifest.ts";
 import { type Percentiles, spread } from "../statistics.ts";
-import { align, number } from "../table.ts";
+import { formatMarkdownTable, formatNumber } from "../table.ts";
 import { type Fault, faults, slowMs } from "./faults.ts";
-import { floorOf, links, meanFloor, regions } from "./matrix.ts";
+import { buildLinkConfig, floorOf, meanFloor, regions } from "./latency-matrix.ts";
 
 const help = `npm run bench:wan -- [options]
 
@@ -71,7 +71,7 @@ interface Measured {
   readonly value: number;
 }
 
-async function measure(fault: Fault | undefined): Promise<readonly Measured[]> {
+async function measureVariant(fault: Fault | undefined): Promise<readonly Measured[]> {
   const name = "wan";
   const swarm = benchmarkSwarm(name);
   const env = fault === undefined ? [] : [{ name: "BENCH_FAULT", value: `${name}-${faulty}-0=${fault}` }];
@@ -79,11 +79,11 @@ async function measure(fault: Fault | undefined): Promise<readonly Measured[]> {
   const directory = values.directory;
   const options = { directory, portBase, signal, swarm: { ...swarm, spec }, linked: true, program };
   const chain = await startBenchFleet(options);
-  const { world, view } = chain.fleet;
-  const answer = await world.api("bench").request({
+  const { cluster, view } = chain.fleet;
+  const answer = await cluster.api("bench").request({
     method: "POST",
-    path: pathOf(configMaps, world.namespace),
-    body: { type: "application/json", value: { metadata: { name: `${name}-links` }, data: links() } },
+    path: pathOf(configMaps, cluster.namespace),
+    body: { type: "application/json", value: { metadata: { name: `${name}-links` }, data: buildLinkConfig() } },
     signal,
     deadlineMs: 5_000,
   });
@@ -96,7 +96,10 @@ async function measure(fault: Fault | undefined): Promise<readonly Measured[]> {
     const light = await load.run({ kind: "open", perSecond: lightRate, warmupMs, measureMs });
     await load.prepare(aloneCount + 10, 1);
     const alone = await load.run({ kind: "alone", count: aloneCount, warmup: 5 });
-    await load.prepare(Math.ceil((150_000 * (warmupMs + measureMs)) / 1_000 / fullMessage) + window, fullMessage);
+    await load.prepare(
+      Math.ceil((150_000 * (warmupMs + measureMs)) / 1_000 / fullMessagePayments) + window,
+      fullMessagePayments,
+    );
     const full = await load.run({ kind: "closed", window, warmupMs: warmupMs / 2, measureMs });
     const lost = light.unsettled + alone.unsettled + full.unsettled;
     if (lost > 0) throw new Error(`${lost} messages did not settle`);
@@ -104,12 +107,12 @@ async function measure(fault: Fault | undefined): Promise<readonly Measured[]> {
       ...latencies("one payment alone", alone),
       ...latencies(`${lightRate} messages/s`, light),
       {
-        name: `${window} messages of ${fullMessage} under way: settled`,
+        name: `${window} messages of ${fullMessagePayments} under way: settled`,
         unit: "payments/s",
         value: full.paymentsPerSecond,
       },
       {
-        name: `${window} messages of ${fullMessage} under way: due to settled, p99`,
+        name: `${window} messages of ${fullMessagePayments} under way: due to settled, p99`,
         unit: "ms",
         value: full.total.p99,
       },
@@ -118,9 +121,9 @@ async function measure(fault: Fault | undefined): Promise<readonly Measured[]> {
 }
 
 function latencies(load: string, { finality, settlement }: LoadResult): readonly Measured[] {
-  const of = (what: string, { p50, p99 }: Percentiles, least: number): readonly Measured[] => [
+  const of = (what: string, { p50, p99 }: Percentiles, floorMs: number): readonly Measured[] => [
     { name: `${load}: accepted to ${what}, p50`, unit: "ms", value: p50 },
-    { name: `${load}: accepted to ${what}, p50 ÷ floor`, unit: "", value: p50 / least },
+    { name: `${load}: accepted to ${what}, p50 ÷ floor`, unit: "", value: p50 / floorMs },
     { name: `${load}: accepted to ${what}, p99`, unit: "ms", value: p99 },
   ];
   return [...of("final", finality, floor.final), ...of("settled", settlement, floor.settled)];
@@ -138,11 +141,11 @@ const loads: number[] = [];
 const failures: string[] = [];
 for (let run = 1; run <= runs; run++)
   for (const fault of run % 2 === 1 ? variants : variants.toReversed()) {
-    loads.push(machineLoad());
+    loads.push(loadAverage());
     console.error(`run ${run} of ${runs}: ${fault ?? "all honest"}; load ${loads.at(-1)?.toFixed(2)}`);
     try {
-      const measured = await measure(fault);
-      for (const { name, value, unit } of measured) console.error(`  ${name}: ${number(value)} ${unit}`);
+      const measured = await measureVariant(fault);
+      for (const { name, value, unit } of measured) console.error(`  ${name}: ${formatNumber(value)} ${unit}`);
       results.get(fault)?.push(measured);
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
@@ -156,10 +159,10 @@ const rows = names.map(({ name, unit }, i) => [
   unit,
   ...variants.map((fault) => {
     const { min, median, max } = spread((results.get(fault) ?? []).map((measured) => measured[i]?.value ?? Number.NaN));
-    return [min, median, max].map(number).join(" / ");
+    return [min, median, max].map(formatNumber).join(" / ");
   }),
 ]);
-const { cpu, cores, kernel, node, filesystem } = describeMachine(values.directory);
+const { cpu, cores, kernel, node, filesystem } = describeHost(values.directory);
 const floors = regions
   .map((leader) => {
     const { final, settled } = floorOf(leader, observers);
@@ -168,11 +171,11 @@ const floors = regions
   .join(", ");
 const report = [
   `- four validators, every region required; ${faulty} is the faulty one, a slow leader keeps its proposals ${slowMs} ms; ${runs} runs, min / median / max`,
-  `- floor, from the proposal of a leader until ${observers.count} of ${observers.regions.join(", ")} have it final / settled, ms: ${floors}; mean ${number(floor.final)} / ${number(floor.settled)}`,
+  `- floor, from the proposal of a leader until ${observers.count} of ${observers.regions.join(", ")} have it final / settled, ms: ${floors}; mean ${formatNumber(floor.final)} / ${formatNumber(floor.settled)}`,
   `- ${cores} cores (${cpu}), Linux ${kernel}, Node ${node}, data on ${filesystem}; load average before each run ${Math.min(...loads).toFixed(2)} to ${Math.max(...loads).toFixed(2)}`,
   ...failures.map((failure) => `- ${failure}`),
   "",
-  align([["", "unit", ...variants.map((fault) => fault ?? "all honest")], ...rows]),
+  formatMarkdownTable([["", "unit", ...variants.map((fault) => fault ?? "all honest")], ...rows]),
 ].join("\n");
 console.log(`\n${report}`);
 if (values.write !== undefined) {

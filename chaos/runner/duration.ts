@@ -11,7 +11,7 @@ const units: Readonly<Record<string, number>> = {
 const part = /(\d+(?:\.\d+)?)(ms|us|µs|ns|h|m|s)/g;
 
 /** Milliseconds; undefined for an invalid duration. */
-export function readDuration(text: string): number | undefined {
+export function parseDuration(text: string): number | undefined {
   const [, sign, rest = ""] = /^([+-]?)(.*)$/s.exec(text.trim()) ?? [];
   const parts = [...rest.matchAll(part)];
   if (parts.length === 0 || parts.map(([whole]) => whole).join("") !== rest) return undefined;
@@ -20,4 +20,4 @@ export function readDuration(text: string): number | undefined {
 }
 
 /** Formats a duration for people: `1.2 s`, `340 ms`. */
-export const showMs = (ms: number): string => (ms < 1_000 ? `${Math.round(ms)} ms` : `${(ms / 1_000).toFixed(1)} s`);
+export const formatMs = (ms: number): string => (ms < 1_000 ? `${Math.round(ms)} ms` : `${(ms / 1_000).toFixed(1)} s`);

@@ -9,18 +9,18 @@ const files = readdirSync(directory).filter((name) => name.endsWith(".yaml"));
 const place = mkdtempSync(join(tmpdir(), "experiment-"));
 afterAll(() => rmSync(place, { recursive: true }));
 
-/** Problems of the region partition's file when `instead` replaces `that`. */
-function problemsWith(that: string, instead: string): readonly string[] {
+/** Validation errors of the region partition's manifest after replacing `search` with `replacement`. */
+function problemsWith(search: string, replacement: string): readonly string[] {
   const text = readFileSync(join(directory, "region-partition.yaml"), "utf8");
-  expect(text).toContain(that);
+  expect(text).toContain(search);
   const file = join(place, "changed.yaml");
-  writeFileSync(file, text.replace(that, instead));
+  writeFileSync(file, text.replace(search, replacement));
   const read = readExperiments([file]);
   return read.kind === "invalid" ? read.problems.map((problem) => problem.replace(`${file}: `, "")) : [];
 }
 
 describe("the manifests", () => {
-  test.each(files)("%s is what Chaos Mesh takes, named like its file, with a hypothesis and bounds", (file) => {
+  test.each(files)("%s is valid for Chaos Mesh, is named like its file, and has a hypothesis and bounds", (file) => {
     const read = readExperiments([join(directory, file)]);
     if (read.kind === "invalid") throw new Error(read.problems.join("\n"));
     const [experiment, ...others] = read.experiments;
@@ -30,17 +30,17 @@ describe("the manifests", () => {
   });
 });
 
-test("a field that Chaos Mesh does not have is a mistake, where its server would drop it", () => {
+test("rejects an unknown field that the API server would silently drop", () => {
   expect(problemsWith("  direction: both", "  directions: both")).toEqual([
     "spec.directions: Unknown field. Remove it or correct its spelling.",
   ]);
 });
 
-test("values are those of its definitions", () => {
+test("validates values against Chaos Mesh's CRDs", () => {
   expect(problemsWith("action: partition", "action: cut")[0]).toMatch(/^spec\.action: Must be netem or delay or /);
 });
 
-test("an experiment without a hypothesis or a bound is none", () => {
+test("rejects an experiment without a hypothesis or a bound", () => {
   expect(problemsWith("validatorswarm.io/commit-gap: 5s", "other: 3s")[0]).toMatch(/commit-gap: /);
   expect(problemsWith("commit-gap: 5s", "commit-gap: soon")[0]).toMatch(/commit-gap: Must be a duration such as 3s/);
 });

@@ -7,9 +7,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { z } from "zod";
-import { explain, type Problem } from "../../operator/api/problems.ts";
+import { issueToProblems, type Problem } from "../../operator/api/validation-errors.ts";
 import type { JsonRecord } from "../../operator/kube/objects.ts";
-import { readDuration } from "./duration.ts";
+import { parseDuration } from "./duration.ts";
 
 /** Limits of the hypothesis, in milliseconds. Safety is always required in addition. */
 export interface Bounds {
@@ -32,23 +32,23 @@ export interface Experiment {
 
 export type ReadExperiments =
   | { readonly kind: "read"; readonly experiments: readonly Experiment[] }
-  /** Sentences that name file and field. */
+  /** Error messages that name the file and the field. */
   | { readonly kind: "invalid"; readonly problems: readonly string[] };
 
 const schemas = JSON.parse(readFileSync(join(import.meta.dirname, "../schemas.json"), "utf8"));
-const own = (name: string) => `validatorswarm.io/${name}`;
+const annotationKey = (name: string) => `validatorswarm.io/${name}`;
 
 const duration = z.string().transform((text, context) => {
-  const ms = readDuration(text);
+  const ms = parseDuration(text);
   if (ms !== undefined && ms > 0) return ms;
   context.addIssue({ code: "custom", message: "must be a duration such as 3s" });
   return z.NEVER;
 });
 const annotations = z.looseObject({
-  [own("hypothesis")]: z.string().min(1),
-  [own("commit-gap")]: duration,
-  [own("settlement-gap")]: duration,
-  [own("recovery")]: duration,
+  [annotationKey("hypothesis")]: z.string().min(1),
+  [annotationKey("commit-gap")]: duration,
+  [annotationKey("settlement-gap")]: duration,
+  [annotationKey("recovery")]: duration,
 });
 const envelope = z.strictObject({
   apiVersion: z.literal("chaos-mesh.org/v1alpha1"),
@@ -87,22 +87,25 @@ function readFile(file: string): readonly (Experiment | string)[] {
 }
 
 function readObject(file: string, value: unknown): readonly (Experiment | string)[] {
-  const tell = (problems: readonly Problem[]) => problems.map(({ field, message }) => `${file}: ${field}: ${message}`);
-  const outside = envelope.safeParse(value, { reportInput: true });
-  if (!outside.success) return tell(outside.error.issues.flatMap(explain));
-  const { kind, metadata, spec } = outside.data;
-  const inside = specSchema(kind).safeParse(spec, { reportInput: true });
-  if (!inside.success)
-    return tell(
-      inside.error.issues.flatMap(explain).map(({ field, message }) => ({ field: `spec.${field}`, message })),
+  const formatProblems = (problems: readonly Problem[]) =>
+    problems.map(({ field, message }) => `${file}: ${field}: ${message}`);
+  const parsedEnvelope = envelope.safeParse(value, { reportInput: true });
+  if (!parsedEnvelope.success) return formatProblems(parsedEnvelope.error.issues.flatMap(issueToProblems));
+  const { kind, metadata, spec } = parsedEnvelope.data;
+  const parsedSpec = specSchema(kind).safeParse(spec, { reportInput: true });
+  if (!parsedSpec.success)
+    return formatProblems(
+      parsedSpec.error.issues
+        .flatMap(issueToProblems)
+        .map(({ field, message }) => ({ field: `spec.${field}`, message })),
     );
-  const said = metadata.annotations;
+  const annotationValues = metadata.annotations;
   const bounds = {
-    commitGap: said[own("commit-gap")],
-    settlementGap: said[own("settlement-gap")],
-    recovery: said[own("recovery")],
+    commitGap: annotationValues[annotationKey("commit-gap")],
+    settlementGap: annotationValues[annotationKey("settlement-gap")],
+    recovery: annotationValues[annotationKey("recovery")],
   } as Bounds;
-  const hypothesis = String(said[own("hypothesis")]).trim();
+  const hypothesis = String(annotationValues[annotationKey("hypothesis")]).trim();
   return [{ file, kind, name: metadata.name, hypothesis, bounds, spec }];
 }
 

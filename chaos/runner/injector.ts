@@ -1,21 +1,19 @@
-/** The interface that an experiment uses to inject faults: one machine and a cluster implement it. */
+/** The interface through which an experiment injects faults. Implemented for the devnet and for a cluster. */
 import type { Experiment } from "./experiment.ts";
 import type { Fault } from "./steps.ts";
 
 export interface FaultInjector {
   /** Name for the report. */
   readonly name: string;
-  /** Sentences on the parts of this experiment that cannot be injected; none when all can. */
-  readonly refusals: (experiment: Experiment) => Promise<readonly string[]>;
-  /**
-   * Resolves when the fault is in force. Rejects with a sentence when that fails; then nothing of the fault remains.
-   */
-  readonly inject: (fault: Fault, signal: AbortSignal) => Promise<Injected>;
+  /** Returns one message for each part of the experiment that cannot be injected. */
+  readonly validate: (experiment: Experiment) => Promise<readonly string[]>;
+  /** Resolves when the fault is active. On failure, rejects and leaves nothing of the fault behind. */
+  readonly inject: (fault: Fault, signal: AbortSignal) => Promise<InjectedFault>;
 }
 
-export interface Injected {
+export interface InjectedFault {
   /** The injected fault and its pods. */
-  readonly what: string;
+  readonly description: string;
   /** Removes the fault. */
   readonly end: () => Promise<void>;
 }

@@ -1,17 +1,17 @@
 import { expect, test } from "vitest";
-import { verdictOf } from "./result.ts";
+import { evaluateHypothesis } from "./result.ts";
 
 const bounds = { commitGap: 5_000, settlementGap: 30_000, recovery: 90_000 };
 const safe = { violations: [], acknowledged: 10, votes: 0 };
 const well = { commitGap: 5_000, settlementGap: 30_000, recovery: 0, missing: "" };
 
 test("a hypothesis holds when safety and every bound did", () => {
-  expect(verdictOf(bounds, safe, well)).toEqual({ held: true, against: [] });
+  expect(evaluateHypothesis(bounds, safe, well)).toEqual({ held: true, against: [] });
 });
 
-test("each thing that did not hold is told", () => {
+test("reports every violated condition", () => {
   const figures = { commitGap: 5_001, settlementGap: 31_000, recovery: undefined, missing: "ann does not answer" };
-  const { held, against } = verdictOf(bounds, { ...safe, violations: ["a double vote"] }, figures);
+  const { held, against } = evaluateHypothesis(bounds, { ...safe, violations: ["a double vote"] }, figures);
   expect(held).toBe(false);
   expect(against).toEqual([
     "a double vote",

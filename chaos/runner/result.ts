@@ -1,22 +1,22 @@
 /** The result of an experiment, for people and for programs. */
 import { bold, dim, green, red } from "../../cli/client/terminal.ts";
-import { showMs } from "./duration.ts";
+import { formatMs } from "./duration.ts";
 import type { Bounds, Experiment } from "./experiment.ts";
 import type { Safety } from "./safety.ts";
 
 /** Measured times in milliseconds. */
-export interface Figures {
+export interface Measurements {
   readonly commitGap: number;
   readonly settlementGap: number;
   /** Time since the end of the fault; undefined when the limit was exceeded. */
   readonly recovery: number | undefined;
-  /** A sentence on the part of the swarm that did not recover in time. */
+  /** Describes the part of the swarm that did not recover in time. */
   readonly missing: string;
 }
 
 interface Verdict {
   readonly held: boolean;
-  /** Sentences on why the hypothesis did not hold. */
+  /** Reasons why the hypothesis did not hold. */
   readonly against: readonly string[];
 }
 
@@ -30,29 +30,29 @@ export type Result =
       readonly injected: readonly string[];
       readonly lasted: number;
       readonly safety: Safety;
-      readonly figures: Figures;
+      readonly figures: Measurements;
     } & Verdict);
 
-export function verdictOf(bounds: Bounds, { violations }: Safety, figures: Figures): Verdict {
+export function evaluateHypothesis(bounds: Bounds, { violations }: Safety, figures: Measurements): Verdict {
   const { commitGap, settlementGap, recovery, missing } = figures;
   const against = [
     ...violations,
-    ...(commitGap > bounds.commitGap ? [`no commit for ${showMs(commitGap)}`] : []),
-    ...(settlementGap > bounds.settlementGap ? [`no settlement for ${showMs(settlementGap)}`] : []),
-    ...(recovery === undefined ? [`not whole ${showMs(bounds.recovery)} after the fault: ${missing}`] : []),
+    ...(commitGap > bounds.commitGap ? [`no commit for ${formatMs(commitGap)}`] : []),
+    ...(settlementGap > bounds.settlementGap ? [`no settlement for ${formatMs(settlementGap)}`] : []),
+    ...(recovery === undefined ? [`not whole ${formatMs(bounds.recovery)} after the fault: ${missing}`] : []),
   ];
   return { held: against.length === 0, against };
 }
 
 /** The result as one JSON document. */
-export function resultJson(result: Result): string {
+export function formatResultJson(result: Result): string {
   const { experiment, ...rest } = result;
   const { file, kind: chaos, name, hypothesis, bounds } = experiment;
   const { kind, ...outcome } = rest;
   return JSON.stringify({ file, chaos, name, hypothesis, bounds, outcome: kind, ...outcome });
 }
 
-export function resultLines(result: Result): readonly string[] {
+export function formatResultLines(result: Result): readonly string[] {
   const { experiment } = result;
   const { name, bounds, hypothesis } = experiment;
   if (result.kind !== "done") {
@@ -62,14 +62,14 @@ export function resultLines(result: Result): readonly string[] {
   const { injected, lasted, safety, figures, held, against } = result;
   const row = (label: string, text: string) => `  ${label.padEnd(15)} ${text}`;
   const within = (ms: number | undefined, bound: number) =>
-    `${ms === undefined ? red(`more than ${showMs(bound)}`) : showMs(ms)} ${dim(`of ${showMs(bound)}`)}`;
+    `${ms === undefined ? red(`more than ${formatMs(bound)}`) : formatMs(ms)} ${dim(`of ${formatMs(bound)}`)}`;
   const votes = safety.votes > 0 ? `no double vote among ${safety.votes}` : "no member has evidence of a double vote";
   return [
     "",
     `${bold(name)}  ${held ? green("the hypothesis held") : red("the hypothesis did not hold")}`,
     `  ${dim(hypothesis)}`,
     ...injected.map((what, i) => row(i === 0 ? "injected" : "", what)),
-    row("for", showMs(lasted)),
+    row("for", formatMs(lasted)),
     row(
       "safety",
       safety.violations.length > 0

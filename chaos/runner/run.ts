@@ -2,38 +2,38 @@
  * Runs one experiment under a steady load: waits for the steady state, injects the fault for its time, waits for the
  * recovery, and checks safety.
  */
-import { watchGaps } from "../../devnet/load/gaps.ts";
-import { startLoad } from "../../devnet/load/load.ts";
+import { watchGaps } from "../../devnet/load/commit-gaps.ts";
+import { startLoad } from "../../devnet/load/load-generator.ts";
+import { executeSteps } from "./execute-steps.ts";
 import type { Experiment } from "./experiment.ts";
-import { perform } from "./perform.ts";
-import { type Result, verdictOf } from "./result.ts";
+import { evaluateHypothesis, type Result } from "./result.ts";
 import { checkSafety } from "./safety.ts";
-import { awaitWhole } from "./steady-state.ts";
-import type { Subject } from "./subject.ts";
+import { awaitSteadyState } from "./steady-state.ts";
+import type { TargetSwarm } from "./target-swarm.ts";
 
 /** Interval between messages of ten payments, ms: enough for continuous blocks, and little load for the machines. */
-const loadEveryMs = 250;
+const loadIntervalMs = 250;
 
-export async function run(
+export async function runExperiment(
   experiment: Experiment,
-  subject: Subject,
-  tell: (line: string) => void,
+  subject: TargetSwarm,
+  onProgress: (line: string) => void,
   signal: AbortSignal,
 ): Promise<Result> {
   const { view, injector } = subject;
   const { bounds } = experiment;
-  const load = await startLoad(subject, loadEveryMs).catch(sentenceOf);
+  const load = await startLoad(subject, loadIntervalMs).catch(errorMessage);
   if (typeof load === "string") return { kind: "not-injected", experiment, reason: load };
-  const calm = watchGaps(subject);
+  const baseline = watchGaps(subject);
   // The swarm may still be recovering from something else.
-  const before = await awaitWhole(view, bounds.recovery, signal);
-  const calmGap = { commit: calm.commit(), settlement: calm.settlement() };
-  calm.stop();
+  const before = await awaitSteadyState(view, bounds.recovery, signal);
+  const baselineGap = { commit: baseline.commit(), settlement: baseline.settlement() };
+  baseline.stop();
   const unsteady =
     before.kind !== "whole"
       ? before.reason
-      : calmGap.commit > bounds.commitGap || calmGap.settlement > bounds.settlementGap
-        ? `gaps of ${calmGap.commit} ms between commits and ${calmGap.settlement} ms between settlements`
+      : baselineGap.commit > bounds.commitGap || baselineGap.settlement > bounds.settlementGap
+        ? `gaps of ${baselineGap.commit} ms between commits and ${baselineGap.settlement} ms between settlements`
         : "";
   if (unsteady !== "") {
     await load.stop();
@@ -44,31 +44,39 @@ export async function run(
   const injected: string[] = [];
   const began = performance.now();
   try {
-    await perform(
+    await executeSteps(
       injector,
       experiment,
       (what) => {
         injected.push(what);
-        tell(what);
+        onProgress(what);
       },
       signal,
     );
   } catch (error) {
     gaps.stop();
     await load.stop();
-    return { kind: "not-injected", experiment, reason: sentenceOf(error) };
+    return { kind: "not-injected", experiment, reason: errorMessage(error) };
   }
   const lasted = Math.round(performance.now() - began);
-  tell("over; waiting for every seat and region");
+  onProgress("fault removed; waiting for every seat and region");
   // A new signal, because the fault is already removed: a person who interrupts still gets the result.
-  const after = await awaitWhole(view, bounds.recovery, new AbortController().signal);
+  const after = await awaitSteadyState(view, bounds.recovery, new AbortController().signal);
   const measured = { commitGap: gaps.commit(), settlementGap: gaps.settlement() };
   gaps.stop();
   await load.stop();
   const safety = await checkSafety(subject, load);
   const recovery = after.kind === "whole" ? Math.round(after.ms) : undefined;
   const figures = { ...measured, recovery, missing: after.kind === "whole" ? "" : after.reason };
-  return { kind: "done", experiment, injected, lasted, safety, figures, ...verdictOf(bounds, safety, figures) };
+  return {
+    kind: "done",
+    experiment,
+    injected,
+    lasted,
+    safety,
+    figures,
+    ...evaluateHypothesis(bounds, safety, figures),
+  };
 }
 
-const sentenceOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const errorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -2,15 +2,15 @@
  * Safety checks after any fault: no member votes twice, all validators have one state, and no acknowledged payment is
  * lost.
  */
-import type { Load } from "../../devnet/load/load.ts";
-import { allSettled } from "../../e2e/rollouts/swarm.ts";
+import type { Load } from "../../devnet/load/load-generator.ts";
+import { assertAllSettled } from "../../e2e/rollouts/harness.ts";
 import { pods } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
-import type { Subject } from "./subject.ts";
-import { doubleVotes } from "./votes.ts";
+import type { TargetSwarm } from "./target-swarm.ts";
+import { findDoubleVotes } from "./vote-log.ts";
 
 export interface Safety {
-  /** Sentences on what did not hold; none when everything did. */
+  /** One message per violation. */
   readonly violations: readonly string[];
   /** Number of messages that validators had acknowledged; all have settled unless `violations` says otherwise. */
   readonly acknowledged: number;
@@ -21,25 +21,31 @@ export interface Safety {
   readonly votes: number;
 }
 
-const requestMs = 60_000;
+const requestTimeoutMs = 60_000;
 
-export async function checkSafety(subject: Subject, load: Load): Promise<Safety> {
+export async function checkSafety(subject: TargetSwarm, load: Load): Promise<Safety> {
   const violations: string[] = [];
-  await allSettled(subject, load).catch((error: Error) => violations.push(error.message));
+  await assertAllSettled(subject, load).catch((error: Error) => violations.push(error.message));
   const logs = new Map<string, readonly string[]>();
-  for (const pod of subject.pods()) logs.set(pod, await linesAboutVotes(subject, pod));
+  for (const pod of subject.pods()) logs.set(pod, await readVoteLogLines(subject, pod));
   const lines = [...logs.values()].flat();
-  for (const double of doubleVotes(logs)) violations.push(`a double vote: ${double}`);
+  for (const double of findDoubleVotes(logs)) violations.push(`a double vote: ${double}`);
   for (const line of lines.filter((each) => each.includes('"equivocation"'))) violations.push(`evidence: ${line}`);
   const votes = lines.filter((line) => line.includes('"vote-received"')).length;
   return { violations, acknowledged: load.acknowledged.size, votes };
 }
 
 /** Reads the pod's whole log, because votes from before the experiment may contradict later ones. */
-async function linesAboutVotes({ api, namespace }: Subject, pod: string): Promise<readonly string[]> {
+async function readVoteLogLines({ api, namespace }: TargetSwarm, pod: string): Promise<readonly string[]> {
   const { signal } = new AbortController();
   const path = pathOf(pods, namespace, pod, "log");
-  const answer = await api.stream({ method: "GET", path, signal, deadlineMs: requestMs, idleMs: requestMs });
+  const answer = await api.stream({
+    method: "GET",
+    path,
+    signal,
+    deadlineMs: requestTimeoutMs,
+    idleMs: requestTimeoutMs,
+  });
   if (answer.kind === "failed") throw new Error(`the log of ${pod} cannot be read: ${answer.failure.message}`);
   const found: string[] = [];
   for await (const item of answer.items)

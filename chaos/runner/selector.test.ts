@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { StoredObject } from "../../operator/kube/objects.ts";
-import { aimedAt, type Cluster, choose, matching, unknownFields } from "./selector.ts";
+import { type ClusterSnapshot, chooseByMode, retargetSpec, selectPods, unknownFields } from "./selector.ts";
 
 const object = (
   name: string,
@@ -13,7 +13,7 @@ const object = (
   metadata: { name, namespace, labels, uid: name, resourceVersion: "1" },
   spec: { nodeName },
 });
-const cluster: Cluster = {
+const cluster: ClusterSnapshot = {
   namespace: "bank",
   nodes: [object("n1", { region: "east" }), object("n2", { region: "west" })],
   pods: [
@@ -23,9 +23,9 @@ const cluster: Cluster = {
     object("c", { app: "swarm", region: "east" }, "n1", "elsewhere"),
   ],
 };
-const names = (selector: unknown) => matching(selector, cluster).map(({ metadata }) => metadata.name);
+const names = (selector: unknown) => selectPods(selector, cluster).map(({ metadata }) => metadata.name);
 
-test("all that a selector says must hold, in the experiment's namespace unless it names others", () => {
+test("all terms of a selector must match, in the experiment's namespace unless it names others", () => {
   expect(names({ labelSelectors: { app: "swarm" } })).toEqual(["a", "b"]);
   expect(names({ labelSelectors: { app: "swarm" }, namespaces: ["elsewhere"] })).toEqual(["c"]);
   const notEast = [{ key: "region", operator: "NotIn", values: ["east"] }];
@@ -34,21 +34,21 @@ test("all that a selector says must hold, in the experiment's namespace unless i
   expect(names({ pods: { elsewhere: ["c"] }, labelSelectors: { app: "gateway" } })).toEqual(["c"]);
 });
 
-test("a selector that cannot be gone by is told, not ignored", () => {
+test("an unsupported selector is reported, not ignored", () => {
   expect(unknownFields({ labelSelectors: {}, fieldSelectors: {} })).toEqual(["fieldSelectors"]);
 });
 
-test("modes take one, a number, or a share", () => {
+test("modes select one pod, a fixed number or a percentage", () => {
   const all = ["a", "b", "c", "d"];
-  expect(choose(all, "one", undefined, () => 0.5)).toEqual(["c"]);
-  expect(choose(all, "all", undefined, () => 0)).toEqual(all);
-  expect(choose(all, "fixed", "2", () => 0)).toEqual(["a", "b"]);
-  expect(choose(all, "fixed", "9", () => 0)).toEqual(all);
-  expect(choose(all, "fixed-percent", "50", () => 0)).toEqual(["a", "b"]);
-  expect(choose(all, "random-max-percent", "50", () => 0.999)).toEqual(["d", "c"]);
+  expect(chooseByMode(all, "one", undefined, () => 0.5)).toEqual(["c"]);
+  expect(chooseByMode(all, "all", undefined, () => 0)).toEqual(all);
+  expect(chooseByMode(all, "fixed", "2", () => 0)).toEqual(["a", "b"]);
+  expect(chooseByMode(all, "fixed", "9", () => 0)).toEqual(all);
+  expect(chooseByMode(all, "fixed-percent", "50", () => 0)).toEqual(["a", "b"]);
+  expect(chooseByMode(all, "random-max-percent", "50", () => 0.999)).toEqual(["d", "c"]);
 });
 
-test("an experiment is aimed at another swarm wherever its labels name one, and nowhere else", () => {
+test("retargeting replaces the swarm's name in label selectors and nowhere else", () => {
   const labelled = (instance: string) => ({
     selector: { labelSelectors: { "app.kubernetes.io/instance": instance, region: "east" } },
   });
@@ -57,5 +57,5 @@ test("an experiment is aimed at another swarm wherever its labels name one, and 
     templates: [{ name: "inner", networkChaos: labelled(instance) }],
     elsewhere: { selector: { labelSelectors: { app: "gateway" }, pods: { bank: ["quickstart"] } } },
   });
-  expect(aimedAt("production", spec("quickstart"))).toEqual(spec("production"));
+  expect(retargetSpec("production", spec("quickstart"))).toEqual(spec("production"));
 });

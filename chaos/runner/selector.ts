@@ -1,9 +1,9 @@
 /** Finds the pods that an experiment selects, by the rules of Chaos Mesh's selectors and modes. */
-import { label, selects } from "../../devnet/kubelet/labels.ts";
+import { label, matchesSelector } from "../../devnet/kubelet/labels.ts";
 import { arrayAt, isRecord, type JsonRecord, type StoredObject, textAt } from "../../operator/kube/objects.ts";
 
-/** Fields of a selector that one machine supports. */
-const known = [
+/** Selector fields that the devnet supports. */
+const supportedFields = [
   "namespaces",
   "labelSelectors",
   "expressionSelectors",
@@ -13,7 +13,7 @@ const known = [
   "pods",
 ];
 
-export interface Cluster {
+export interface ClusterSnapshot {
   /** The experiment's namespace, which selectors without a namespace refer to. */
   readonly namespace: string;
   readonly pods: readonly StoredObject[];
@@ -27,26 +27,26 @@ export const selectorsOf = (spec: JsonRecord): readonly unknown[] => [
 ];
 
 /** The spec with this swarm's name in its `labelSelectors`, in place of any other. */
-export function aimedAt(swarm: string, spec: JsonRecord): JsonRecord {
-  const aim = (value: unknown, field: string): unknown => {
-    if (Array.isArray(value)) return value.map((each) => aim(each, ""));
+export function retargetSpec(swarm: string, spec: JsonRecord): JsonRecord {
+  const retarget = (value: unknown, field: string): unknown => {
+    if (Array.isArray(value)) return value.map((each) => retarget(each, ""));
     if (!isRecord(value)) return value;
     if (field === "labelSelectors" && label.instance in value) return { ...value, [label.instance]: swarm };
-    return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, aim(each, name)]));
+    return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, retarget(each, name)]));
   };
-  return aim(spec, "") as JsonRecord;
+  return retarget(spec, "") as JsonRecord;
 }
 
-/** Fields of `selector` that one machine does not support. */
+/** Fields of `selector` that the devnet does not support. */
 export const unknownFields = (selector: unknown): readonly string[] =>
-  Object.keys(isRecord(selector) ? selector : {}).filter((field) => !known.includes(field));
+  Object.keys(isRecord(selector) ? selector : {}).filter((field) => !supportedFields.includes(field));
 
 /** All pods that match `selector`, by name. */
-export function matching(selector: unknown, { namespace, pods, nodes }: Cluster): readonly StoredObject[] {
-  const asked = isRecord(selector) ? selector : {};
-  const namespaces = arrayAt(asked, "namespaces");
-  const named = isRecord(asked["pods"]) ? asked["pods"] : undefined;
-  const onNodes = nodesOf(asked, nodes);
+export function selectPods(selector: unknown, { namespace, pods, nodes }: ClusterSnapshot): readonly StoredObject[] {
+  const terms = isRecord(selector) ? selector : {};
+  const namespaces = arrayAt(terms, "namespaces");
+  const named = isRecord(terms["pods"]) ? terms["pods"] : undefined;
+  const onNodes = nodesOf(terms, nodes);
   return pods
     .filter(({ metadata, spec }) => {
       const { labels = {}, annotations = {}, name } = metadata;
@@ -55,8 +55,11 @@ export function matching(selector: unknown, { namespace, pods, nodes }: Cluster)
       if (named) return arrayAt(named, where).includes(name);
       return (
         (namespaces.length === 0 ? [namespace] : namespaces).includes(where) &&
-        selects({ matchLabels: asked["labelSelectors"], matchExpressions: asked["expressionSelectors"] }, labels) &&
-        selects({ matchLabels: asked["annotationSelectors"] }, annotations) &&
+        matchesSelector(
+          { matchLabels: terms["labelSelectors"], matchExpressions: terms["expressionSelectors"] },
+          labels,
+        ) &&
+        matchesSelector({ matchLabels: terms["annotationSelectors"] }, annotations) &&
         (onNodes?.has(textAt(spec, "nodeName")) ?? true)
       );
     })
@@ -64,18 +67,18 @@ export function matching(selector: unknown, { namespace, pods, nodes }: Cluster)
 }
 
 /** Names of the selected nodes; undefined when any node matches. */
-function nodesOf(asked: JsonRecord, nodes: readonly StoredObject[]): ReadonlySet<string> | undefined {
-  const names = arrayAt(asked, "nodes");
-  const labels = asked["nodeSelectors"];
+function nodesOf(terms: JsonRecord, nodes: readonly StoredObject[]): ReadonlySet<string> | undefined {
+  const names = arrayAt(terms, "nodes");
+  const labels = terms["nodeSelectors"];
   if (names.length === 0 && !isRecord(labels)) return undefined;
   const fitting = nodes.filter(
-    ({ metadata }) => isRecord(labels) && selects({ matchLabels: labels }, metadata.labels ?? {}),
+    ({ metadata }) => isRecord(labels) && matchesSelector({ matchLabels: labels }, metadata.labels ?? {}),
   );
   return new Set([...names.map(String), ...fitting.map(({ metadata }) => metadata.name)]);
 }
 
 /** Chooses as many as `mode` and `value` say. `random` returns numbers from 0 to 1, 1 excluded. */
-export function choose<T>(all: readonly T[], mode: string, value: unknown, random: () => number): readonly T[] {
+export function chooseByMode<T>(all: readonly T[], mode: string, value: unknown, random: () => number): readonly T[] {
   const number = Number(value ?? 0);
   const part = (percent: number) => Math.floor((all.length * percent) / 100);
   switch (mode) {
@@ -94,7 +97,7 @@ export function choose<T>(all: readonly T[], mode: string, value: unknown, rando
 
 function sample<T>(all: readonly T[], count: number, random: () => number): readonly T[] {
   const rest = [...all];
-  const taken: T[] = [];
-  while (taken.length < count && rest.length > 0) taken.push(...rest.splice(Math.floor(random() * rest.length), 1));
-  return taken;
+  const sampled: T[] = [];
+  while (sampled.length < count && rest.length > 0) sampled.push(...rest.splice(Math.floor(random() * rest.length), 1));
+  return sampled;
 }

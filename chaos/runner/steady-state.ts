@@ -4,11 +4,11 @@
  */
 import type { SwarmView } from "../../devnet/swarm-view.ts";
 
-/** Time for which the swarm has to stay whole, ms, because the effect of a fault may show a moment after its end. */
-const calmMs = 3_000;
+/** How long the swarm must stay healthy, because a fault's effect may appear just after its end. */
+const stabilizationMs = 3_000;
 
-/** A sentence on what the swarm lacks; "" when it is whole. */
-export function lacking({ swarm, state }: Pick<SwarmView, "swarm" | "state">): string {
+/** Why the swarm is unhealthy; "" when it is healthy. */
+export function unhealthyReason({ swarm, state }: Pick<SwarmView, "swarm" | "state">): string {
   const seats = state.seats();
   const { replicas } = swarm.spec;
   if (seats.length < replicas) return `${seats.length} of ${replicas} seats are there`;
@@ -20,40 +20,44 @@ export function lacking({ swarm, state }: Pick<SwarmView, "swarm" | "state">): s
   return "";
 }
 
-export type Wholeness =
-  /** `ms` is the time from the call until the swarm was whole and stayed so; 0 when it always was. */
+export type SteadyStateResult =
+  /** `ms` is the time from the call until the swarm became and stayed healthy; 0 when it always was. */
   | { readonly kind: "whole"; readonly ms: number }
-  /** `reason` says what the swarm lacked at the end. */
+  /** `reason` says why the swarm was unhealthy at the end. */
   | { readonly kind: "late" | "aborted"; readonly reason: string };
 
-/** Waits until the swarm has been whole for a while. It has to become whole within `patienceMs`. */
-export async function awaitWhole(view: SwarmView, patienceMs: number, signal: AbortSignal): Promise<Wholeness> {
+/** Waits until the swarm has been healthy for `stabilizationMs`. It must become healthy within `timeoutMs`. */
+export async function awaitSteadyState(
+  view: SwarmView,
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<SteadyStateResult> {
   const began = performance.now();
-  const { promise, resolve } = Promise.withResolvers<Wholeness>();
-  /** Time at which the swarm last became whole. */
+  const { promise, resolve } = Promise.withResolvers<SteadyStateResult>();
+  /** When the swarm last became healthy. */
   let since = began;
-  let broken = lacking(view);
-  const late = setTimeout(() => broken !== "" && resolve({ kind: "late", reason: broken }), patienceMs);
-  const calm = setTimeout(() => {
+  let broken = unhealthyReason(view);
+  const deadlineTimer = setTimeout(() => broken !== "" && resolve({ kind: "late", reason: broken }), timeoutMs);
+  const stabilizationTimer = setTimeout(() => {
     if (broken === "") resolve({ kind: "whole", ms: since - began });
-  }, calmMs);
+  }, stabilizationMs);
   const stop = view.state.watch(() => {
-    const now = lacking(view);
+    const now = unhealthyReason(view);
     if (broken !== "" && now === "") {
       since = performance.now();
-      calm.refresh();
+      stabilizationTimer.refresh();
     }
     broken = now;
     // The swarm broke again after the time limit.
-    if (broken !== "" && performance.now() - began > patienceMs) resolve({ kind: "late", reason: broken });
+    if (broken !== "" && performance.now() - began > timeoutMs) resolve({ kind: "late", reason: broken });
   });
   const abort = () => resolve({ kind: "aborted", reason: broken });
   signal.addEventListener("abort", abort, { once: true });
   if (signal.aborted) abort();
   const result = await promise;
   signal.removeEventListener("abort", abort);
-  clearTimeout(late);
-  clearTimeout(calm);
+  clearTimeout(deadlineTimer);
+  clearTimeout(stabilizationTimer);
   stop();
   return result;
 }

@@ -1,6 +1,6 @@
 /** The steps of an experiment: one fault, or a workflow with faults at its leaves. */
 import { isRecord, type JsonRecord, textAt } from "../../operator/kube/objects.ts";
-import { readDuration } from "./duration.ts";
+import { parseDuration } from "./duration.ts";
 import type { Experiment } from "./experiment.ts";
 
 export type FaultKind = Exclude<Experiment["kind"], "Workflow">;
@@ -28,11 +28,11 @@ const fields = {
   StressChaos: "stressChaos",
 } as const;
 
-/** The steps, or a sentence on why they are invalid. */
-export function stepsOf({ kind, name, spec }: Experiment): Step | string {
+/** Returns the steps, or an error message when they are invalid. */
+export function parseSteps({ kind, name, spec }: Experiment): Step | string {
   return kind === "Workflow"
     ? templateStep(spec, textAt(spec, "entry"), [])
-    : faultStep(name, kind, spec, readDuration(textAt(spec, "duration")));
+    : faultStep(name, kind, spec, parseDuration(textAt(spec, "duration")));
 }
 
 export const faultsOf = (step: Step): readonly Fault[] => {
@@ -48,22 +48,22 @@ export const faultsOf = (step: Step): readonly Fault[] => {
 
 function faultStep(name: string, kind: FaultKind, spec: JsonRecord, ms: number | undefined): Step | string {
   const once = kind === "PodChaos" && textAt(spec, "action") !== "pod-failure";
-  if (ms === undefined && !once) return `${kind} ${name} says no duration: nobody would end it.`;
+  if (ms === undefined && !once) return `${kind} ${name} says no duration: it would never end.`;
   return { kind: "fault", fault: { name, kind, spec, ms } };
 }
 
-function templateStep(workflow: JsonRecord, name: string, above: readonly string[]): Step | string {
+function templateStep(workflow: JsonRecord, name: string, ancestors: readonly string[]): Step | string {
   const templates = Array.isArray(workflow["templates"]) ? workflow["templates"] : [];
   const template: unknown = templates.find((each) => textAt(each, "name") === name);
   if (!isRecord(template)) return `There is no template ${name}.`;
-  if (above.includes(name)) return `Template ${name} is among its own children.`;
+  if (ancestors.includes(name)) return `Template ${name} is among its own children.`;
   const type = textAt(template, "templateType");
-  const deadline = readDuration(textAt(template, "deadline"));
+  const deadline = parseDuration(textAt(template, "deadline"));
   switch (type) {
     case "Serial":
     case "Parallel": {
       const children = Array.isArray(template["children"]) ? template["children"].map(String) : [];
-      const steps = children.map((child) => templateStep(workflow, child, [...above, name]));
+      const steps = children.map((child) => templateStep(workflow, child, [...ancestors, name]));
       const wrong = steps.find((step) => typeof step === "string");
       if (wrong !== undefined) return wrong;
       return {

@@ -13,7 +13,7 @@ imagePullSecrets: []
 crds:
   # Installs and upgrades the definitions (CRDs) with this release. They stay when it is uninstalled. Only one release of a cluster can own them.
   enabled: true
-# Namespaces of the swarms: the operator gets rights only there. Empty: the whole cluster. Each namespace must exist.
+# Namespaces of the swarms: the operator gets permissions only there. Empty: the whole cluster. Each namespace must exist.
 namespaces: []
 # Number of operators: one leads, the others wait to take over.
 replicas: 2
@@ -50,7 +50,7 @@ imagePolicy:
 editorPolicy:
   # Stores for checkpoints other than AWS, and receivers of traces that need a Secret, such as `https://s3.bank.example`.
   endpoints: []
-  # ClusterIssuers of cert-manager for `tls.issuerRef`. Whoever gets a certificate in a bank's name from one of them can act for this bank, so name only issuers that limit the names.
+  # ClusterIssuers of cert-manager for `tls.issuerRef`. Any holder of a certificate in a bank's name from one of them can act for that bank, so name only issuers that limit the names.
   clusterIssuers: []
   # Annotations for `podTemplate`, or their prefixes up to the slash. With others, programs such as Istio mount any Secret.
   podAnnotations:

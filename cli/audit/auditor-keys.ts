@@ -2,14 +2,14 @@
 import { join } from "node:path";
 import type { AuditorSigner } from "../../protocol/audit/cosign.ts";
 import { makeAuditorKeys, withAuditorKeys } from "../client/auditor-keys.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 
-export async function makeKeys(folder: string, output: Output): Promise<ExitCode> {
-  return orNothing(output, async () => {
+export async function generateAuditorKeys(folder: string, output: Output): Promise<ExitCode> {
+  return reportSigningErrors(output, async () => {
     await makeAuditorKeys(folder);
     const [forReaders, forValidators] = [join(folder, "auditor.pub"), join(folder, "trail.pub")];
-    output.line(`Give ${forReaders} to everybody who verifies signed totals, and ${forValidators} to the validators.`);
+    output.line(`Give ${forReaders} to verifiers of signed totals, and ${forValidators} to the validators.`);
     return exitCodes.ok;
   });
 }
@@ -18,9 +18,9 @@ export const withSigners = (
   folder: string,
   output: Output,
   use: (signers: readonly AuditorSigner[]) => Promise<ExitCode>,
-): Promise<ExitCode> => orNothing(output, () => withAuditorKeys(folder, use));
+): Promise<ExitCode> => reportSigningErrors(output, () => withAuditorKeys(folder, use));
 
-async function orNothing(output: Output, act: () => Promise<ExitCode>): Promise<ExitCode> {
+async function reportSigningErrors(output: Output, act: () => Promise<ExitCode>): Promise<ExitCode> {
   try {
     return await act();
   } catch (error) {

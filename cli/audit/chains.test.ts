@@ -3,16 +3,16 @@ import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
-import { decodeBundle, encodeBundle, leafHashes } from "../../protocol/audit/bundle.ts";
-import { actOf } from "../../protocol/audit/record.ts";
-import { check, type Files, trailOf } from "../../protocol/audit/testing/trails.ts";
+import { decodeEntryBundle, encodeEntryBundle, leafHashes } from "../../protocol/audit/entry-bundle.ts";
+import { parseAction } from "../../protocol/audit/record.ts";
+import { buildTrail, type Files, verifyFiles } from "../../protocol/audit/testing/trails.ts";
 import { bundlePath, tileWidth } from "../../protocol/audit/tree.ts";
-import { recordsIn } from "../../protocol/audit/verify.ts";
+import { iterateRecords } from "../../protocol/audit/verify.ts";
 import { canonicalJson } from "../../protocol/ledger/genesis.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
-import { filesOf, type RecordedTrails, recordTrails, zoned } from "../../validator/testing/recorded.ts";
-import { shapes } from "../output/schemas.ts";
-import { documented } from "../testing/cluster.ts";
+import { type RecordedTrails, readTrailFiles, recordTrails, zoned } from "../../validator/testing/recorded-trails.ts";
+import { outputSchemas } from "../output/schemas.ts";
+import { parseDocumentedOutput } from "../testing/cluster.ts";
 import { createHome, type Home } from "../testing/run.ts";
 
 let home: Home;
@@ -51,13 +51,13 @@ async function copyFolder({ nodes }: Swarm, node: number, folder: string): Promi
 
 async function verify(...args: readonly string[]) {
   const { code, out } = await home.run(["audit", "verify", "--json", ...args]);
-  return { code, ...documented(shapes["audit verify"], out) };
+  return { code, ...parseDocumentedOutput(outputSchemas["audit verify"], out) };
 }
 
 const verdictsOf = ({ trails }: Awaited<ReturnType<typeof verify>>) => trails.map(({ verdict }) => verdict);
 const whole = ["whole", "whole", "whole", "whole"];
 
-test("the chain vouches for each trail, and names the one that was put back to an earlier moment", async () => {
+test("each trail is anchored on chain, and the one that was rolled back is named", async () => {
   const { code, trails } = await verify();
   expect(code).toBe(0);
   for (const { size, vouched } of trails) {
@@ -71,12 +71,12 @@ test("the chain vouches for each trail, and names the one that was put back to a
   write(0, recorded.trails[0]!);
 });
 
-test("a trail that a stranger wrote anew and signed with a key of his own is not whole", async () => {
+test("a trail that an attacker rewrote and signed with another key is not intact", async () => {
   const { chainId } = recorded.swarm.chain;
-  const records = check(recorded.trails[0]!).records.slice(1).toSpliced(100, 1);
+  const records = verifyFiles(recorded.trails[0]!).records.slice(1).toSpliced(100, 1);
   const stranger = ed25519Signer(new Uint8Array(32).fill(9));
-  const { files } = trailOf(records, [], `validator-swarm/${chainId}/seat-0`, stranger);
-  expect(check(files).damage).toBeUndefined();
+  const { files } = buildTrail(records, [], `validator-swarm/${chainId}/seat-0`, stranger);
+  expect(verifyFiles(files).damage).toBeUndefined();
   write(0, files);
   const all = await verify();
   expect([all.code, ...verdictsOf(all)]).toEqual([1, "unproven", "whole", "whole", "whole"]);
@@ -86,13 +86,13 @@ test("a trail that a stranger wrote anew and signed with a key of his own is not
   write(0, recorded.trails[0]!);
 });
 
-test("seals that were made anew with another first key prove nothing", async () => {
+test("seals recomputed with another first key prove nothing", async () => {
   const { chain, signersOf } = recorded.swarm;
-  const records = check(recorded.trails[0]!).records;
+  const records = verifyFiles(recorded.trails[0]!).records;
   const written = (all: typeof records) =>
-    trailOf(all, [], `validator-swarm/${chain.chainId}/seat-0`, signersOf(0).peer).files;
+    buildTrail(all, [], `validator-swarm/${chain.chainId}/seat-0`, signersOf(0).peer).files;
   expect((await verify()).trails.map(({ keyProven }) => keyProven)).toEqual([true, true, true, true]);
-  // The first record names the first key of before, or it is not the one that a block vouches for.
+  // The first record either names the original first key, or differs from the one anchored in a block.
   for (const all of [records, records.slice(1)]) {
     write(0, written(all));
     const [{ keyProven, damage } = {}] = (await verify()).trails;
@@ -101,10 +101,10 @@ test("seals that were made anew with another first key prove nothing", async () 
   write(0, recorded.trails[0]!);
 });
 
-test("a trail whose end was cut off is not whole, even if it looks like a copy from an archive", async () => {
+test("a truncated trail is not intact, even if it looks like a copy from an archive", async () => {
   const { chain, signersOf } = recorded.swarm;
-  const records = check(recorded.trails[0]!).records.slice(0, 200);
-  const { files } = trailOf(records, [], `validator-swarm/${chain.chainId}/seat-0`, signersOf(0).peer);
+  const records = verifyFiles(recorded.trails[0]!).records.slice(0, 200);
+  const { files } = buildTrail(records, [], `validator-swarm/${chain.chainId}/seat-0`, signersOf(0).peer);
   for (const path of ["head", "first.key"]) files.delete(path);
   write(0, files);
   const { code, trails } = await verify();
@@ -113,11 +113,11 @@ test("a trail whose end was cut off is not whole, even if it looks like a copy f
   write(0, recorded.trails[0]!);
 });
 
-test("what was changed together with its hash is looked for above what the chain vouches for", async () => {
+test("a record changed together with its hash is located above the anchored prefix", async () => {
   const files = new Map(recorded.trails[0]!);
   const [bundle] = [...files.keys()].filter((path) => path.startsWith("tile/entries/") && path.includes(".p/"));
-  const entries = [...decodeBundle(files.get(bundle!)!).entries];
-  const forged = encodeBundle([...entries.slice(0, -1), Buffer.from("forged")]);
+  const entries = [...decodeEntryBundle(files.get(bundle!)!).entries];
+  const forged = encodeEntryBundle([...entries.slice(0, -1), Buffer.from("forged")]);
   files.set(bundle!, forged).set(bundle!.replace("entries", "0"), leafHashes(forged));
   // Without the first key no seal helps.
   for (const path of ["head", "first.key"]) files.delete(path);
@@ -128,7 +128,7 @@ test("what was changed together with its hash is looked for above what the chain
   write(0, recorded.trails[0]!);
 });
 
-test("what the chain knows of has to be there, under its own number", async () => {
+test("every anchored trail must be present, under its own number", async () => {
   const [audit, trail] = [join(volume(3), "audit"), join(volume(3), "audit/000001")];
   const origin = `validator-swarm/${recorded.swarm.chain.chainId}/seat-3`;
   rmSync(join(trail, "verifier"));
@@ -143,7 +143,7 @@ test("what the chain knows of has to be there, under its own number", async () =
   const gone = await verify();
   expect([gone.code, gone.trails.length]).toEqual([1, 3]);
   expect(gone.missing).toMatchObject([{ origin, trail: 1 }]);
-  // Whoever names trails one by one asks for no others.
+  // Naming trails individually skips the check for missing ones.
   expect((await verify(join(volume(0), "audit/000001"))).code).toBe(0);
   write(3, recorded.trails[3]!);
   const after = await verify();
@@ -162,9 +162,9 @@ test("a volume leads from genesis to the present validator set, even if its trai
     await swarm.until(() => status().finalizedHeight > until, 60_000);
     await swarm.nodes[0]!.store!.trail!.publish();
   }
-  const files = await filesOf(swarm, 0);
-  const records = [...recordsIn({ read: (path) => files.get(path) }, check(files))];
-  const { entry } = records.find(({ record }) => record.kind === "act" && actOf(record)?.act === "handover")!;
+  const files = await readTrailFiles(swarm, 0);
+  const records = [...iterateRecords({ read: (path) => files.get(path) }, verifyFiles(files))];
+  const { entry } = records.find(({ record }) => record.kind === "act" && parseAction(record)?.act === "handover")!;
   for (let bundle = 0; bundle <= entry / tileWidth; bundle++) files.delete(bundlePath(bundle));
   write(0, files);
   writeFileSync(join(home.path, "other.json"), canonicalJson(swarm.chain.genesis));
@@ -190,7 +190,7 @@ test("payments of a residency zone are shown with the members that held them, an
           : out
               .trimEnd()
               .split("\n")
-              .map((line) => documented(shapes["audit residency"], line)),
+              .map((line) => parseDocumentedOutput(outputSchemas["audit residency"], line)),
     };
   };
   const uetrs = [0, 1].map((i) => Buffer.from(recorded.swarm.uetr(zoned.id, i)).toString("hex"));
@@ -214,7 +214,7 @@ test("a payment is followed from its batch, in one trail, to the blocks that oth
   const records = out
     .trimEnd()
     .split("\n")
-    .map((line) => documented(shapes["audit show"], line));
+    .map((line) => parseDocumentedOutput(outputSchemas["audit show"], line));
   expect(records.filter(({ what }) => what === "batch").map(({ trail }) => trail.at(-1))).toEqual(["0"]);
   const proposed = records.filter(({ what }) => what === "proposal");
   expect(new Set(proposed.map(({ block }) => block)).size).toBe(1);
@@ -227,15 +227,15 @@ test("an incident's report begins with the payments that waited, and has their v
   const { code, out } = await draft("--late", "0.001", "--html", "draft.html");
   expect(code).toBe(0);
   const uetr = Buffer.from(recorded.swarm.uetr(zoned.id, 0)).toString("hex");
-  const shown = documented(shapes["audit incident"], out);
+  const shown = parseDocumentedOutput(outputSchemas["audit incident"], out);
   expect(shown.late).toContain(uetr);
   expect(html()).toContain(uetr);
   // Copies of trails have no blocks.
   expect([shown.value, shown.unproven]).toEqual([null, shown.late.length]);
   expect(html()).toContain("not proven");
   await copyFolder(recorded.swarm, 1, "log");
-  const { late, value } = documented(
-    shapes["audit incident"],
+  const { late, value } = parseDocumentedOutput(
+    outputSchemas["audit incident"],
     (await draft("--late", "0.001", "--html", "draft.html")).out,
   );
   const amount = (late.length / 100).toFixed(2);

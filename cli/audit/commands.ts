@@ -1,27 +1,27 @@
 /** The commands of `swarm audit`. */
 import type { Command } from "commander";
-import { countOf, dayOf, nameOf, type OutputOptions, positive, timeOf } from "../parsing/arguments.ts";
-import type { Builder } from "../parsing/builder.ts";
-import type { AuditShowOptions, AuditVerifyOptions } from "./audit.ts";
+import { type OutputOptions, parseCount, parseDay, parseName, parseSeconds, parseTime } from "../parsing/arguments.ts";
+import type { CommandBuilder } from "../parsing/command-builder.ts";
 import type { SignDayOptions, VerifyDayOptions } from "./day.ts";
 import type { IncidentOptions } from "./incident.ts";
 import type { ResidencyOptions } from "./residency.ts";
+import type { AuditShowOptions, AuditVerifyOptions } from "./verify-and-show.ts";
 
 const genesis = [
   "--genesis <file>",
   "trusted genesis document; default: the one on the volume with the trail",
 ] as const;
 
-export function addAudit(program: Command, { command, run }: Builder): void {
+export function addAuditCommands(program: Command, { command, run }: CommandBuilder): void {
   const audit = program
     .command("audit")
     .description("Check and read audit trails, in which validators record every message and administrative act.");
-  const onTrails = (word: string, description: string) =>
-    command(word, description, audit).argument(
+  const trailCommand = (name: string, description: string) =>
+    command(name, description, audit).argument(
       "[places...]",
       "folders that contain audit trails, at any depth; default: SWARM_DIR",
     );
-  onTrails("verify", "Check whether audit trails are complete and unchanged, and agree with each other.")
+  trailCommand("verify", "Check whether audit trails are complete and unchanged, and agree with each other.")
     .option(
       "--key <file>",
       "the auditor's private key, PEM; needed to check the seals of trails that were made for this auditor; repeat it for earlier keys",
@@ -29,19 +29,19 @@ export function addAudit(program: Command, { command, run }: Builder): void {
     )
     .option(...genesis)
     .action((places: readonly string[], options: AuditVerifyOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./audit.ts")).verifyTrails(places, options, output)),
+      run(options, async (output) => (await import("./verify-and-show.ts")).verifyTrails(places, options, output)),
     );
-  onTrails("show", "Show records of audit trails in order of time.")
+  trailCommand("show", "Show records of audit trails in order of time.")
     .option("--payment <uetr>", "show this payment, from its batch to the block that settled it")
-    .option("--view <number>", "show the messages of this view", countOf)
-    .option("--member <seat>", "show the records of this validator, and what others received from it", nameOf)
+    .option("--view <number>", "show the messages of this view", parseCount)
+    .option("--member <seat>", "show the records of this validator, and what others received from it", parseName)
     .option("--party <name>", "show administrative acts of parties whose name contains this")
-    .option("--since <time>", "records from this time on (ISO 8601)", timeOf)
-    .option("--until <time>", "records up to this time (ISO 8601)", timeOf)
+    .option("--since <time>", "records from this time on (ISO 8601)", parseTime)
+    .option("--until <time>", "records up to this time (ISO 8601)", parseTime)
     .action((places: readonly string[], options: AuditShowOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./audit.ts")).showRecords(places, options, output)),
+      run(options, async (output) => (await import("./verify-and-show.ts")).showRecords(places, options, output)),
     );
-  onTrails(
+  trailCommand(
     "residency",
     "Show which members held and signed payments of residency zones, and in which regions they are.",
   )
@@ -51,11 +51,11 @@ export function addAudit(program: Command, { command, run }: Builder): void {
     .action((places: readonly string[], options: ResidencyOptions & OutputOptions) =>
       run(options, async (output) => (await import("./residency.ts")).showResidency(places, options, output)),
     );
-  addIncident(onTrails, run);
+  addIncidentCommand(trailCommand, run);
   command("keys", "Create an auditor's keys, or those that are missing.", audit)
     .argument("<folder>", "folder for the keys, which only the auditor may read")
     .action((folder: string, options: OutputOptions) =>
-      run(options, async (output) => (await import("./auditor-keys.ts")).makeKeys(folder, output)),
+      run(options, async (output) => (await import("./auditor-keys.ts")).generateAuditorKeys(folder, output)),
     );
   command("sign", "Check the last checkpoint of a day, and sign that day's totals as the auditor.", audit)
     .argument("<place>", "folder with checkpoints, or a configuration of the checkpoint program")
@@ -65,7 +65,7 @@ export function addAudit(program: Command, { command, run }: Builder): void {
     )
     .requiredOption("--genesis <file>", "trusted genesis document")
     .requiredOption("-o, --out <file>", "file for the signed totals")
-    .option("--day <date>", "day to sign, UTC (YYYY-MM-DD); default: the oldest unsigned one that has ended", dayOf)
+    .option("--day <date>", "day to sign, UTC (YYYY-MM-DD); default: the oldest unsigned one that has ended", parseDay)
     .option("--trails <folder>", "folder with the audit trails, if they are not beside the checkpoints")
     .action((place: string, options: SignDayOptions & OutputOptions) =>
       run(options, async (output) => (await import("./day.ts")).signDay(place, options, output)),
@@ -80,15 +80,21 @@ export function addAudit(program: Command, { command, run }: Builder): void {
     );
 }
 
-function addIncident(onTrails: (word: string, description: string) => Command, run: Builder["run"]): void {
-  onTrails("incident", "Draft the report of an incident: late payments, members that did not vote, and what was done.")
+function addIncidentCommand(
+  trailCommand: (word: string, description: string) => Command,
+  run: CommandBuilder["run"],
+): void {
+  trailCommand(
+    "incident",
+    "Draft the report of an incident: late payments, members that did not vote, and what was done.",
+  )
     .option(
       "--since <time>",
       "payments received from this time on (ISO 8601); default: those of the last incident",
-      timeOf,
+      parseTime,
     )
-    .option("--until <time>", "payments received up to this time (ISO 8601)", timeOf)
-    .option("--late <seconds>", "time after which a payment counts as late", positive, 5)
+    .option("--until <time>", "payments received up to this time (ISO 8601)", parseTime)
+    .option("--late <seconds>", "time after which a payment counts as late", parseSeconds, 5)
     .option(...genesis)
     .option("--html <file>", "also write the draft to this file as an HTML document, which a person finishes")
     .action((places: readonly string[], options: IncidentOptions & OutputOptions) =>

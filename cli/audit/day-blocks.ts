@@ -1,38 +1,39 @@
 /** Finds the blocks of a day in audit trails, and counts what is in them. */
 
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
-import type { Day } from "../../protocol/audit/day.ts";
-import { createDayBlocks, type DayCounts } from "../../protocol/audit/day-blocks.ts";
-import { readFrame, recordsBetween } from "../../protocol/audit/verify.ts";
+import { createDayBlocks, type DayCounts } from "../../protocol/audit/daily-block-counts.ts";
+import type { Day } from "../../protocol/audit/daily-snapshot.ts";
+import { iterateRecordsBetween, readTrailMetadata } from "../../protocol/audit/verify.ts";
 import { decodeHeader } from "../../protocol/codec/block.ts";
 import type { FinalityDocument } from "../../protocol/ledger/proof-finality.ts";
-import { openTrailFolder, trailsBelow } from "./trails.ts";
+import { findTrailFolders, openTrailFolder } from "./trail-folders.ts";
 
-/** Greatest error of a validator's clock that still finds the day's records, in ms. */
-const clocksOff = 600_000;
+/** Maximum validator clock skew at which the day's records are still found. */
+const maxClockSkewMs = 600_000;
 
-/** Returns the reason as a sentence if no trail has all blocks of the day. `day` comes from `readDay`. */
-export function countsOf(day: Day, place: string): DayCounts | string {
+/** Returns an error message if no trail has all blocks of the day. `day` comes from `verifyDailySnapshot`. */
+export function countDayBlocks(day: Day, location: string): DayCounts | string {
   const [bytes = ""] = (day.finality as FinalityDocument).headers;
   const certified = decodeHeader(Buffer.from(bytes, "hex"));
   if (certified.kind === "refused") return certified.error.reason;
   const blocks = createDayBlocks();
   const since = Date.parse(day.day);
-  let lacking = "there is no audit trail";
-  for (const folder of trailsBelow(place)) {
+  let failure = "there is no audit trail";
+  for (const folder of findTrailFolders(location)) {
     const files = openTrailFolder(folder);
-    const frame = readFrame({ files, firstKey: undefined, verifySignature: verifyEd25519 });
+    const frame = readTrailMetadata({ files, firstKey: undefined, verifySignature: verifyEd25519 });
     if ("damage" in frame) {
-      lacking = `${folder} is damaged: ${frame.damage.message}`;
+      failure = `${folder} is damaged: ${frame.damage.message}`;
       continue;
     }
     const size = frame.checkpoint?.size ?? 0;
     // The archive may go on for years after that day.
-    const until = certified.value.time + clocksOff;
-    for (const { record } of recordsBetween(files, size, since - clocksOff, until)) blocks.heed(record);
+    const until = certified.value.time + maxClockSkewMs;
+    for (const { record } of iterateRecordsBetween(files, size, since - maxClockSkewMs, until))
+      blocks.addRecord(record);
     const counts = blocks.count(certified.value, day.height, since);
     if (typeof counts !== "number") return counts;
-    lacking = `no audit trail has block ${counts}`;
+    failure = `no audit trail has block ${counts}`;
   }
-  return lacking;
+  return failure;
 }

@@ -6,9 +6,9 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
-import { fileCheckpoint } from "../../validator/checkpoint/testing/recorded.ts";
-import { shapes } from "../output/schemas.ts";
-import { documented } from "../testing/cluster.ts";
+import { archiveCheckpoint } from "../../validator/checkpoint/testing/recorded-checkpoint.ts";
+import { outputSchemas } from "../output/schemas.ts";
+import { parseDocumentedOutput } from "../testing/cluster.ts";
 import { createHome, type Home } from "../testing/run.ts";
 
 let auditor: Home;
@@ -18,7 +18,7 @@ beforeAll(async () => {
   [auditor, reader] = [createHome(), createHome()];
   const scratch = join(auditor.path, "scratch");
   mkdirSync(scratch);
-  const genesis = await fileCheckpoint(join(auditor.path, "checkpoints"), scratch);
+  const genesis = await archiveCheckpoint(join(auditor.path, "checkpoints"), scratch);
   for (const { path } of [auditor, reader]) writeFileSync(join(path, "genesis.json"), genesis);
 });
 afterAll(() => {
@@ -28,7 +28,7 @@ afterAll(() => {
 
 const trust = ["--auditor", "auditor.pub", "--genesis", "genesis.json"];
 
-test("a day is signed from a proven checkpoint, and verified with public keys and the genesis alone; what was touched is refused", async () => {
+test("a day is signed from a proven checkpoint and verified with only public keys and the genesis; tampering is rejected", async () => {
   expect(await auditor.run(["audit", "keys", "keys"])).toMatchObject({ code: 0, err: "" });
   const sign = ["audit", "sign", "checkpoints", "--keys", "keys", "--genesis", "genesis.json", "-o", "day.json"];
   expect(await auditor.run([...sign, "--day", "2026-12-24"])).toMatchObject({
@@ -55,7 +55,7 @@ test("a day is signed from a proven checkpoint, and verified with public keys an
 
   const verify = async (file: string) => {
     const { code, out } = await reader.run(["audit", "verify-day", file, ...trust, "--json"]);
-    return { code, ...documented(shapes["audit verify-day"], out) };
+    return { code, ...parseDocumentedOutput(outputSchemas["audit verify-day"], out) };
   };
   const { code, valid, snapshot } = await verify("day.json");
   expect({ code, valid }).toEqual({ code: 0, valid: true });
@@ -103,7 +103,7 @@ test("a day whose audit trails were not copied completely is signed without its 
   expect(err).toContain("in copied, copied is damaged: this tile of hashes is gone");
 });
 
-test("another auditor's word is none", async () => {
+test("another auditor's signature is rejected", async () => {
   await reader.run(["audit", "keys", "other"]);
   const { code } = await reader.run([
     ...["audit", "verify-day", "day.json", "--auditor", "other/auditor.pub", "--genesis", "genesis.json"],

@@ -2,19 +2,19 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
-import { createIncidents, type Incident } from "../../protocol/audit/incident.ts";
-import { draftOf } from "../../protocol/audit/incident-document.ts";
-import { doerOf } from "../../protocol/audit/record.ts";
-import { createValuation, type Valuation } from "../../protocol/audit/worth.ts";
+import { createIncidentAnalyzer, type Incident } from "../../protocol/audit/incident.ts";
+import { renderIncidentDraft } from "../../protocol/audit/incident-html.ts";
+import { describeActor } from "../../protocol/audit/record.ts";
+import { createValuation, type Valuation } from "../../protocol/audit/valuation.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
 import { bold, red, yellow } from "../client/terminal.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { money } from "../output/money.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import { unreadOf } from "./audit.ts";
-import { readChains } from "./proven.ts";
-import type { IncidentShown } from "./schemas.ts";
-import { storedSince } from "./stored-files.ts";
+import { readBlockFilesSince } from "./block-files.ts";
+import { readChains } from "./read-chains.ts";
+import type { IncidentOutput } from "./schemas.ts";
+import { describeUnread } from "./verify-and-show.ts";
 
 export interface IncidentOptions {
   /** ms since the Unix epoch. */
@@ -29,18 +29,18 @@ export interface IncidentOptions {
 }
 
 export async function showIncident(
-  places: readonly string[],
+  locations: readonly string[],
   options: IncidentOptions,
   output: Output,
 ): Promise<ExitCode> {
   const { since = 0, until = Number.MAX_SAFE_INTEGER, late } = options;
-  const incidents = createIncidents({ from: since, until, late: late * 1_000 });
+  const incidents = createIncidentAnalyzer({ from: since, until, late: late * 1_000 });
   const read = await readChains(
-    places,
+    locations,
     options,
     output,
-    ({ origin, record }) => incidents.heed(origin.slice(origin.lastIndexOf("/") + 1), record),
-    incidents.settle,
+    ({ origin, record }) => incidents.addRecord(origin.slice(origin.lastIndexOf("/") + 1), record),
+    incidents.addFinalBlocks,
   );
   if (typeof read === "number") return read;
   const [anchor, ...others] = read.anchors;
@@ -57,22 +57,25 @@ export async function showIncident(
     output.error(
       `This is the last incident; --until ${iso(incident.earlier)} selects the one before. --since takes all together.`,
     );
-  const valuation = valuationOf(incident, read.folders);
-  const unread = unreadOf(read.verdicts, { since: incident.from, until: incident.until });
+  const valuation = valueLatePayments(incident, read.folders);
+  const unread = describeUnread(read.verdicts, { since: incident.from, until: incident.until });
   if (options.html !== undefined)
-    writeFileSync(options.html, draftOf(incident, sentenceOf(valuation), anchor.config.chainId, unread));
-  const shown = shownOf(incident, valuation);
+    writeFileSync(
+      options.html,
+      renderIncidentDraft(incident, describeValuation(valuation), anchor.config.chainId, unread),
+    );
+  const shown = toIncidentOutput(incident, valuation);
   if (output.json) writeJson(output, shown);
-  else for (const line of linesOf(shown, sentenceOf(valuation))) output.line(line);
-  return read.isWhole ? exitCodes.ok : exitCodes.failed;
+  else for (const line of formatIncident(shown, describeValuation(valuation))) output.line(line);
+  return read.isIntact ? exitCodes.ok : exitCodes.failed;
 }
 
 /** Adds up the late payments, from the blocks on the volumes where the trails are. */
-function valuationOf({ batches, from }: Incident, folders: readonly string[]): Valuation {
+function valueLatePayments({ batches, from }: Incident, folders: readonly string[]): Valuation {
   const valuation = createValuation(batches);
   for (const volume of new Set(folders.map((folder) => join(folder, "../.."))))
-    for (const content of storedSince(volume, from)) {
-      valuation.heed(content);
+    for (const content of readBlockFilesSince(volume, from)) {
+      valuation.scan(content);
       if (valuation.unproven === 0) return valuation;
     }
   return valuation;
@@ -80,11 +83,11 @@ function valuationOf({ batches, from }: Incident, folders: readonly string[]): V
 
 const codeOf = (numeric: number) => currencyByNumber(numeric)?.code ?? String(numeric);
 
-/** Part of the payments has no value to report: a figure without the others would look like the whole. */
-const sentenceOf = ({ unproven, worth }: Valuation): string =>
+/** Reports no value if some payments are unproven: a partial sum would look like the total. */
+const describeValuation = ({ unproven, totals }: Valuation): string =>
   unproven > 0
     ? `not proven: the blocks with ${unproven} of the payments are not beside these trails`
-    : worth
+    : totals
         .map(({ currency, payments, amount }) => `${money(amount, codeOf(currency))} in ${payments} payments`)
         .join("; ");
 
@@ -93,15 +96,15 @@ const spanOf = ({ from, until }: { readonly from: number; readonly until: number
   return { from: iso(from), until: until === 0 ? null : iso(until) };
 };
 
-const shownOf = (
+const toIncidentOutput = (
   { batches: _, earlier: __, ...incident }: Incident,
-  { unproven, worth }: Valuation,
-): IncidentShown => ({
+  { unproven, totals }: Valuation,
+): IncidentOutput => ({
   ...incident,
   value:
     unproven > 0
       ? null
-      : worth.map(({ currency, payments, amount }) => {
+      : totals.map(({ currency, payments, amount }) => {
           const digits = currencyByNumber(currency)?.digits ?? 0;
           return { currency: codeOf(currency), payments, amount: formatMinorUnits(amount, digits) };
         }),
@@ -113,7 +116,7 @@ const shownOf = (
   acts: incident.acts.map((each) => ({ ...each, time: iso(each.time) })),
 });
 
-function linesOf(shown: IncidentShown, value: string): readonly string[] {
+function formatIncident(shown: IncidentOutput, value: string): readonly string[] {
   const { from, until, late, longest, open, silent, degraded, acts, unproven } = shown;
   const span = (each: { readonly from: string; readonly until: string | null }) =>
     `${each.from} to ${each.until ?? "now"}`;
@@ -125,7 +128,7 @@ function linesOf(shown: IncidentShown, value: string): readonly string[] {
     ...degraded.map((each) => `settlement went on without ${each.region}, ${span(each)}`),
     ...acts.map(({ time, seat, party, act }) => {
       const { act: name = "", order = name } = act;
-      return `${time}  ${seat}: ${order}${party === "" ? "" : ` by ${doerOf(party, { ...act, act: `${name}` })}`}`;
+      return `${time}  ${seat}: ${order}${party === "" ? "" : ` by ${describeActor(party, { ...act, act: `${name}` })}`}`;
     }),
   ];
 }

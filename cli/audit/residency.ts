@@ -1,10 +1,10 @@
 /** `swarm audit residency`: which members held and signed the payments of residency zones, and where they are. */
-import { createResidency, type Holder, type ZonedBatch } from "../../protocol/audit/residency.ts";
+import { createResidencyAnalyzer, type Holder, type ZonedBatch } from "../../protocol/audit/residency.ts";
 import { bold, dim, green, red } from "../client/terminal.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import { readChains } from "./proven.ts";
-import type { ResidencyShown } from "./schemas.ts";
+import { readChains } from "./read-chains.ts";
+import type { ResidencyOutput } from "./schemas.ts";
 
 export interface ResidencyOptions {
   readonly zone?: string;
@@ -14,38 +14,38 @@ export interface ResidencyOptions {
 }
 
 export async function showResidency(
-  places: readonly string[],
+  locations: readonly string[],
   options: ResidencyOptions,
   output: Output,
 ): Promise<ExitCode> {
   const uetr = options.payment?.replaceAll("-", "").toLowerCase();
   const isWanted = ({ zone, payments }: Pick<ZonedBatch, "zone" | "payments">) =>
     (options.zone ?? zone) === zone && (uetr === undefined || payments?.includes(uetr) === true);
-  const residency = createResidency(isWanted);
+  const residency = createResidencyAnalyzer(isWanted);
   let [count, gaps] = [0, 0];
   const show = (batches: readonly ZonedBatch[]) => {
-    for (const each of batches.map(shownOf)) {
+    for (const each of batches.map(toResidencyOutput)) {
       if (output.json) writeJson(output, each);
-      else for (const line of linesOf(each)) output.line(line);
+      else for (const line of formatResidency(each)) output.line(line);
       count += 1;
       gaps += each.gaps.length;
     }
   };
   const read = await readChains(
-    places,
+    locations,
     options,
     output,
-    ({ record }) => residency.heed(record),
-    (blocks, anchor) => show(residency.settle(blocks, anchor)),
+    ({ record }) => residency.addRecord(record),
+    (blocks, anchor) => show(residency.addFinalBlocks(blocks, anchor)),
   );
   if (typeof read === "number") return read;
   show(residency.end());
-  if (count > 0) return read.isWhole && gaps === 0 ? exitCodes.ok : exitCodes.failed;
+  if (count > 0) return read.isIntact && gaps === 0 ? exitCodes.ok : exitCodes.failed;
   output.error("These trails prove no such payment of a residency zone.");
   return exitCodes.notFound;
 }
 
-function shownOf({ zone, height, time, payments, count, signed }: ZonedBatch): ResidencyShown {
+function toResidencyOutput({ zone, height, time, payments, count, signed }: ZonedBatch): ResidencyOutput {
   const gaps = [
     ...(payments
       ? []
@@ -57,7 +57,7 @@ function shownOf({ zone, height, time, payments, count, signed }: ZonedBatch): R
   return { zone, height, time: new Date(time).toISOString(), payments: payments ?? null, count, signed, gaps };
 }
 
-function linesOf({ zone, height, time, count, payments, signed, gaps }: ResidencyShown): readonly string[] {
+function formatResidency({ zone, height, time, count, payments, signed, gaps }: ResidencyOutput): readonly string[] {
   const named = (members: readonly Holder[]) => members.map(({ seat, region }) => `${seat} (${region})`).join(", ");
   const others = signed.filter(({ inZone }) => !inZone);
   const word = gaps.length > 0 ? red("GAP") : green("PROVEN");

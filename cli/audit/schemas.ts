@@ -1,7 +1,7 @@
 /** JSON output of `swarm audit`. */
 import { z } from "zod";
-import { dayShape } from "../../protocol/audit/day-shape.ts";
-import { count, flag, text } from "../output/fields.ts";
+import { dailySnapshotSchema } from "../../protocol/audit/daily-snapshot-schema.ts";
+import { count, flag, text } from "../output/schema-fields.ts";
 
 const damage = z.object({
   kind: z
@@ -13,7 +13,7 @@ const damage = z.object({
   message: text("Damage in a sentence."),
 });
 
-export const trailsVerified = z.object({
+export const trailsResultSchema = z.object({
   trails: z
     .array(
       z.object({
@@ -21,7 +21,7 @@ export const trailsVerified = z.object({
         origin: text("Name of the trail: chain and seat."),
         verdict: z.enum(["whole", "unproven", "damaged"]).meta({
           description:
-            "`whole`: the records agree with each other, and the chain vouches for them. `unproven`: they agree with each other only, so anybody may have written them.",
+            "`whole`: the records are consistent and anchored on chain. `unproven`: they are consistent but not anchored, so their author is unproven.",
         }),
         from: count("First record that is kept."),
         gaps: z
@@ -40,7 +40,7 @@ export const trailsVerified = z.object({
         signed: count("Records below this number are covered by the newest signed checkpoint."),
         sealed: count("Records below this number have seals that match the first key.").nullable(),
         keyProven: flag(
-          "Whether a final block vouches for the first key. If not, somebody may have replaced it and made all seals anew.",
+          "Whether the first key is anchored in a final block. If not, an attacker may have replaced it and recomputed all seals.",
         ),
         vouched: z
           .object({
@@ -49,7 +49,7 @@ export const trailsVerified = z.object({
           })
           .nullable()
           .meta({
-            description: "What the chain vouches for. Null if its genesis document is missing.",
+            description: "The prefix anchored on chain. Null if the genesis document is missing.",
           }),
         damage: damage.nullable().meta({ description: "Damage; null if the trail is whole." }),
       }),
@@ -61,12 +61,12 @@ export const trailsVerified = z.object({
       z.object({
         origin: text("Name of the trail."),
         trail: count("Its number on the validator's volume."),
-        size: count("Number of its records that the chain vouches for."),
+        size: count("Number of its records that are anchored on chain."),
         height: count("Height of the newest block that has the trail's hash."),
       }),
     )
     .readonly()
-    .meta({ description: "Trails of present members that the chain knows and that are not here." }),
+    .meta({ description: "Trails of current members that are anchored on chain but were not found." }),
   contradictions: z
     .array(
       z.object({
@@ -78,9 +78,9 @@ export const trailsVerified = z.object({
     .readonly()
     .meta({ description: "Contradictions between two validators' trails: the first message for each pair." }),
 });
-export type TrailsResult = Readonly<z.infer<typeof trailsVerified>>;
+export type TrailsResult = Readonly<z.infer<typeof trailsResultSchema>>;
 
-export const recordShown = z.object({
+export const recordOutputSchema = z.object({
   trail: text("Name of the trail: chain and seat."),
   entry: count("Number of the record in the trail."),
   time: text("Time by that validator's clock."),
@@ -109,7 +109,7 @@ export const recordShown = z.object({
     .optional()
     .meta({ description: "Details of an administrative act." }),
 });
-export type ShownRecord = Readonly<z.infer<typeof recordShown>>;
+export type RecordOutput = Readonly<z.infer<typeof recordOutputSchema>>;
 
 const holder = z.object({
   seat: text("Seat that signed."),
@@ -117,7 +117,7 @@ const holder = z.object({
   inZone: flag("Whether the seat held the private payloads. If not, it saw only accounts, amounts and UETRs."),
 });
 
-export const residencyShown = z.object({
+export const residencyOutputSchema = z.object({
   zone: text("Residency zone of the payments."),
   height: count("Height of the block in which the payments became final."),
   time: text("Time of that block."),
@@ -132,14 +132,14 @@ export const residencyShown = z.object({
     .meta({ description: "Members that signed the finalization which proves this; empty if no trail here has it." }),
   gaps: z.array(z.string()).readonly().meta({ description: "What these trails do not prove, a sentence each." }),
 });
-export type ResidencyShown = Readonly<z.infer<typeof residencyShown>>;
+export type ResidencyOutput = Readonly<z.infer<typeof residencyOutputSchema>>;
 
 const span = {
   from: text("ISO 8601."),
-  until: text("ISO 8601; null: it lasts.").nullable(),
+  until: text("ISO 8601; null if ongoing.").nullable(),
 };
 
-export const incidentShown = z.object({
+export const incidentOutputSchema = z.object({
   from: text("When the first late payment was received."),
   until: text("When the last late payment became final, or when the trails end."),
   late: z.array(z.string()).readonly().meta({ description: "UETRs of late payments, hexadecimal." }),
@@ -185,14 +185,14 @@ export const incidentShown = z.object({
     .readonly()
     .meta({ description: "Administrative acts, from ten minutes before the incident." }),
 });
-export type IncidentShown = Readonly<z.infer<typeof incidentShown>>;
+export type IncidentOutput = Readonly<z.infer<typeof incidentOutputSchema>>;
 
-export const dayVerified = z.object({
+export const dayResultSchema = z.object({
   valid: flag(
     "Whether both keys of the auditor signed the snapshot, and its state root is proven from the genesis document.",
   ),
   reason: text("Why the snapshot is not valid.").optional(),
   signedAt: text("When the auditor signed.").optional(),
-  snapshot: dayShape.optional().meta({ description: "The signed snapshot; amounts in minor units." }),
+  snapshot: dailySnapshotSchema.optional().meta({ description: "The signed snapshot; amounts in minor units." }),
 });
-export type DayResult = Readonly<z.infer<typeof dayVerified>>;
+export type DayResult = Readonly<z.infer<typeof dayResultSchema>>;

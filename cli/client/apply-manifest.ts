@@ -1,18 +1,18 @@
 /** Applies a checked manifest by server-side apply, so that fields set by others since then stay theirs. */
 import { parse } from "yaml";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
-import { classify } from "../../operator/kube/apply.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, pathOf } from "../../operator/kube/objects.ts";
+import { classifyFailure } from "../../operator/kube/writer.ts";
 
-/** Field manager of everything that people's tools apply. */
+/** Field manager of everything that user-facing tools apply. */
 export const fieldManager = "swarm";
 
 export type AppliedManifest =
   | { readonly kind: "applied" }
   /** Nothing was changed, because others have set these fields to other values. */
   | { readonly kind: "kept"; readonly fields: readonly string[] }
-  /** Nothing was changed; `problems` are sentences. */
+  /** Nothing was changed; `problems` are error messages. */
   | { readonly kind: "refused"; readonly problems: readonly string[] };
 
 const deadlineMs = 10_000;
@@ -35,10 +35,10 @@ export async function applyManifest(
     deadlineMs,
   });
   if (answer.kind === "ok") return { kind: "applied" };
-  const refused = classify(answer.failure);
+  const refused = classifyFailure(answer.failure);
   if (refused.kind === "conflict" && refused.conflict.kind === "fields")
     return { kind: "kept", fields: refused.conflict.fields.map(({ field }) => field) };
   const causes = refused.kind === "invalid" ? refused.causes.filter(({ message }) => message !== "") : [];
-  const said = causes.map(({ field, message }) => (field === "" ? message : `${field}: ${message}`));
-  return { kind: "refused", problems: said.length > 0 ? said : [refused.message] };
+  const messages = causes.map(({ field, message }) => (field === "" ? message : `${field}: ${message}`));
+  return { kind: "refused", problems: messages.length > 0 ? messages : [refused.message] };
 }

@@ -2,16 +2,16 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { complete } from "../../lib/testing/completed.ts";
-import { watchSyncs } from "../../lib/testing/syncs.ts";
+import { watchSyncs } from "../../lib/testing/fsync-spy.ts";
+import { runProcess } from "../../lib/testing/run-process.ts";
 import { makeAuditorKeys } from "./auditor-keys.ts";
 
-test("an auditor's keys are made once there is room on a disk that was full", async () => {
+test("an auditor's keys are created once a full disk has space again", async () => {
   const folder = mkdtempSync(join(tmpdir(), "auditor-"));
   const swarm = join(import.meta.dirname, "../main.ts");
   // Files can be created, but not written.
   const full = ["-c", 'ulimit -f 0; exec "$0" "$@"', process.execPath, swarm, "audit", "keys", folder];
-  const { code } = await complete("sh", full, { env: { ...process.env, XDG_CACHE_HOME: folder } });
+  const { code } = await runProcess("sh", full, { env: { ...process.env, XDG_CACHE_HOME: folder } });
   expect(code).not.toBe(0);
   expect(readdirSync(folder)).toContain("ed25519.key.new");
   await makeAuditorKeys(folder);

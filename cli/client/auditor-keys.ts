@@ -1,4 +1,4 @@
-/** An auditor's folder of keys, of which swarms only ever get the public halves. */
+/** An auditor's key folder. Swarms get only the public keys. */
 import {
   createPrivateKey,
   createPublicKey,
@@ -13,16 +13,16 @@ import { join } from "node:path";
 import { replaceFile } from "../../lib/fs/durable-files.ts";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { createKeyring, type Keyring } from "../../lib/keys/keyring.ts";
-import { type AuditorSigner, auditorText, type VerifyWord } from "../../protocol/audit/cosign.ts";
+import { type AuditorSigner, formatAuditorKeys, type VerifyCosignature } from "../../protocol/audit/cosign.ts";
 
 /**
- * Makes the missing private keys and writes all public halves again: `ed25519.key` may name a key in a device instead.
+ * Creates the missing private keys and rewrites all public keys: `ed25519.key` may name a key in a device instead.
  * Rejects with the reason if a key cannot be opened.
  */
 export async function makeAuditorKeys(folder: string): Promise<void> {
   const at = (name: string) => join(folder, name);
   const make = async (name: string, content: () => string | Buffer) => {
-    // What a full disk has cut short must never pass for a key, and a key must be durable before it is published.
+    // A file truncated by a full disk must never pass for a key, and a key must be durable before it is published.
     if (!existsSync(at(name))) await replaceFile(at(name), content());
   };
   const pem = ({ privateKey }: { readonly privateKey: KeyObject }) =>
@@ -32,7 +32,7 @@ export async function makeAuditorKeys(folder: string): Promise<void> {
   await make("trail.pem", () => pem(generateKeyPairSync("rsa", { modulusLength: 3_072 })));
   const trail = createPublicKey(readFileSync(at("trail.pem")));
   writeFileSync(at("trail.pub"), trail.export({ type: "spki", format: "pem" }));
-  await withAuditorKeys(folder, async (signers) => writeFileSync(at("auditor.pub"), auditorText(signers)));
+  await withAuditorKeys(folder, async (signers) => writeFileSync(at("auditor.pub"), formatAuditorKeys(signers)));
 }
 
 /** Opens both signing keys, and afterwards ends the processes that were started for them. */
@@ -52,7 +52,7 @@ export async function withAuditorKeys<T>(
 }
 
 async function openEd25519(keyring: Keyring, file: string): Promise<AuditorSigner> {
-  const opened = await keyring.openTyped(file);
+  const opened = await keyring.openArgument(file);
   if (opened.kind === "failed") throw new Error(opened.reason);
   const { signer } = opened;
   return {
@@ -75,7 +75,7 @@ function openMlDsa(file: string): AuditorSigner {
   return { algorithm: "ml-dsa-44", publicKey, sign: async (message) => sign(null, message, key) };
 }
 
-export const verifyWord: VerifyWord = ({ algorithm, publicKey }, message, signature) => {
+export const verifyAuditorSignature: VerifyCosignature = ({ algorithm, publicKey }, message, signature) => {
   if (algorithm === "ed25519") return verifyEd25519(publicKey, message, signature);
   const key = Buffer.concat([mlDsaPrefix, publicKey]);
   return verify(null, message, createPublicKey({ key, format: "der", type: "spki" }), signature);

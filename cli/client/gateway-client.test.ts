@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { expect, test, vi } from "vitest";
-import { sampleFiles } from "../../devnet/view/sample.ts";
-import { datedToday, isFinal, readCreditTransfer, submitFile } from "./gateway-client.ts";
-import { paymentTable, thousands } from "./terminal.ts";
+import { sampleFiles } from "../../devnet/view/sample-payments.ts";
+import { isFinal, readCreditTransfer, submitFile, withTodaysDate } from "./gateway-client.ts";
+import { groupThousands, paymentTable } from "./terminal.ts";
 
 test("every sample file is read with its parties, and each payment has a UETR", () => {
   for (const file of sampleFiles()) {
@@ -28,7 +28,7 @@ test("a payment without a UETR has the one that the gateway derives, however the
   expect(uetrs[1]).toBe(uetrs[0]);
 });
 
-test("what is no pacs.008 says why", () => {
+test("a file that is not a pacs.008 is unreadable, with a reason", () => {
   expect(readCreditTransfer(Buffer.from("hello"))).toMatchObject({
     kind: "unreadable",
     reason: expect.stringMatching(/^FF01 /),
@@ -36,11 +36,11 @@ test("what is no pacs.008 says why", () => {
 });
 
 test("a stored file gets today's date, with any namespace prefix, and keeps every other byte", () => {
-  const dated = datedToday(Buffer.from("<p:Nm>Müller</p:Nm><p:IntrBkSttlmDt>2020-01-31</p:IntrBkSttlmDt>"));
+  const dated = withTodaysDate(Buffer.from("<p:Nm>Müller</p:Nm><p:IntrBkSttlmDt>2020-01-31</p:IntrBkSttlmDt>"));
   const today = /^<p:Nm>Müller<\/p:Nm><p:IntrBkSttlmDt>(?!2020)\d{4}-\d\d-\d\d<\/p:IntrBkSttlmDt>$/;
   expect(Buffer.from(dated).toString()).toMatch(today);
   const wide = Buffer.from("<Nm>Müller</Nm>", "utf16le");
-  expect(wide.equals(datedToday(wide))).toBe(true);
+  expect(wide.equals(withTodaysDate(wide))).toBe(true);
 });
 
 test.each<[number, Record<string, string>, string, object]>([
@@ -79,12 +79,12 @@ test.each<[number, Record<string, string>, string, object]>([
   server.close();
 });
 
-test("nobody listens", async () => {
+test("an unreachable gateway", async () => {
   const submission = await submitFile("http://127.0.0.1:9", "QSWADEFFXXX", Buffer.from("<x/>"));
   expect(submission).toMatchObject({ kind: "unreachable", reason: expect.stringContaining("does not answer") });
 });
 
-test("the largest file has more time than the gateway gives it to arrive", async () => {
+test("the client's timeout for the largest file exceeds the gateway's", async () => {
   const timeout = vi.spyOn(AbortSignal, "timeout");
   await submitFile("http://127.0.0.1:9", "QSWADEFFXXX", new Uint8Array(64 << 20));
   expect(timeout.mock.lastCall?.[0]).toBeGreaterThan(120_000);
@@ -101,7 +101,7 @@ test("a file is final when each of its payments is", () => {
   expect(isFinal(status("ACSC", "ACSP"))).toBe(false);
 });
 
-test("a table says what became of each payment", () => {
+test("a table shows each payment's status", () => {
   const payment = {
     uetr: "846d3bc3-b6e3-4a8e-b329-1fce3ad2d4c3",
     from: "QSWADEFFXXX",
@@ -131,6 +131,6 @@ test("a table says what became of each payment", () => {
   );
 });
 
-test("thousands are set apart, decimals are not", () => {
-  expect(["1", "999", "1000", "1234567.8901"].map(thousands)).toEqual(["1", "999", "1,000", "1,234,567.8901"]);
+test("thousands get separators, decimals do not", () => {
+  expect(["1", "999", "1000", "1234567.8901"].map(groupThousands)).toEqual(["1", "999", "1,000", "1,234,567.8901"]);
 });

@@ -5,7 +5,7 @@ import { agentName, parseDate } from "../../gateway/iso20022/fields.ts";
 import type { Transaction } from "../../gateway/iso20022/message.ts";
 import { parseCreditTransfer } from "../../gateway/iso20022/parse.ts";
 import { deriveUetr } from "../../gateway/iso20022/uetr.ts";
-import { askGateway, type GatewayAddress, type GatewayAnswer } from "./gateway-http.ts";
+import { type GatewayAddress, type GatewayResponse, requestGateway } from "./gateway-http.ts";
 
 /** One payment of a file, as written by its sender. */
 export interface FilePayment {
@@ -16,7 +16,7 @@ export interface FilePayment {
   readonly currency: string;
 }
 
-export type ReadFile =
+export type ParsedFile =
   | {
       readonly kind: "file";
       /** BIC of the instructing agent, which sends the file. */
@@ -27,7 +27,7 @@ export type ReadFile =
   | { readonly kind: "unreadable"; readonly institution: string | undefined; readonly reason: string };
 
 /** Reads the fields of a pacs.008 that tables show. Validation is left to the gateway. */
-export function readCreditTransfer(content: Uint8Array): ReadFile {
+export function readCreditTransfer(content: Uint8Array): ParsedFile {
   const parsed = parseCreditTransfer(content);
   if (parsed.kind === "refused")
     return {
@@ -59,7 +59,7 @@ export function readCreditTransfer(content: Uint8Array): ReadFile {
 }
 
 /** Returns the file with today's settlement date, since stored files are from another day. */
-export function datedToday(content: Uint8Array): Uint8Array {
+export function withTodaysDate(content: Uint8Array): Uint8Array {
   const today = new Date().toISOString().slice(0, 10);
   // Latin-1 has a character for every byte, so that names stay as they are in any encoding.
   const text = Buffer.from(content).toString("latin1");
@@ -89,23 +89,23 @@ export type Submission =
   | { readonly kind: "unreachable"; readonly reason: string }
   | { readonly kind: "failed"; readonly reason: string };
 
-/** Time for an answer, ms. Large files have longer to be sent: a slow line takes 500 bytes per ms. */
-const answerMs = 30_000;
+/** Base response timeout. Large files get extra upload time, assuming a slow link of 500 bytes per ms. */
+const responseTimeoutMs = 30_000;
 const bytesPerMs = 500;
 
 type Unreachable = Submission & { readonly kind: "unreachable" };
 
-async function post(
+async function postFile(
   gateway: GatewayAddress,
   path: string,
   institution: string,
   content: Uint8Array,
-): Promise<(GatewayAnswer & { readonly kind: "answer" }) | Unreachable> {
+): Promise<(GatewayResponse & { readonly kind: "answer" }) | Unreachable> {
   try {
     const headers = { "content-type": "application/xml", "x-institution": institution };
-    const timeoutMs = answerMs + Math.ceil(content.length / bytesPerMs);
-    const asked = { method: "POST", path, headers, body: content, timeoutMs } as const;
-    return { kind: "answer", ...(await askGateway(gateway, asked)) };
+    const timeoutMs = responseTimeoutMs + Math.ceil(content.length / bytesPerMs);
+    const request = { method: "POST", path, headers, body: content, timeoutMs } as const;
+    return { kind: "answer", ...(await requestGateway(gateway, request)) };
   } catch (error) {
     const url = typeof gateway === "string" ? gateway : gateway.url;
     return { kind: "unreachable", reason: `The gateway at ${url} does not answer (${describe(error)}).` };
@@ -113,29 +113,33 @@ async function post(
 }
 
 /** Result of a dry run. */
-export type Foreseen =
+export type DryRunResult =
   | { readonly kind: "report"; readonly status: FileStatus; readonly repeated: boolean }
-  /** The file is no payment order. */
+  /** The file is not a payment order. */
   | { readonly kind: "declined"; readonly reason: string }
   | (Submission & { readonly kind: "busy" | "unreachable" | "failed" });
 
-/** Asks what would become of a file, without sending it for execution. */
-export async function dryRunFile(gateway: GatewayAddress, institution: string, content: Uint8Array): Promise<Foreseen> {
-  const answer = await post(gateway, "/iso20022?dry-run", institution, content);
+/** Predicts a file's outcome without executing it. */
+export async function dryRunFile(
+  gateway: GatewayAddress,
+  institution: string,
+  content: Uint8Array,
+): Promise<DryRunResult> {
+  const answer = await postFile(gateway, "/iso20022?dry-run", institution, content);
   if (answer.kind === "unreachable") return answer;
   const { status: code, headers, body } = answer;
   const problem = problemOf(body);
-  if (code === 429 || code === 503) return busy(answer);
+  if (code === 429 || code === 503) return toBusyResult(answer);
   if (code === 422 && problem !== undefined) return { kind: "declined", reason: problem };
   const status = code === 200 || code === 422 ? statusSchema.safeParse(body).data : undefined;
   if (status === undefined) return { kind: "failed", reason: `The gateway refuses: ${problem ?? `HTTP ${code}`}.` };
   return { kind: "report", status, repeated: isRepeated(headers) };
 }
 
-/** Returns whether the file was sent before, so that the answer is the first one. */
-const isRepeated = (headers: GatewayAnswer["headers"]) => headers["x-repeated"] !== undefined;
+/** True if the response is an idempotent replay of the first one. */
+const isRepeated = (headers: GatewayResponse["headers"]) => headers["x-repeated"] !== undefined;
 
-function busy({ status, headers, body }: GatewayAnswer): Submission & { readonly kind: "busy" } {
+function toBusyResult({ status, headers, body }: GatewayResponse): Submission & { readonly kind: "busy" } {
   const retryAfterSeconds = Number(headers["retry-after"] ?? "1");
   return { kind: "busy", retryAfterSeconds, reason: problemOf(body) ?? `HTTP ${status}` };
 }
@@ -146,7 +150,7 @@ export async function submitFile(
   institution: string,
   content: Uint8Array,
 ): Promise<Submission> {
-  const answer = await post(gateway, "/iso20022", institution, content);
+  const answer = await postFile(gateway, "/iso20022", institution, content);
   if (answer.kind === "unreachable") return answer;
   const { status: code, headers, body } = answer;
   const reason = problemOf(body) ?? `HTTP ${code}`;
@@ -157,46 +161,46 @@ export async function submitFile(
     const messageId = decodeURIComponent(textOf(headers["x-message-id"]) ?? status.data.messageId ?? "");
     return { kind: "accepted", messageId, status: status.data, repeated: isRepeated(headers) };
   }
-  if (code === 429 || code === 503) return busy(answer);
+  if (code === 429 || code === 503) return toBusyResult(answer);
   return { kind: "failed", reason: `The gateway refuses: ${reason}.` };
 }
 
 const textOf = (header: string | string[] | undefined) => (typeof header === "string" ? header : undefined);
 
-/** Delays between status requests, ms, growing from the first to the most. */
-const askMs = { first: 10, most: 250 };
+/** Backoff between status requests. */
+const pollDelayMs = { first: 10, max: 250 };
 
-export type Settled =
+export type SettlementResult =
   | { readonly kind: "final"; readonly status: FileStatus }
   /** The time ran out; `status` is the newest one received, if any. */
   | { readonly kind: "late"; readonly status: FileStatus | undefined };
 
-/** Asks until every payment of an accepted file is settled or rejected. */
+/** Polls until every payment of an accepted file is settled or rejected. */
 export async function awaitSettlement(
   gateway: GatewayAddress,
   institution: string,
   messageId: string,
   timeoutMs: number,
-): Promise<Settled> {
+): Promise<SettlementResult> {
   const deadline = performance.now() + timeoutMs;
   let status: FileStatus | undefined;
-  for (let wait = askMs.first; performance.now() < deadline; wait = Math.min(askMs.most, wait * 1.5)) {
+  for (let wait = pollDelayMs.first; performance.now() < deadline; wait = Math.min(pollDelayMs.max, wait * 1.5)) {
     const left = Math.ceil(deadline - performance.now());
-    status = (await askStatus(gateway, institution, messageId, Math.min(answerMs, left))) ?? status;
+    status = (await fetchStatus(gateway, institution, messageId, Math.min(responseTimeoutMs, left))) ?? status;
     if (status && isFinal(status)) return { kind: "final", status };
     await delay(wait);
   }
   return { kind: "late", status };
 }
 
-async function askStatus(
+async function fetchStatus(
   gateway: GatewayAddress,
   institution: string,
   messageId: string,
   timeoutMs: number,
 ): Promise<FileStatus | undefined> {
   try {
-    const { status, body } = await askGateway(gateway, {
+    const { status, body } = await requestGateway(gateway, {
       method: "GET",
       path: `/messages/${encodeURIComponent(messageId)}`,
       headers: { "x-institution": institution },

@@ -2,7 +2,7 @@
 import { request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
 import { Agent, request as httpsRequest } from "node:https";
 import { deadline } from "../../lib/async/deadline.ts";
-import { readBounded } from "../../operator/kube/lines.ts";
+import { readBounded } from "../../operator/kube/response-reader.ts";
 
 /** A gateway's URL, with an agent if certificates are needed. */
 export type GatewayAddress = string | { readonly url: string; readonly agent: Agent };
@@ -32,18 +32,21 @@ export interface GatewayRequest {
   readonly timeoutMs: number;
 }
 
-export interface GatewayAnswer {
+export interface GatewayResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   /** Undefined when the body is no JSON. */
   readonly body: unknown;
 }
 
-const maxAnswerBytes = 64 << 20;
+const maxResponseBytes = 64 << 20;
 
 /** Rejects with the system's error when there is no complete answer in time. */
-export async function askGateway(address: GatewayAddress, asked: GatewayRequest): Promise<GatewayAnswer> {
-  const { method, path, headers, body, timeoutMs } = asked;
+export async function requestGateway(
+  address: GatewayAddress,
+  gatewayRequest: GatewayRequest,
+): Promise<GatewayResponse> {
+  const { method, path, headers, body, timeoutMs } = gatewayRequest;
   const base = typeof address === "string" ? address : address.url;
   const url = new URL(base.replace(/\/$/, "") + path);
   const secure = url.protocol === "https:";
@@ -58,12 +61,12 @@ export async function askGateway(address: GatewayAddress, asked: GatewayRequest)
   call.on("error", reject);
   call.end(body);
   const response = await promise;
-  const read = await readBounded(response, maxAnswerBytes);
+  const read = await readBounded(response, maxResponseBytes);
   if (read.kind !== "whole") throw new Error(read.kind === "broken" ? read.message : "the answer is too large");
-  return { status: response.statusCode ?? 0, headers: response.headers, body: parse(read.text) };
+  return { status: response.statusCode ?? 0, headers: response.headers, body: tryParseJson(read.text) };
 }
 
-function parse(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

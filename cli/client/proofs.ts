@@ -12,7 +12,7 @@ export type FetchedProof =
   | { readonly kind: "none"; readonly reason: string }
   | { readonly kind: "unreachable" };
 
-const callMs = 5_000;
+const callTimeoutMs = 5_000;
 
 /** Asks one validator after another. Payments are found by institution and UETR, so every institution is tried. */
 export async function fetchProof(
@@ -23,7 +23,7 @@ export async function fetchProof(
   let answer: FetchedProof = { kind: "unreachable" };
   for (const validator of validators) {
     try {
-      answer = await askOne(validator, bytes);
+      answer = await fetchProofFrom(validator, bytes);
     } catch (error) {
       const { code, rawMessage } = ConnectError.from(error);
       if (code === Code.NotFound) answer = { kind: "none", reason: rawMessage };
@@ -34,11 +34,11 @@ export async function fetchProof(
   return answer;
 }
 
-async function askOne(validator: Client<typeof SettlementService>, uetr: Uint8Array): Promise<FetchedProof> {
-  const { institutions, expiryWindow } = await validator.getDirectory({}, { timeoutMs: callMs });
+async function fetchProofFrom(validator: Client<typeof SettlementService>, uetr: Uint8Array): Promise<FetchedProof> {
+  const { institutions, expiryWindow } = await validator.getDirectory({}, { timeoutMs: callTimeoutMs });
   const payments = await Promise.all(
     institutions.map(({ index: institution }) =>
-      validator.getPayment({ institution, uetr }, { timeoutMs: callMs }).catch((error: unknown) => {
+      validator.getPayment({ institution, uetr }, { timeoutMs: callTimeoutMs }).catch((error: unknown) => {
         if (ConnectError.from(error).code === Code.NotFound) return undefined;
         throw error;
       }),
@@ -47,7 +47,7 @@ async function askOne(validator: Client<typeof SettlementService>, uetr: Uint8Ar
   const settled = payments.findIndex((payment) => payment?.state === State.SETTLED && payment.reason === 0);
   const institution = institutions[settled]?.index;
   if (institution !== undefined) {
-    const { proof } = await validator.getProof({ institution, uetr }, { timeoutMs: callMs });
+    const { proof } = await validator.getProof({ institution, uetr }, { timeoutMs: callTimeoutMs });
     return { kind: "proof", bytes: proof };
   }
   if (payments.some((payment) => payment?.state === State.SETTLED))

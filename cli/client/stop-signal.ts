@@ -1,5 +1,5 @@
-/** Lets a person stop a program that has processes or faults to clean up. */
-const sameKeyMs = 1_000;
+/** Graceful shutdown for programs that have processes or faults to clean up. */
+const duplicateSignalMs = 1_000;
 
 /**
  * Returns a signal that aborts at the first Ctrl-C or SIGTERM. A later one ends this process at once, and its children
@@ -11,7 +11,7 @@ export function stopSignal(): AbortSignal {
   let first = 0;
   const stop = () => {
     if (!controller.signal.aborted) first = performance.now();
-    else if (performance.now() - first > sameKeyMs) process.exit(1);
+    else if (performance.now() - first > duplicateSignalMs) process.exit(1);
     controller.abort();
   };
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, stop);

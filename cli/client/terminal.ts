@@ -2,8 +2,8 @@
 import type { FilePayment, FileStatus } from "./gateway-client.ts";
 
 /** True on a terminal, unless NO_COLOR is set (https://no-color.org). */
-export const colourful = process.stdout.isTTY === true && (process.env["NO_COLOR"] ?? "") === "";
-const paint = (code: number) => (text: string) => (colourful ? `\u001b[${code}m${text}\u001b[0m` : text);
+export const useColour = process.stdout.isTTY === true && (process.env["NO_COLOR"] ?? "") === "";
+const paint = (code: number) => (text: string) => (useColour ? `\u001b[${code}m${text}\u001b[0m` : text);
 export const bold = paint(1);
 export const dim = paint(2);
 export const red = paint(31);
@@ -35,8 +35,8 @@ export function table(columns: readonly Column[], rows: readonly (readonly strin
   return [dim(line(columns.map(({ title }) => title))), ...rows.map(line)];
 }
 
-/** Plain words for the ISO status codes. */
-const statusWords: Readonly<Record<string, (text: string) => string>> = {
+/** Colours of the ISO status codes. */
+const statusColours: Readonly<Record<string, (text: string) => string>> = {
   ACSC: green,
   RJCT: red,
   ACSP: cyan,
@@ -53,7 +53,7 @@ const statusNames: Readonly<Record<string, string>> = {
 function statusText(status: string, reason: { readonly code: string; readonly message: string } | undefined): string {
   const words = `${status} ${statusNames[status] ?? ""}`.trimEnd();
   const why = reason === undefined ? "" : `, ${reason.code} ${reason.message}`.trimEnd();
-  return (statusWords[status] ?? ((text: string) => text))(words + why);
+  return (statusColours[status] ?? ((text: string) => text))(words + why);
 }
 
 /** Returns the table of a file's payments: UETR, from, to, amount, status, and how long it took. */
@@ -77,7 +77,7 @@ export function paymentTable(
       uetr,
       from,
       to,
-      `${thousands(amount)} ${currency}`,
+      `${groupThousands(amount)} ${currency}`,
       settled ? `${milliseconds.toFixed(0)} ms` : "",
       statusText(outcome?.status ?? status.status, outcome?.reason),
     ];
@@ -102,7 +102,7 @@ export function progressText(rollout: {
 }
 
 /** Writes "1250000.00" as "1,250,000.00". */
-export function thousands(amount: string): string {
+export function groupThousands(amount: string): string {
   const [whole = "", fraction] = amount.split(".");
   return whole.replace(/\B(?=(\d{3})+$)/g, ",") + (fraction === undefined ? "" : `.${fraction}`);
 }

@@ -1,9 +1,9 @@
-/** Turns an API server's refusals and silences into sentences and exit codes. */
+/** Maps API server errors and timeouts to messages and exit codes. */
 import type { ApiFailure } from "../../operator/kube/api-client.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
-import type { ClusterAccess } from "./cluster.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
+import type { ClusterAccess } from "./cluster-access.ts";
 
-/** Why a command failed: a sentence and the exit code. */
+/** Why a command failed: a message and the exit code. */
 export interface Failed {
   readonly kind: "failed";
   readonly code: ExitCode;
@@ -12,7 +12,7 @@ export interface Failed {
 
 export const failed = (code: ExitCode, reason: string): Failed => ({ kind: "failed", code, reason });
 
-/** `what` names the object, e.g. `swarm quickstart`, for the sentence that it does not exist. */
+/** `what` names the object, e.g. `swarm quickstart`, in the not-found message. */
 export function failureOf({ name, namespace, embedded }: ClusterAccess, failure: ApiFailure, what: string): Failed {
   const { kind, status, message, causes } = failure;
   switch (kind) {
@@ -21,23 +21,26 @@ export function failureOf({ name, namespace, embedded }: ClusterAccess, failure:
     case "aborted":
       return failed(
         exitCodes.unreachable,
-        `The API server at ${name} does not answer: ${end(message)}${embedded ? " Is npm start running? Another server is chosen with --kubeconfig FILE." : ""}`,
+        `The API server at ${name} does not answer: ${withFullStop(message)}${embedded ? " Is npm start running? Another server is chosen with --kubeconfig FILE." : ""}`,
       );
     case "timeout":
-      return failed(exitCodes.timeout, `The API server at ${name} is too slow: ${end(message)}`);
+      return failed(exitCodes.timeout, `The API server at ${name} is too slow: ${withFullStop(message)}`);
     case "malformed":
     case "too-large":
-      return failed(exitCodes.failed, `The server at ${name} is not an API server: ${end(message)}`);
+      return failed(exitCodes.failed, `The server at ${name} is not an API server: ${withFullStop(message)}`);
     case "refused":
       break;
   }
-  const because = [end(message), ...causes.map((cause) => `${cause.field}: ${end(cause.message)}`)];
+  const because = [withFullStop(message), ...causes.map((cause) => `${cause.field}: ${withFullStop(cause.message)}`)];
   switch (status) {
     case 400:
     case 422:
       return failed(exitCodes.usage, because.join("\n  "));
     case 401:
-      return failed(exitCodes.refused, `The API server at ${name} does not accept your credentials: ${end(message)}`);
+      return failed(
+        exitCodes.refused,
+        `The API server at ${name} does not accept your credentials: ${withFullStop(message)}`,
+      );
     case 403:
     case 409:
       return failed(exitCodes.refused, because.join("\n  "));
@@ -47,14 +50,14 @@ export function failureOf({ name, namespace, embedded }: ClusterAccess, failure:
         ? failed(exitCodes.notFound, `There is no ${what} in namespace ${namespace} of ${name}.`)
         : failed(
             exitCodes.notFound,
-            `The API server at ${name} does not know this kind of object: ${end(message)} Are the definitions in crds/ installed there?`,
+            `The API server at ${name} does not know this kind of object: ${withFullStop(message)} Are the definitions in crds/ installed there?`,
           );
     default:
       return failed(
         status === 429 || status >= 500 ? exitCodes.unreachable : exitCodes.failed,
-        `The API server at ${name} says ${status}: ${end(message)}`,
+        `The API server at ${name} says ${status}: ${withFullStop(message)}`,
       );
   }
 }
 
-const end = (message: string) => (/[.!?]$/.test(message) ? message : `${message}.`);
+const withFullStop = (message: string) => (/[.!?]$/.test(message) ? message : `${message}.`);

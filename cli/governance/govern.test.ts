@@ -5,12 +5,12 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { digest } from "../../protocol/consensus/types.ts";
-import { unauthorized } from "../../protocol/ledger/authority.ts";
-import { actionSchema, parseTransaction } from "../../protocol/ledger/governance.ts";
-import { shapes } from "../output/schemas.ts";
-import { type Cluster, createCluster, documented, swarmResource } from "../testing/cluster.ts";
+import { checkAuthorization } from "../../protocol/ledger/authorization.ts";
+import { actionSchema, parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { outputSchemas } from "../output/schemas.ts";
+import { type Cluster, createCluster, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
 import { healthyStatus, quickstart } from "../testing/quickstart.ts";
-import { readChange } from "./change.ts";
+import { readChange } from "./change-document.ts";
 
 const seeds = ["11", "22", "33"].map((byte) => byte.repeat(32));
 const keys = seeds.map((seed) => Buffer.from(ed25519Signer(Buffer.from(seed, "hex")).publicKey).toString("hex"));
@@ -28,7 +28,7 @@ function setGovernance(threshold: number, transaction?: { id: string; outcome: s
 }
 
 /** Answers the submitted transaction as an operator does; resolves with its bytes. */
-function answered(outcome: string, message: string): Promise<Uint8Array> {
+function respondAsOperator(outcome: string, message: string): Promise<Uint8Array> {
   return new Promise((resolve) => {
     const stop = cluster.server.objects.onEntry(({ object }) => {
       const text = JSON.parse(JSON.stringify(object)).metadata.annotations?.[annotation];
@@ -50,8 +50,8 @@ beforeEach(async () => {
 });
 afterEach(() => cluster[Symbol.asyncDispose]());
 
-test("one key of one: signed, handed in, answered", async () => {
-  const handed = answered("Granted", "");
+test("one key of one: signed, submitted, answered", async () => {
+  const handed = respondAsOperator("Granted", "");
   const ended = await govern("--sign", file("1.hex"), "-f", file("fund.yaml"));
   expect(ended).toEqual({
     code: 0,
@@ -62,16 +62,18 @@ test("one key of one: signed, handed in, answered", async () => {
   if (parsed.kind !== "ok") throw new Error("no transaction");
   expect(parsed.value).toMatchObject({ chainId, sequence: 5, action: { kind: "fund", amount: 100_050 } });
   const governance = { threshold: 1, keys, sequence: 5 };
-  expect(unauthorized({ governance, set: { members: [], owners: {} } }, chainId, parsed.value, verifyEd25519)).toBe("");
+  expect(
+    checkAuthorization({ governance, set: { members: [], owners: {} } }, chainId, parsed.value, verifyEd25519),
+  ).toBe("");
 });
 
-test("an institution has its next key take the place of the one that it signs with", async () => {
+test("an institution rotates its signing key", async () => {
   const [, own = "", next] = keys;
   writeFileSync(
     file("rotate.yaml"),
     `{ kind: rotate-institution, bic: QSWADEFFXXX, key: ${next}, overlapSeconds: 60 }`,
   );
-  const handed = answered("Granted", "");
+  const handed = respondAsOperator("Granted", "");
   expect(await govern("--as-owner", "--sign", file("1.hex"), "-f", file("rotate.yaml"))).toMatchObject({ code: 0 });
   const parsed = parseTransaction(await handed);
   if (parsed.kind !== "ok") throw new Error("no transaction");
@@ -87,7 +89,7 @@ test("an institution names a delegate with its limits, and says when it did", as
     "[{ currency: EUR, perPaymentLimit: 10000.00, perDayLimit: 250000 }, { currency: JPY, perPaymentLimit: 5 }]";
   const change = `{ kind: delegate-institution, bic: QSWADEFFXXX, delegate: { key: ${delegate}, limits: ${limits} } }`;
   writeFileSync(file("delegate.yaml"), change);
-  const handed = answered("Granted", "");
+  const handed = respondAsOperator("Granted", "");
   const { code, err } = await govern("--as-owner", "--sign", file("1.hex"), "-f", file("delegate.yaml"));
   expect([code, err]).toEqual([0, expect.stringContaining('perPaymentLimit: "10000.00"')]);
   const parsed = parseTransaction(await handed);
@@ -98,7 +100,7 @@ test("an institution names a delegate with its limits, and says when it did", as
     set: { members: [], owners: {} },
     institutions: [state],
   };
-  expect(unauthorized(now, chainId, parsed.value, verifyEd25519)).toBe("");
+  expect(checkAuthorization(now, chainId, parsed.value, verifyEd25519)).toBe("");
   expect(parsed.value.action).toMatchObject({
     delegate: {
       key: delegate,
@@ -110,12 +112,12 @@ test("an institution names a delegate with its limits, and says when it did", as
   });
 });
 
-test("a bank without a validator signs for its seat, and another hands that in without a key", async () => {
+test("a bank without a validator signs for its seat, and another submits that without a key", async () => {
   const [, owner = "", peerKey = ""] = keys;
   const seat = "quickstart-eu-west-0";
   const admit = `[{ seat: ${seat}, learner: ${seat}-g2, peerKey: "${peerKey}" }]`;
   writeFileSync(file("admit.yaml"), `{ kind: change-learners, epoch: 7, admit: ${admit}, dismiss: [] }`);
-  // The bank's operator has reached nobody who could prove to it who governs.
+  // The bank's operator has reached no validator that could prove the governance set.
   cluster.put(swarmResource, "quickstart", { status: healthyStatus({ governance: null }) });
   const signed = await govern("--as-owner", "--print", "--sign", file("1.hex"), "-f", file("admit.yaml"));
   expect([signed.code, signed.err]).toEqual([0, expect.stringContaining(`learner: ${seat}-g2`)]);
@@ -123,39 +125,39 @@ test("a bank without a validator signs for its seat, and another hands that in w
 
   setGovernance(2);
   writeFileSync(file("admission.txt"), signed.out);
-  const handed = answered("Granted", "");
+  const handed = respondAsOperator("Granted", "");
   expect(await govern("--transaction", file("admission.txt"))).toMatchObject({ code: 0 });
   const parsed = parseTransaction(await handed);
   if (parsed.kind !== "ok") throw new Error("no transaction");
   expect(parsed.value.action).toMatchObject({ epoch: 7, admit: [{ seat, peerKey }] });
   const now = { governance: { threshold: 2, keys, sequence: 5 }, set: { members: [], owners: { [seat]: { owner } } } };
-  expect(unauthorized(now, chainId, parsed.value, verifyEd25519)).toBe("");
+  expect(checkAuthorization(now, chainId, parsed.value, verifyEd25519)).toBe("");
 });
 
-test("a refusal is told, in JSON too", async () => {
-  void answered("Refused", "QSWADEFFXXX has no account in EUR");
+test("a refusal is reported, in JSON too", async () => {
+  void respondAsOperator("Refused", "QSWADEFFXXX has no account in EUR");
   const { code, out } = await govern("--sign", file("0.hex"), "-f", file("fund.yaml"), "--output", "json");
   const message = "QSWADEFFXXX has no account in EUR";
-  expect([code, documented(shapes.govern, out)]).toMatchObject([4, { outcome: "Refused", message }]);
+  expect([code, parseDocumentedOutput(outputSchemas.govern, out)]).toMatchObject([4, { outcome: "Refused", message }]);
 });
 
-test("two of three sign one after the other, and only the last hands it in", async () => {
+test("two of three sign in turn, and only the last submits", async () => {
   setGovernance(2);
   const first = await govern("--sign", file("2.hex"), "-f", file("fund.yaml"));
   expect([first.code, first.err]).toEqual([0, expect.stringContaining("1 of 2 signatures are missing")]);
   expect(cluster.server.requests.some(({ verb }) => verb === "patch")).toBe(false);
   writeFileSync(file("signed"), first.out);
-  void answered("Granted", "");
+  void respondAsOperator("Granted", "");
   const second = await govern("--sign", file("0.hex"), "--transaction", file("signed"));
   expect([second.code, second.err]).toEqual([0, expect.stringContaining('amount: "1000.50"')]);
 });
 
-test("without an answer in time it says so", async () => {
+test("reports a timeout", async () => {
   const { code, err } = await govern("--sign", file("0.hex"), "-f", file("fund.yaml"), "--timeout", "0.2");
   expect([code, err]).toEqual([5, expect.stringContaining("No answer within 0.2 s")]);
 });
 
-test("whose transaction another one replaces is told so at once: nobody submits it any more", async () => {
+test("reports at once that another transaction replaced this one, which is no longer submitted", async () => {
   const stop = cluster.server.objects.onEntry(({ object }) => {
     if (JSON.parse(JSON.stringify(object)).metadata.annotations?.[annotation] === undefined) return;
     stop();
@@ -166,7 +168,7 @@ test("whose transaction another one replaces is told so at once: nobody submits 
   expect([code, err]).toEqual([5, expect.stringContaining("Another transaction has taken its place")]);
 });
 
-describe("nothing is handed in", () => {
+describe("nothing is submitted", () => {
   test.each<[string, string, string]>([
     [
       "an amount finer than the currency's",
@@ -187,7 +189,7 @@ describe("nothing is handed in", () => {
     expect([ended.code, ended.out, ended.err]).toEqual([2, "", expect.stringContaining(message)]);
   });
 
-  test("a key that does not govern, and what was signed for an earlier turn", async () => {
+  test("a key outside the governance set, and a transaction signed for an earlier sequence number", async () => {
     writeFileSync(file("other.hex"), "44".repeat(32));
     const other = await govern("--sign", file("other.hex"), "-f", file("fund.yaml"));
     expect([other.code, other.err]).toEqual([2, expect.stringContaining("not one of the 3 that govern")]);

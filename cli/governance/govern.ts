@@ -12,7 +12,7 @@ import { type GovernanceStatus, readStatus } from "../../operator/api/status.ts"
 import type { StoredObject } from "../../operator/kube/objects.ts";
 import { governanceAnnotation } from "../../operator/objects/names.ts";
 import { type Digest, digest } from "../../protocol/consensus/types.ts";
-import { unauthorized } from "../../protocol/ledger/authority.ts";
+import { checkAuthorization } from "../../protocol/ledger/authorization.ts";
 import {
   type ActionDocument,
   buildInstitutionTransaction,
@@ -21,16 +21,16 @@ import {
   ownerKey,
   parseTransaction,
   signAlso,
-} from "../../protocol/ledger/governance.ts";
+} from "../../protocol/ledger/governance-transaction.ts";
 import { bold, green, red } from "../client/terminal.ts";
-import type { ClusterAccess } from "../cluster/cluster.ts";
+import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { type Failed, failed } from "../cluster/failures.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { GovernResult } from "../output/schemas.ts";
-import { followSwarm } from "../swarms/follow.ts";
-import { isFailed, sendOrder, swarmNamed } from "../swarms/order.ts";
-import { changeText, readChange } from "./change.ts";
+import { isFailed, sendOrder, swarmReader } from "../swarms/swarm-actions.ts";
+import { waitForSwarm } from "../swarms/wait.ts";
+import { formatChange, readChange } from "./change-document.ts";
 
 export interface GovernOptions {
   /** YAML file with the change. */
@@ -39,7 +39,7 @@ export interface GovernOptions {
   readonly transaction?: string;
   /** Key files, or names of keys in devices (lib/keys/reference.ts). */
   readonly sign?: readonly string[];
-  /** Only prints the transaction, because others hand it in. */
+  /** Only prints the transaction, for another party to submit. */
   readonly print: boolean;
   /** The key belongs to the owner of the seat or institution that the change is about. */
   readonly asOwner: boolean;
@@ -54,7 +54,7 @@ interface Chain {
   readonly governance: GovernanceStatus;
 }
 
-interface Made {
+interface BuiltTransaction {
   readonly kind: "made";
   readonly bytes: Uint8Array;
   /** Signatures that the transaction still needs. */
@@ -62,10 +62,10 @@ interface Made {
 }
 
 /**
- * With enough signatures, passes the transaction to the operator and waits for the chain's answer. Otherwise, or with
- * `print`, writes it to standard output, for others to sign or to hand in.
+ * With enough signatures, passes the transaction to the operator and waits for the chain's result. Otherwise, or with
+ * `print`, writes it to standard output, for others to sign or submit.
  */
-export async function govern(
+export async function governSwarm(
   cluster: ClusterAccess,
   name: string,
   options: GovernOptions,
@@ -75,9 +75,9 @@ export async function govern(
     output.error(reason);
     return code;
   };
-  const found = await swarmNamed(cluster, name)();
+  const found = await swarmReader(cluster, name)();
   if (isFailed(found)) return fail(found);
-  const chain = chainOf(found, options.asOwner ? nobodyKnown : undefined);
+  const chain = chainOf(found, options.asOwner ? unknownGovernance : undefined);
   if (!chain)
     return fail(failed(exitCodes.refused, `The operator has not found out yet which keys govern swarm ${name}.`));
   const keyring = createKeyring();
@@ -94,23 +94,23 @@ export async function govern(
     return exitCodes.ok;
   }
   const id = bytesToHex(sha256(made.bytes));
-  const sent = await sendOrder(cluster, swarmNamed(cluster, name), () => ({
+  const sent = await sendOrder(cluster, swarmReader(cluster, name), () => ({
     kind: "order",
     value: { metadata: { annotations: { [governanceAnnotation]: text } } },
     subject: id,
     sentence: "the transaction is on its way to the chain",
   }));
-  return sent.kind === "failed" ? fail(sent) : awaitAnswer(cluster, name, text, id, options.timeout, output);
+  return sent.kind === "failed" ? fail(sent) : awaitOutcome(cluster, name, text, id, options.timeout, output);
 }
 
-/** Enough for an owner: its signature counts whoever governs the chain. */
-const nobodyKnown: GovernanceStatus = { threshold: 0, keys: [], sequence: 0 };
+/** Sufficient for an owner, whose signature does not depend on the governance set. */
+const unknownGovernance: GovernanceStatus = { threshold: 0, keys: [], sequence: 0 };
 
-/** `otherwise` stands in for governance that the operator does not know: no validator of its own follows the chain. */
-function chainOf(swarm: StoredObject, otherwise?: GovernanceStatus): Chain | undefined {
+/** `fallback` is used if the operator does not know the governance set: none of its validators follows the chain. */
+function chainOf(swarm: StoredObject, fallback?: GovernanceStatus): Chain | undefined {
   const read = readStatus(swarm["status"]);
   const status = read.kind === "ok" ? read.status : undefined;
-  const governance = status?.governance ?? otherwise;
+  const governance = status?.governance ?? fallback;
   return status?.chainId && governance ? { id: status.chainId, epoch: status.epoch, governance } : undefined;
 }
 
@@ -120,13 +120,13 @@ interface GoverningKey {
   readonly signer: Signer;
 }
 
-/** Shows the change before it is signed: somebody who adds a signature has not seen it yet. */
+/** Prints the change before signing, because a co-signer has not seen it yet. */
 async function makeTransaction(
   { id, epoch, governance }: Chain,
   options: GovernOptions,
   keyring: Keyring,
   output: Output,
-): Promise<Made | Failed> {
+): Promise<BuiltTransaction | Failed> {
   const { filename, transaction, asOwner } = options;
   if ((filename === undefined) === (transaction === undefined))
     return failed(
@@ -136,7 +136,7 @@ async function makeTransaction(
   const opened = await openKeys(keyring, options, governance);
   if (opened.kind === "failed") return opened;
   const file = filename ?? transaction ?? "";
-  const text = read(file);
+  const text = readInput(file);
   if (text === undefined) return failed(exitCodes.usage, `${file} cannot be read.`);
 
   const chainId = digest(id);
@@ -149,30 +149,39 @@ async function makeTransaction(
       return failed(exitCodes.usage, "An owner has only one key. Name only one with --sign.");
     unsigned =
       asOwner && only
-        ? ofOwner(chainId, change.action, only.signer.publicKey)
+        ? buildOwnerTransaction(chainId, change.action, only.signer.publicKey)
         : buildTransaction(chainId, governance.sequence, change.action, []).bytes;
   }
   const parsed = parseTransaction(unsigned);
   if (parsed.kind !== "ok") return failed(exitCodes.usage, `${file}: Contains no transaction.`);
   const { action, authority, sequence, signedBytes } = parsed.value;
-  output.error(changeText(action));
+  output.error(formatChange(action));
   if (parsed.value.chainId !== chainId) return failed(exitCodes.refused, "It was signed for another chain.");
   if (authority === "governance" && sequence !== governance.sequence)
     return failed(
       exitCodes.refused,
-      "Another governance transaction was executed after the first signature. Everybody has to sign a new one.",
+      "Another governance transaction was executed after the first signature. All signers must sign a new one.",
     );
-  const signed = await sign(unsigned, signedBytes, opened.keys);
-  return signed.kind === "failed" ? signed : judge(signed.bytes, chainId, governance);
+  const signed = await addSignatures(unsigned, signedBytes, opened.keys);
+  return signed.kind === "failed" ? signed : validateSignatures(signed.bytes, chainId, governance);
 }
 
 /** Checks the signatures as the chain will. */
-function judge(bytes: Uint8Array, chainId: Digest, governance: GovernanceStatus): Made | Failed {
+function validateSignatures(
+  bytes: Uint8Array,
+  chainId: Digest,
+  governance: GovernanceStatus,
+): BuiltTransaction | Failed {
   const parsed = parseTransaction(bytes);
-  if (parsed.kind !== "ok") throw new Error("a signed transaction is one");
+  if (parsed.kind !== "ok") throw new Error("the signed transaction does not parse");
   const { authority, signatures } = parsed.value;
   if (authority !== "governance") return { kind: "made", bytes, missing: 0 };
-  const fault = unauthorized({ governance, set: { members: [], owners: {} } }, chainId, parsed.value, verifyEd25519);
+  const fault = checkAuthorization(
+    { governance, set: { members: [], owners: {} } },
+    chainId,
+    parsed.value,
+    verifyEd25519,
+  );
   const missing = governance.threshold - signatures.length;
   if (fault !== "" && missing <= 0)
     return failed(exitCodes.refused, `The chain would refuse the transaction: ${fault}.`);
@@ -186,21 +195,21 @@ async function openKeys(
 ): Promise<{ readonly kind: "opened"; readonly keys: readonly GoverningKey[] } | Failed> {
   const keys: GoverningKey[] = [];
   for (const name of sign) {
-    const opened = await keyring.openTyped(name);
+    const opened = await keyring.openArgument(name);
     if (opened.kind === "failed") return failed(exitCodes.usage, `The key cannot be used: ${opened.reason}.`);
     const { signer } = opened;
     const key = asOwner ? ownerKey : governing.indexOf(bytesToHex(signer.publicKey));
     if (key < 0)
       return failed(
         exitCodes.usage,
-        `${name}: ${governing.length === 0 ? "Nobody governs this chain's money: its genesis names no keys." : `Its key is not one of the ${governing.length} that govern this chain.`}`,
+        `${name}: ${governing.length === 0 ? "This chain has no governance set: its genesis names no keys." : `Its key is not one of the ${governing.length} that govern this chain.`}`,
       );
     keys.push({ key, signer });
   }
   return { kind: "opened", keys };
 }
 
-async function sign(
+async function addSignatures(
   transaction: Uint8Array,
   signedBytes: Uint8Array,
   keys: readonly GoverningKey[],
@@ -212,12 +221,12 @@ async function sign(
     signatures.push({ key, sign: () => signed.signature });
   }
   const bytes = signAlso(transaction, signatures);
-  if (!bytes) throw new Error("what was parsed is a transaction");
+  if (!bytes) throw new Error("cannot add signatures to a transaction that parsed");
   return { kind: "signed", bytes };
 }
 
 /** A transaction in the name of the institution, or the seat, that it changes; without a signature yet. */
-function ofOwner(chainId: Digest, action: ActionDocument, publicKey: Uint8Array): Uint8Array {
+function buildOwnerTransaction(chainId: Digest, action: ActionDocument, publicKey: Uint8Array): Uint8Array {
   const sign = () => new Uint8Array(64);
   switch (action.kind) {
     case "rotate-institution":
@@ -230,7 +239,7 @@ function ofOwner(chainId: Digest, action: ActionDocument, publicKey: Uint8Array)
 }
 
 /** Reads a file, or standard input for `-`; undefined when that fails. */
-function read(file: string): string | undefined {
+function readInput(file: string): string | undefined {
   try {
     return readFileSync(file === "-" ? 0 : file, "utf8").trim();
   } catch {
@@ -238,10 +247,10 @@ function read(file: string): string | undefined {
   }
 }
 
-const replaced =
+const replacedMessage =
   "Another transaction has taken its place before the chain answered. Check the current values before you sign again.";
 
-async function awaitAnswer(
+async function awaitOutcome(
   cluster: ClusterAccess,
   name: string,
   text: string,
@@ -249,12 +258,12 @@ async function awaitAnswer(
   seconds: number,
   output: Output,
 ): Promise<ExitCode> {
-  const followed = await followSwarm(cluster, name, seconds * 1_000, output, (swarm) => {
+  const followed = await waitForSwarm(cluster, name, seconds * 1_000, output, (swarm) => {
     const last = swarm && chainOf(swarm)?.governance.transaction;
     if (last?.id === id && last.outcome !== "Pending") return last;
-    // Somebody else has handed in another one meanwhile, and the operator submits only the newest.
+    // Another client has since submitted a transaction, and the operator forwards only the newest.
     const isReplaced = swarm && swarm.metadata.annotations?.[governanceAnnotation] !== text;
-    return isReplaced ? { id, outcome: "Pending" as const, message: replaced } : undefined;
+    return isReplaced ? { id, outcome: "Pending" as const, message: replacedMessage } : undefined;
   });
   const last =
     followed.kind === "timeout" ? followed.last && chainOf(followed.last)?.governance.transaction : followed.value;

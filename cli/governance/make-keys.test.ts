@@ -8,7 +8,7 @@ import { createHome } from "../testing/run.ts";
 
 const manifests = join(import.meta.dirname, "../../manifests");
 
-test("a trial's file gets the public halves of keys whose Secrets stand before it", async () => {
+test("adds public keys to a trial's manifest, preceded by their Secrets", async () => {
   using home = createHome();
   const { code, out } = await home.run(["make-keys", join(manifests, "trial.yaml")]);
   expect(code).toBe(0);
@@ -31,7 +31,7 @@ test("the Secrets are for the namespace of the swarm, where its operator looks f
   expect(namespaces).toEqual(["payments", "payments", "payments"]);
 });
 
-test("keys that a file names are left alone, and what is no swarm is refused", async () => {
+test("keeps existing keys, and rejects a file that is not a swarm", async () => {
   using home = createHome();
   const { out } = await home.run(["make-keys", join(manifests, "production.yaml")]);
   expect(parseAllDocuments(out).map((document) => document.get("kind"))).toEqual(["Secret", "ValidatorSwarm"]);

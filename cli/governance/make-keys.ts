@@ -1,6 +1,6 @@
 /**
- * `swarm make-keys FILE`: adds the missing keys to a swarm, for a trial. Everybody who may read Secrets in its
- * namespace has these keys; institutions that move real money make their own (docs/operations/on-call.md).
+ * `swarm make-keys FILE`: adds the missing keys to a swarm, for a trial. Read access to the namespace's Secrets exposes
+ * these keys; institutions that move real money generate their own (docs/operations/on-call.md).
  */
 import { randomBytes } from "node:crypto";
 import { stringify } from "yaml";
@@ -8,7 +8,7 @@ import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import type { KubeObject } from "../../operator/kube/objects.ts";
 import { delegateKey, institutionKeys, operatorKeySecret } from "../../operator/objects/names.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { readManifests } from "../swarms/manifests.ts";
 

@@ -4,14 +4,14 @@
  */
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { createKeyring } from "../../lib/keys/keyring.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { PublicKeyResult } from "../output/schemas.ts";
 
 export async function showPublicKey(key: string, output: Output): Promise<ExitCode> {
   const keyring = createKeyring();
   try {
-    const opened = await keyring.openTyped(key);
+    const opened = await keyring.openArgument(key);
     // A device may show a key but refuse to sign with it.
     const signed = opened.kind === "opened" ? await opened.signer.sign(new Uint8Array(32)) : opened;
     if (opened.kind === "failed" || signed.kind === "failed") {

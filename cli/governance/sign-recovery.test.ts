@@ -2,8 +2,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
-import { parseRecovery } from "../../protocol/checkpoint/recovery.ts";
-import { recoveryFault } from "../../protocol/ledger/recovery.ts";
+import { parseRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
+import { checkRecoveryStatement } from "../../protocol/ledger/recovery.ts";
 import { type Cluster, createCluster } from "../testing/cluster.ts";
 
 const checkpoints = "validatorswarm.io/v1alpha1/swarmcheckpoints";
@@ -45,25 +45,25 @@ test("two of a governance set sign one after the other, and the statement holds"
   const both = await cluster.run(["sign-recovery", "good", "--for", "again", "--sign", `1:${file("1.hex")}`, ...more]);
   const recovery = parseRecovery(both.out);
   expect(recovery?.statement).toMatchObject({ height: 12_000_000, settledHeight: 12_000_000, chainName: "again" });
-  expect(recovery && recoveryFault(recovery, { keys, threshold: 2 }, verifyEd25519)).toBe("");
+  expect(recovery && checkRecoveryStatement(recovery, { keys, threshold: 2 }, verifyEd25519)).toBe("");
   const other = ["--settled-height", "12000001", "--recovery", file("first.json")];
   const none = await cluster.run(["sign-recovery", "good", "--for", "again", "--sign", `1:${file("1.hex")}`, ...other]);
   expect(none).toMatchObject({ code: 2, out: "", err: expect.stringContaining("with settledHeight 12000000") });
 });
 
-test("where the swarm is there, a key is found by itself: nobody has to know in which order the chain has them", async () => {
+test("if the swarm exists, a key's position in the governance set is found automatically", async () => {
   const order = keys.toReversed();
   cluster.put("validatorswarm.io/v1alpha1/validatorswarms", "lost", { status: { governance: { keys: order } } });
   const both = await cluster.run(["sign-recovery", "good", "--for", "again", "--sign", file("0.hex"), file("1.hex")]);
   const recovery = parseRecovery(both.out);
-  expect(recovery && recoveryFault(recovery, { keys: order, threshold: 2 }, verifyEd25519)).toBe("");
+  expect(recovery && checkRecoveryStatement(recovery, { keys: order, threshold: 2 }, verifyEd25519)).toBe("");
   writeFileSync(file("stranger.hex"), "33".repeat(32));
   const stranger = await cluster.run(["sign-recovery", "good", "--for", "again", "--sign", file("stranger.hex")]);
   expect(stranger).toMatchObject({ code: 2, out: "" });
   expect(stranger.err).toContain("is none of the 2 that govern the chain");
 });
 
-test("nobody signs for a checkpoint that was not restored, nor with what is no key", async () => {
+test("refuses an unverified checkpoint, and an invalid key", async () => {
   const sign = (checkpoint: string, key: string) =>
     cluster.run(["sign-recovery", checkpoint, "--for", "again", "--sign", key]);
   expect(await sign("bad", `0:${file("0.hex")}`)).toMatchObject({ code: 4, out: "" });

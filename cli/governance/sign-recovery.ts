@@ -1,14 +1,14 @@
 /** `swarm sign-recovery CHECKPOINT`: signs, for the governance set, that a new chain may continue from a checkpoint. */
 import { readFileSync } from "node:fs";
+import { openGovernanceKey } from "../../lib/keys/governance-key.ts";
 import { createKeyring } from "../../lib/keys/keyring.ts";
-import { openPositioned } from "../../lib/keys/typed.ts";
 import { readCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, textAt } from "../../operator/kube/objects.ts";
-import { parseRecovery, signRecovery } from "../../protocol/checkpoint/recovery.ts";
-import { getObject } from "../cluster/ask.ts";
-import type { ClusterAccess } from "../cluster/cluster.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { parseRecovery, signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
+import { getObject } from "../cluster/api-reads.ts";
+import type { ClusterAccess } from "../cluster/cluster-access.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 
 export interface SignRecoveryOptions {
@@ -22,7 +22,7 @@ export interface SignRecoveryOptions {
 }
 
 /** Writes the signed statement as JSON to standard output. */
-export async function signRecoveryOf(
+export async function signCheckpointRecovery(
   cluster: ClusterAccess,
   name: string,
   options: SignRecoveryOptions,
@@ -44,7 +44,7 @@ export async function signRecoveryOf(
   const keyring = createKeyring();
   try {
     const signers = [];
-    for (const text of options.sign) signers.push(await openPositioned(keyring, text, governing));
+    for (const text of options.sign) signers.push(await openGovernanceKey(keyring, text, governing));
     const before = options.recovery === undefined ? undefined : readFileSync(options.recovery, "utf8");
     const signed = await signRecovery({ chainId, height, stateRoot }, { settledHeight, chainName }, signers, before);
     const text = JSON.stringify(signed);

@@ -8,13 +8,13 @@ export interface Output {
   /** Writes a line to standard output. */
   readonly line: (text: string) => void;
   /** Writes lines that replace the previous ones on a terminal, and follow them elsewhere. */
-  readonly picture: (text: string) => void;
+  readonly redraw: (text: string) => void;
   /** Writes a line to standard error: errors and progress. */
   readonly error: (text: string) => void;
 }
 
-/** Resolves when whoever reads standard output has most of what was written: the rest would fill the memory. */
-export async function outputTaken(): Promise<void> {
+/** Resolves once standard output has drained, so that buffered output does not fill memory. */
+export async function awaitStdoutDrain(): Promise<void> {
   if (process.stdout.writableNeedDrain) await once(process.stdout, "drain");
   else await setImmediate();
 }
@@ -32,4 +32,4 @@ const controls = /\u001b(?!\[(?:0|1|2|31|32|33|36)m)|[\u0000-\u0008\u000b-\u001a
  * Removes control characters from text of objects, pods and servers: only line ends, tabs and this program's own
  * colours reach a terminal.
  */
-export const harmless = (text: string): string => text.replace(controls, "");
+export const sanitizeForTerminal = (text: string): string => text.replace(controls, "");

@@ -1,11 +1,23 @@
 /**
- * Shapes of the JSON that `--output json` writes. Later versions may add fields; they never rename or remove one, or
- * change its meaning. Programs have to ignore unknown fields.
+ * Schemas of the JSON that `--output json` writes. Later versions may add fields; they never rename or remove one, or
+ * change its meaning. Consumers must ignore unknown fields.
  */
 import { z } from "zod";
-import { dayVerified, incidentShown, recordShown, residencyShown, trailsVerified } from "../audit/schemas.ts";
-import { balances, checked, proven, submitted, verified } from "../payments/schemas.ts";
-import { amount, count, flag, text } from "./fields.ts";
+import {
+  dayResultSchema,
+  incidentOutputSchema,
+  recordOutputSchema,
+  residencyOutputSchema,
+  trailsResultSchema,
+} from "../audit/schemas.ts";
+import {
+  balanceResultSchema,
+  checkResultSchema,
+  proofResultSchema,
+  submitResultSchema,
+  verifyResultSchema,
+} from "../payments/schemas.ts";
+import { amount, count, flag, text } from "./schema-fields.ts";
 
 const problem = z.object({
   field: text("Dotted path; empty for the whole document."),
@@ -39,7 +51,7 @@ const applyResult = z.object({
 /** Result of `swarm apply` for one document. */
 export type ApplyResult = Readonly<z.infer<typeof applyResult>>;
 
-const applied = z.object({
+const applyOutputSchema = z.object({
   dryRun: flag("True if nothing was changed."),
   results: z.array(applyResult).meta({ description: "One for each document, in the order of the files." }),
 });
@@ -78,7 +90,7 @@ export type SeatReport = Readonly<z.infer<typeof seat>>;
 const region = z.object({
   name: text("Name of the region."),
   power: count("Voting power of the region in the current validator set."),
-  required: count("Least voting power of the region that must sign before a block is settled; 0: none."),
+  required: count("Minimum voting power of the region that must sign before a block is settled; 0: none."),
   degraded: flag("Whether the region is required, but settlement does not wait for it now."),
   seats: z.array(seat).readonly().meta({ description: "Seats of the region." }),
 });
@@ -95,7 +107,7 @@ const condition = z.object({
 const power = z.object({
   total: count("Total voting power (W) of the current validator set."),
   available: count("Voting power that is seen voting."),
-  fault: count("F: most voting power that may fail."),
+  fault: count("F: maximum voting power that may fail."),
   faultBudgetLeft: count("Voting power that may still fail, or be taken down, without stopping the swarm."),
 });
 const permit = z.object({
@@ -103,7 +115,7 @@ const permit = z.object({
   purpose: text("`restart`, `membership` or `parameters`."),
   seats: z.array(z.string()).readonly().meta({ description: "Seats whose voting power is at stake." }),
   power: count("Voting power that is taken down in addition to what is unavailable already."),
-  takenAt: text("When the permit was taken."),
+  takenAt: text("When the disruption lock was acquired."),
 });
 const membershipChange = z.object({
   id: text("Identifies the transaction."),
@@ -191,7 +203,7 @@ const swarm = z.object({
   conditions: z.array(condition).readonly().meta({ description: "Conditions of the object's status." }),
   rollout: shownRollout.nullable().meta({ description: "The current or last rollout." }),
   canary: canary.nullable().meta({ description: "The canary that the spec asks for; null: none." }),
-  permit: permit.nullable().meta({ description: "The current disruption permit; null while it is free." }),
+  permit: permit.nullable().meta({ description: "The current disruption lock; null while it is free." }),
   membershipChange: membershipChange.nullable().meta({ description: "The current change of the validator set." }),
   lastCheckpoint: checkpoint
     .nullable()
@@ -202,30 +214,30 @@ const swarm = z.object({
 /** A swarm in `swarm status`. */
 export type SwarmReport = Readonly<z.infer<typeof swarm>>;
 
-const scaled = z.object({
+const scaleResultSchema = z.object({
   name: text("Name of the swarm."),
   namespace: text("Namespace of the swarm."),
   from: count("Seats asked for before."),
   to: count("Seats asked for now."),
   outcome: z.enum(["asked", "ready", "timeout", "gone", "changed"]).meta({
     description:
-      "`asked`: without --wait. `ready`: all seats vote. `timeout`: not all do yet. `gone`: the swarm was deleted. `changed`: somebody asked for another number.",
+      "`asked`: without --wait. `ready`: all seats vote. `timeout`: not all do yet. `gone`: the swarm was deleted. `changed`: another client requested a different number.",
   }),
   seconds: amount("How long it took, s; 0 without --wait."),
 });
 /** JSON output of `swarm scale`. */
-export type ScaleResult = Readonly<z.infer<typeof scaled>>;
+export type ScaleResult = Readonly<z.infer<typeof scaleResultSchema>>;
 
-const ordered = z.object({
+const orderResultSchema = z.object({
   name: text("Name of the swarm."),
   namespace: text("Namespace of the swarm."),
   order: z.enum(["replace", "restart", "hibernate", "wake"]).meta({ description: "The order." }),
   subject: text("Identity or swarm that the order is about."),
 });
 /** JSON output of `swarm replace`, `restart`, `hibernate` and `wake`. */
-export type OrderResult = Readonly<z.infer<typeof ordered>>;
+export type OrderResult = Readonly<z.infer<typeof orderResultSchema>>;
 
-const steered = ordered.extend({
+const rolloutControlResultSchema = orderResultSchema.extend({
   order: z.enum(["promote", "pause", "resume", "rollback"]).meta({ description: "The order." }),
   subject: text("Revision that the order is about."),
   outcome: z.enum(["asked", "promoted", "paused", "rolled-back", "timeout", "gone"]).meta({
@@ -236,9 +248,9 @@ const steered = ordered.extend({
   message: text("Reason for a rollback, or the stage at the timeout; may be empty."),
 });
 /** JSON output of `swarm promote`, `pause`, `resume` and `rollback`. */
-export type SteerResult = Readonly<z.infer<typeof steered>>;
+export type RolloutControlResult = Readonly<z.infer<typeof rolloutControlResultSchema>>;
 
-const governed = z.object({
+const governResultSchema = z.object({
   name: text("Name of the swarm."),
   namespace: text("Namespace of the swarm."),
   transaction: text("SHA-256 of the signed transaction, hexadecimal."),
@@ -249,13 +261,13 @@ const governed = z.object({
   message: text("Reason, in a sentence; may be empty."),
 });
 /** JSON output of `swarm govern` for a transaction with enough signatures. */
-export type GovernResult = Readonly<z.infer<typeof governed>>;
+export type GovernResult = Readonly<z.infer<typeof governResultSchema>>;
 
-const shown = z.object({ publicKey: text("Ed25519 public key, 32 bytes in hexadecimal.") });
+const publicKeyResultSchema = z.object({ publicKey: text("Ed25519 public key, 32 bytes in hexadecimal.") });
 /** JSON output of `swarm public-key`. */
-export type PublicKeyResult = Readonly<z.infer<typeof shown>>;
+export type PublicKeyResult = Readonly<z.infer<typeof publicKeyResultSchema>>;
 
-const explained = z.object({
+const explainResultSchema = z.object({
   name: text("Name of the swarm."),
   namespace: text("Namespace of the swarm."),
   observed: flag("Whether the explanation is about the newest spec."),
@@ -266,11 +278,11 @@ const explained = z.object({
     .object({
       total: count("Total voting power (W) of the current validator set; 0 before genesis."),
       available: count("Voting power that is seen voting."),
-      fault: count("F: most voting power that may fail."),
+      fault: count("F: maximum voting power that may fail."),
       budgetLeft: count("Voting power that may still fail, or be taken down, without stopping the swarm."),
     })
     .meta({ description: "Voting power." }),
-  underWay: text("Disruption for which the permit is held; empty while it is free."),
+  underWay: text("Disruption for which the lock is held; empty while it is free."),
   next: z
     .array(
       z.object({
@@ -291,13 +303,13 @@ const explained = z.object({
     .meta({ description: "Decisions that wait." }),
 });
 /** JSON output of `swarm explain`. */
-export type ExplainResult = Readonly<z.infer<typeof explained>>;
+export type ExplainResult = Readonly<z.infer<typeof explainResultSchema>>;
 
 const logLine = z.object({ pod: text("Pod whose log this is."), line: text("Line as the process wrote it.") });
 /** A line of `swarm logs`. */
 export type LogLine = Readonly<z.infer<typeof logLine>>;
 
-const deleted = z.object({
+const deleteResultSchema = z.object({
   name: text("Name of the swarm."),
   namespace: text("Namespace of the swarm."),
   volumes: z.enum(["retained", "deleted"]).meta({ description: "What happens to the swarm's volumes." }),
@@ -306,7 +318,7 @@ const deleted = z.object({
     .meta({ description: "`asked`: without --wait. `gone`: the swarm is deleted. `timeout`: it is not deleted yet." }),
 });
 /** JSON output of `swarm delete`. */
-export type DeleteResult = Readonly<z.infer<typeof deleted>>;
+export type DeleteResult = Readonly<z.infer<typeof deleteResultSchema>>;
 
 const side = z.object({
   block: text("Hash of the block, hexadecimal."),
@@ -329,7 +341,7 @@ const side = z.object({
     })
     .meta({ description: "Proof that the block is final, hexadecimal (docs/reference/formats.md, Final block)." }),
 });
-const chainVerified = z.object({
+const chainResultSchema = z.object({
   verdict: z.enum(["one-chain", "forked", "unknown"]).meta({
     description: "`unknown`: no two of them show a final block of the same height.",
   }),
@@ -355,7 +367,7 @@ const chainVerified = z.object({
             .readonly()
             .meta({ description: "Seats that signed the first two of these blocks." }),
           power: count("Voting power of these seats."),
-          fault: count("F: most voting power that may fail."),
+          fault: count("F: maximum voting power that may fail."),
           proven: flag("Whether each of them signed two blocks of the same view, which proves that it is faulty."),
         })
         .meta({ description: "Seats that signed both certificates." }),
@@ -364,34 +376,39 @@ const chainVerified = z.object({
     .meta({ description: "The fork; absent if there is none." }),
 });
 /** JSON output of `swarm verify-chain`. */
-export type ChainResult = Readonly<z.infer<typeof chainVerified>>;
+export type ChainResult = Readonly<z.infer<typeof chainResultSchema>>;
 
-/** The shape of each command's JSON; of each line for commands that write NDJSON. */
-export const shapes = {
-  submit: submitted,
-  check: checked,
-  balance: balances,
-  proof: proven,
-  "verify-proof": verified,
-  "verify-chain": chainVerified,
-  "audit verify": trailsVerified,
-  "audit show": recordShown,
-  "audit residency": residencyShown,
-  "audit incident": incidentShown,
-  "audit verify-day": dayVerified,
-  apply: applied,
-  scale: scaled,
-  ...{ replace: ordered, restart: ordered, hibernate: ordered, wake: ordered },
-  ...{ promote: steered, pause: steered, resume: steered, rollback: steered },
-  govern: governed,
-  "public-key": shown,
-  explain: explained,
+/** The schema of each command's JSON; of each line for commands that write NDJSON. */
+export const outputSchemas = {
+  submit: submitResultSchema,
+  check: checkResultSchema,
+  balance: balanceResultSchema,
+  proof: proofResultSchema,
+  "verify-proof": verifyResultSchema,
+  "verify-chain": chainResultSchema,
+  "audit verify": trailsResultSchema,
+  "audit show": recordOutputSchema,
+  "audit residency": residencyOutputSchema,
+  "audit incident": incidentOutputSchema,
+  "audit verify-day": dayResultSchema,
+  apply: applyOutputSchema,
+  scale: scaleResultSchema,
+  ...{ replace: orderResultSchema, restart: orderResultSchema, hibernate: orderResultSchema, wake: orderResultSchema },
+  ...{
+    promote: rolloutControlResultSchema,
+    pause: rolloutControlResultSchema,
+    resume: rolloutControlResultSchema,
+    rollback: rolloutControlResultSchema,
+  },
+  govern: governResultSchema,
+  "public-key": publicKeyResultSchema,
+  explain: explainResultSchema,
   logs: logLine,
-  delete: deleted,
+  delete: deleteResultSchema,
   status: z.object({
     swarms: z.array(swarm).readonly().meta({ description: "Swarms by name; with NAME, only that one." }),
   }),
 } as const;
 
-/** Parts of a report that are copied from the object's status: parsed with these shapes, which drop unknown fields. */
+/** Parts of a report that are copied from the object's status. Parsing with these schemas drops unknown fields. */
 export const statusParts = { power, permit, membershipChange, rollout, canary, checkpoint, condition } as const;

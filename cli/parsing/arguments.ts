@@ -6,44 +6,44 @@ export interface OutputOptions {
   readonly output: "text" | "json";
 }
 
-export function positive(text: string): number {
+export function parseSeconds(text: string): number {
   const value = Number(text);
   if (!(value > 0 && value <= 86_400)) throw new InvalidArgumentError("Use a number of seconds above 0.");
   return value;
 }
 
-export function countOf(text: string): number {
+export function parseCount(text: string): number {
   const value = Number(text);
   if (!/^\d{1,15}$/.test(text)) throw new InvalidArgumentError("Use a whole number.");
   return value;
 }
 
-export function timeOf(text: string): number {
+export function parseTime(text: string): number {
   const time = Date.parse(text);
   if (Number.isNaN(time)) throw new InvalidArgumentError("Use a time such as 2026-12-24T18:00:00Z.");
   return time;
 }
 
 /** Returns the beginning of the day, ms since the Unix epoch. */
-export function dayOf(text: string): number {
+export function parseDay(text: string): number {
   const time = /^\d{4}-\d\d-\d\d$/.test(text) ? Date.parse(text) : Number.NaN;
   if (Number.isNaN(time)) throw new InvalidArgumentError("Use a date such as 2026-12-24.");
   return time;
 }
 
-export function urlOf(text: string): string {
+export function parseUrl(text: string): string {
   const protocol = URL.parse(text)?.protocol;
   if (protocol !== "http:" && protocol !== "https:")
     throw new InvalidArgumentError("Use a URL such as https://host:8443.");
   return text;
 }
 
-export const urlsOf = (text: string, before: readonly string[] | undefined): readonly string[] => [
+export const collectUrls = (text: string, before: readonly string[] | undefined): readonly string[] => [
   ...(before ?? []),
-  urlOf(text),
+  parseUrl(text),
 ];
 
-export function nameOf(text: string): string {
+export function parseName(text: string): string {
   if (!isName(text)) throw new InvalidArgumentError(nameRule);
   return text;
 }

@@ -1,14 +1,14 @@
 /** Completes names that the API server knows, within a short time limit and without errors. */
 import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
-import { listObjects } from "../cluster/ask.ts";
-import { openAccess } from "../cluster/cluster.ts";
-import { instanceLabel, seatLabel } from "../swarms/report.ts";
+import { listObjects } from "../cluster/api-reads.ts";
+import { openAccess } from "../cluster/cluster-access.ts";
+import { instanceLabel, seatLabel } from "../swarms/status-report.ts";
 
-/** Time limit, ms: somebody waits at the keyboard. */
-const patienceMs = 2_000;
+/** Short, because completion is interactive. */
+const completionTimeoutMs = 2_000;
 
 /** `options` are those of the command line so far. */
-export async function knownNames(
+export async function listCompletionNames(
   of: "swarm" | "pod",
   { kubeconfig, context, namespace }: Readonly<Record<string, string>>,
   plugin: boolean,
@@ -24,7 +24,7 @@ export async function knownNames(
   if (found.kind === "none") return [];
   const { cluster } = found;
   const { promise: late, resolve } = Promise.withResolvers<undefined>();
-  const timer = setTimeout(resolve, patienceMs, undefined);
+  const timer = setTimeout(resolve, completionTimeoutMs, undefined);
   const listed = await Promise.race([
     of === "swarm" ? listObjects(cluster, validatorSwarms) : listObjects(cluster, pods, instanceLabel),
     late,

@@ -7,12 +7,12 @@ import { createProgram } from "../program.ts";
 import { createCluster, podResource, swarmResource } from "../testing/cluster.ts";
 import { putQuickstart } from "../testing/quickstart.ts";
 import { createHome, mainFile } from "../testing/run.ts";
-import { complete } from "./completion.ts";
+import { completeCommandLine } from "./completion.ts";
 
 describe("from the command tree", () => {
   const { commands } = createProgram();
   const words = (...line: string[]) => {
-    const found = complete(commands, line);
+    const found = completeCommandLine(commands, line);
     return found.kind === "words" ? found.words.map(({ word }) => word) : found;
   };
 
@@ -79,7 +79,7 @@ test("names come from the API server, quickly or not at all", async () => {
   expect(await cluster.run(["__complete", "status", ""])).toMatchObject({ code: 0, out: "", err: "" });
 });
 
-test("kubectl asks a program of its own", async () => {
+test("kubectl calls a separate completion program", async () => {
   using home = createHome();
   const file = join(home.path, "kubectl_complete-swarm");
   symlinkSync(mainFile, file);

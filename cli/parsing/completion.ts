@@ -14,44 +14,44 @@ export interface Candidate {
   readonly description: string;
 }
 
-const nothing: Completion = { kind: "words", words: [] };
+const noCompletion: Completion = { kind: "words", words: [] };
 
 /** `words` follow the program's name; the last one is unfinished. */
-export function complete(program: Command, words: readonly string[]): Completion {
+export function completeCommandLine(program: Command, words: readonly string[]): Completion {
   const last = words.at(-1) ?? "";
   let command = program;
-  let awaits: Option | undefined;
-  let given = 0;
+  let pendingOption: Option | undefined;
+  let positionalCount = 0;
   const used = new Map<string, string>();
   for (const word of words.slice(0, -1)) {
-    if (awaits) {
-      used.set(awaits.attributeName(), word);
-      awaits = awaits.variadic ? awaits : undefined;
+    if (pendingOption) {
+      used.set(pendingOption.attributeName(), word);
+      pendingOption = pendingOption.variadic ? pendingOption : undefined;
       if (!word.startsWith("-") || word === "-") continue;
     }
     if (word.startsWith("-") && word !== "-") {
       const [flag = "", value] = word.split("=", 2);
       const option = command.options.find((each) => each.long === flag || each.short === flag);
       if (option) used.set(option.attributeName(), value ?? "");
-      awaits = option && value === undefined && (option.required || option.optional) ? option : undefined;
+      pendingOption = option && value === undefined && (option.required || option.optional) ? option : undefined;
       continue;
     }
     const inner = command.commands.find((each) => each.name() === word);
     if (inner) command = inner;
-    else given++;
+    else positionalCount++;
   }
-  if (awaits && !(awaits.variadic && last.startsWith("-"))) return valuesOf(awaits, last);
-  if (last.startsWith("-")) return pick(last, flagsOf(command, used));
+  if (pendingOption && !(pendingOption.variadic && last.startsWith("-"))) return valuesOf(pendingOption, last);
+  if (last.startsWith("-")) return filterByPrefix(last, flagsOf(command, used));
   if (command.commands.length > 0)
-    return pick(
+    return filterByPrefix(
       last,
       command.commands.map((each) => ({ word: each.name(), description: each.description() })),
     );
-  const argument = command.registeredArguments[given];
-  return argument ? argumentOf(argument, last, Object.fromEntries(used)) : nothing;
+  const argument = command.registeredArguments[positionalCount];
+  return argument ? argumentOf(argument, last, Object.fromEntries(used)) : noCompletion;
 }
 
-function pick(last: string, words: readonly Candidate[]): Completion {
+function filterByPrefix(last: string, words: readonly Candidate[]): Completion {
   return { kind: "words", words: words.filter(({ word }) => word.startsWith(last)) };
 }
 
@@ -64,12 +64,12 @@ function flagsOf(command: Command, used: ReadonlyMap<string, string>): readonly 
 }
 
 function valuesOf({ argChoices, flags }: Option, last: string): Completion {
-  if (argChoices) return pick(last, argChoices.map(bare));
-  return /<file(s\.\.\.)?>/.test(flags) ? { kind: "files" } : nothing;
+  if (argChoices) return filterByPrefix(last, argChoices.map(toCandidate));
+  return /<file(s\.\.\.)?>/.test(flags) ? { kind: "files" } : noCompletion;
 }
 
 function argumentOf(argument: Argument, last: string, options: Readonly<Record<string, string>>): Completion {
-  if (argument.argChoices) return pick(last, argument.argChoices.map(bare));
+  if (argument.argChoices) return filterByPrefix(last, argument.argChoices.map(toCandidate));
   switch (argument.name()) {
     case "file":
       return { kind: "files" };
@@ -78,11 +78,11 @@ function argumentOf(argument: Argument, last: string, options: Readonly<Record<s
     case "seat|pod":
       return { kind: "names", of: "pod", options };
     default:
-      return nothing;
+      return noCompletion;
   }
 }
 
-const bare = (word: string): Candidate => ({ word, description: "" });
+const toCandidate = (word: string): Candidate => ({ word, description: "" });
 
 export const shells = ["bash", "zsh", "fish"] as const;
 export type Shell = (typeof shells)[number];

@@ -2,12 +2,12 @@
 
 import { ADVICE } from "../../gateway/iso20022/advice.ts";
 import { isReasonCode } from "../../gateway/iso20022/reasons.ts";
-import { checkForm } from "../../gateway/submission/offline-check.ts";
-import { dryRunFile, type FileStatus, type Foreseen, readCreditTransfer } from "../client/gateway-client.ts";
+import { checkOffline } from "../../gateway/submission/offline-check.ts";
+import { type DryRunResult, dryRunFile, type FileStatus, readCreditTransfer } from "../client/gateway-client.ts";
 import type { GatewayAddress } from "../client/gateway-http.ts";
 import { bold, green, red, table } from "../client/terminal.ts";
-import { findGateway, type GatewayOptions, type OpenAccess } from "../cluster/find.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { findGateway, type GatewayOptions, type OpenAccess } from "../cluster/discovery.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { CheckResult } from "./schemas.ts";
 import { readPayments } from "./submit.ts";
@@ -18,10 +18,10 @@ export interface CheckOptions {
   readonly offline: boolean;
 }
 
-type Checked = CheckResult["files"][number];
+type FileCheckResult = CheckResult["files"][number];
 
 /** Checks each file separately, with a gateway if there is one. */
-export async function check(
+export async function checkFiles(
   open: OpenAccess,
   files: readonly string[],
   options: CheckOptions & GatewayOptions,
@@ -33,7 +33,7 @@ export async function check(
     if (options.gateway !== undefined || options.swarm !== undefined) return found.code;
   }
   const gateway = found?.kind === "found" ? found.gateway : undefined;
-  const results: Checked[] = [];
+  const results: FileCheckResult[] = [];
   let code: ExitCode = exitCodes.ok;
   try {
     for (const file of files) {
@@ -42,7 +42,7 @@ export async function check(
       else {
         results.push(result);
         if (result.faults.length > 0) code ||= exitCodes.failed;
-        if (!output.json) for (const line of lines(result)) output.line(line);
+        if (!output.json) for (const line of formatCheckResult(result)) output.line(line);
       }
     }
   } finally {
@@ -58,36 +58,37 @@ async function checkFile(
   file: string,
   options: CheckOptions,
   output: Output,
-): Promise<Checked | ExitCode> {
+): Promise<FileCheckResult | ExitCode> {
   const content = readPayments(file, options, output);
   if (content === undefined) return exitCodes.usage;
   const sender = options.as ?? readCreditTransfer(content).institution;
-  // A gateway needs to know the sender. A file that does not name one only gets the formal checks.
-  const isAsked = gateway !== undefined && sender !== undefined;
-  const foreseen = isAsked ? await dryRunFile(gateway, sender, content) : await foreseeForm(content, sender);
-  const by = isAsked ? "gateway" : "form";
-  switch (foreseen.kind) {
+  // A gateway needs the sender. A file that names none gets only the offline checks.
+  const usesGateway = gateway !== undefined && sender !== undefined;
+  const prediction = usesGateway ? await dryRunFile(gateway, sender, content) : await dryRunOffline(content, sender);
+  const by = usesGateway ? "gateway" : "form";
+  switch (prediction.kind) {
     case "report":
-      return { file, by, ...resultOf(foreseen.status), repeated: foreseen.repeated };
+      return { file, by, ...resultOf(prediction.status), repeated: prediction.repeated };
     case "declined": {
       const faults = [
-        { element: "", code: "NARR", message: foreseen.reason, advice: "send a pacs.008 that is an order" },
+        { element: "", code: "NARR", message: prediction.reason, advice: "send a pacs.008 that is an order" },
       ];
       return { file, by, messageId: "", status: "RJCT", repeated: false, payments: 0, faults };
     }
     case "busy":
-      output.error(`${file}: the swarm is busy: ${foreseen.reason}. Try again in ${foreseen.retryAfterSeconds} s.`);
+      output.error(`${file}: the swarm is busy: ${prediction.reason}. Try again in ${prediction.retryAfterSeconds} s.`);
       return exitCodes.unreachable;
     default:
-      output.error(`${file}: ${foreseen.reason}`);
-      return foreseen.kind === "unreachable" ? exitCodes.unreachable : exitCodes.refused;
+      output.error(`${file}: ${prediction.reason}`);
+      return prediction.kind === "unreachable" ? exitCodes.unreachable : exitCodes.refused;
   }
 }
 
-async function foreseeForm(content: Uint8Array, sender: string | undefined): Promise<Foreseen> {
-  const answer = await checkForm(content, sender, Date.now());
+async function dryRunOffline(content: Uint8Array, sender: string | undefined): Promise<DryRunResult> {
+  const answer = await checkOffline(content, sender, Date.now());
   if (answer.kind === "declined") return { kind: "declined", reason: answer.reject.description };
-  if (answer.kind !== "accepted" && answer.kind !== "rejected") throw new Error(`a form is never ${answer.kind}`);
+  if (answer.kind !== "accepted" && answer.kind !== "rejected")
+    throw new Error(`an offline check is never ${answer.kind}`);
   const { original, status, reasons, transactions } = answer.report;
   const payments = transactions.map(({ status: each, reason }) => ({ status: each, reason }));
   const { messageId } = original;
@@ -106,16 +107,16 @@ function resultOf({ messageId = "", status, reasons, payments }: FileStatus) {
   return { messageId, status, payments: payments.length, faults };
 }
 
-/** A gateway's sentence begins with the faulty element; the ledger's is about the whole payment. */
+/** A gateway's message begins with the faulty element; the ledger's is about the whole payment. */
 function faultOf({ code, message }: { readonly code: string; readonly message: string }, whole: string) {
   const [, element = whole, sentence = message] = /^([A-Z][\w/@[\]]*): (.+)$/s.exec(message) ?? [];
   return { element, code, message: sentence, advice: isReasonCode(code) ? ADVICE[code] : "" };
 }
 
-/** Most faults of one file that are shown to a person. */
-const mostShown = 50;
+/** Maximum faults per file in text output. */
+const maxFaultsShown = 50;
 
-function lines({ file, status, repeated, payments, faults }: Checked): readonly string[] {
+function formatCheckResult({ file, status, repeated, payments, faults }: FileCheckResult): readonly string[] {
   const refused = faults.length;
   const verdict =
     status === "RJCT" ? "would be refused" : refused > 0 ? "would be accepted in part" : "would be accepted";
@@ -126,7 +127,7 @@ function lines({ file, status, repeated, payments, faults }: Checked): readonly 
   const first = `${bold(file)} ${(refused > 0 ? red : green)(`${status} ${verdict}`)}${notes.map((note) => `; ${note}`).join("")}`;
   if (refused === 0) return [first];
   const columns = ["element", "code", "what is wrong", "what to do"].map((title) => ({ title }));
-  const rows = faults.slice(0, mostShown).map((each) => [each.element, each.code, each.message, each.advice]);
-  const more = refused > mostShown ? [`  and ${refused - mostShown} more: --output json has them all`] : [];
+  const rows = faults.slice(0, maxFaultsShown).map((each) => [each.element, each.code, each.message, each.advice]);
+  const more = refused > maxFaultsShown ? [`  and ${refused - maxFaultsShown} more: --output json has them all`] : [];
   return [first, ...table(columns, rows).map((line) => `  ${line}`), ...more];
 }

@@ -1,28 +1,28 @@
 /** Sources of a chain's final blocks: the validators of a swarm, and checkpoints. */
 import { statSync } from "node:fs";
-import { type Comparison, type Member, memberAt } from "../../operator/fork/compare.ts";
-import { blocksOf, type Holder } from "../../operator/fork/judge.ts";
+import { blocksOf, type Holder } from "../../operator/fork/bisect.ts";
+import { type Comparison, createHttpMember, type Member } from "../../operator/fork/compare-chains.ts";
 import { pods } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
-import { manifestsOf } from "../../protocol/checkpoint/manifest.ts";
+import { chainManifestPrefix } from "../../protocol/checkpoint/manifest.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proof.ts";
 import { verifyFinality } from "../../protocol/ledger/proof-finality.ts";
-import { openManifest, readChunk } from "../../validator/checkpoint/check.ts";
 import { readConfig } from "../../validator/checkpoint/config.ts";
 import { openDestination } from "../../validator/checkpoint/destination.ts";
 import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
-import type { ObjectStore } from "../../validator/checkpoint/store.ts";
-import { listObjects, noSignal } from "../cluster/ask.ts";
-import type { ClusterAccess } from "../cluster/cluster.ts";
+import type { ObjectStore } from "../../validator/checkpoint/object-store.ts";
+import { openManifest, readChunk } from "../../validator/checkpoint/verify.ts";
+import { listObjects, noSignal } from "../cluster/api-reads.ts";
+import type { ClusterAccess } from "../cluster/cluster-access.ts";
+import { findSwarm, localAddressOf } from "../cluster/discovery.ts";
 import type { Failed } from "../cluster/failures.ts";
-import { addressHere, findSwarm } from "../cluster/find.ts";
-import { metricsPort } from "../swarms/live.ts";
-import { instanceLabel, podsOf } from "../swarms/report.ts";
+import { metricsPort } from "../swarms/live-metrics.ts";
+import { instanceLabel, podsOf } from "../swarms/status-report.ts";
 
-const askMs = 5_000;
+const finalBlockTimeoutMs = 5_000;
 
-/** The validators of the swarm. They are asked directly on this machine, and through the API server in a cluster. */
-export async function membersOf(
+/** The swarm's validators. They are queried directly on a devnet, and through the API server in a cluster. */
+export async function findMembers(
   cluster: ClusterAccess,
   named: string | undefined,
 ): Promise<{ readonly kind: "found"; readonly members: readonly Member[] } | Failed> {
@@ -32,8 +32,10 @@ export async function membersOf(
   const owned = await listObjects(cluster, pods, `${instanceLabel}=${name}`);
   if (owned.kind === "failed") return owned;
   const members = podsOf(name, owned.objects, "validator").map((pod): Member => {
-    const here = addressHere(cluster, pod, "metrics");
-    return here === undefined ? memberOf(cluster, pod.metadata.name) : memberAt(pod.metadata.name, here, noSignal);
+    const localUrl = localAddressOf(cluster, pod, "metrics");
+    return localUrl === undefined
+      ? memberOf(cluster, pod.metadata.name)
+      : createHttpMember(pod.metadata.name, localUrl, noSignal);
   });
   return { kind: "found", members };
 }
@@ -42,47 +44,58 @@ const memberOf = ({ api, namespace }: ClusterAccess, pod: string): Member => ({
   name: pod,
   async show(height) {
     const path = `${pathOf(pods, namespace, `${pod}:${metricsPort}`)}/proxy/final-block`;
-    const answer = await api.request({ method: "GET", path, query: { height }, signal: noSignal, deadlineMs: askMs });
+    const answer = await api.request({
+      method: "GET",
+      path,
+      query: { height },
+      signal: noSignal,
+      deadlineMs: finalBlockTimeoutMs,
+    });
     if (answer.kind === "ok") return { kind: "shown", document: answer.body };
     return { kind: "failed", reason: `does not answer: ${answer.failure.message}` };
   },
 });
 
 /**
- * Checkpoints of the chain at a place: a folder, or a configuration of the checkpoint program, which may name a bucket.
+ * The chain's checkpoints in a location: a folder, or a configuration of the checkpoint program, which may name a
+ * bucket.
  */
-export async function checkpointsAt(
-  place: string,
+export async function readCheckpoints(
+  location: string,
   anchor: TrustAnchor,
 ): Promise<{ readonly holders: readonly Holder[]; readonly uncounted: Comparison["uncounted"] }> {
   const holders: Holder[] = [];
   const uncounted: { readonly name: string; readonly reason: string }[] = [];
   try {
-    const store = openPlace(place);
-    for await (const { key } of store.list(manifestsOf(anchor.config.chainId))) {
-      const name = `${place} ${key.split("/").at(-1)}`;
-      const blocks = await blocksIn(store, key, anchor);
+    const store = openCheckpointLocation(location);
+    for await (const { key } of store.list(chainManifestPrefix(anchor.config.chainId))) {
+      const name = `${location} ${key.split("/").at(-1)}`;
+      const blocks = await readProvenBlocks(store, key, anchor);
       if (typeof blocks === "string") uncounted.push({ name, reason: blocks });
       else holders.push({ name, blocks, lost: Number.POSITIVE_INFINITY });
     }
     if (holders.length + uncounted.length === 0)
-      uncounted.push({ name: place, reason: "has no checkpoint of this chain" });
+      uncounted.push({ name: location, reason: "has no checkpoint of this chain" });
   } catch (error) {
-    uncounted.push({ name: place, reason: `cannot be read: ${error instanceof Error ? error.message : error}` });
+    uncounted.push({ name: location, reason: `cannot be read: ${error instanceof Error ? error.message : error}` });
   }
   return { holders, uncounted };
 }
 
-/** Throws when the place does not exist. */
-export function openPlace(place: string): ObjectStore {
-  if (statSync(place).isDirectory()) return openDirectoryStore(place);
-  const read = readConfig(place);
+/** Throws if the location does not exist. */
+export function openCheckpointLocation(location: string): ObjectStore {
+  if (statSync(location).isDirectory()) return openDirectoryStore(location);
+  const read = readConfig(location);
   if (read.kind === "invalid") throw new Error(read.message);
   return openDestination(read.config);
 }
 
-/** The blocks that a checkpoint contains for its replay, or a sentence when they are not proven. */
-async function blocksIn(store: ObjectStore, key: string, anchor: TrustAnchor): Promise<Holder["blocks"] | string> {
+/** The blocks that a checkpoint contains for its replay, or an error message if they are not proven. */
+async function readProvenBlocks(
+  store: ObjectStore,
+  key: string,
+  anchor: TrustAnchor,
+): Promise<Holder["blocks"] | string> {
   const opened = await openManifest(store, key, { chainId: anchor.config.chainId });
   if (opened.kind === "failed") return opened.message;
   const { replay, handovers: chunks } = opened.manifest;

@@ -2,9 +2,9 @@
 import { writeFileSync } from "node:fs";
 import { normalizeUuid } from "../../gateway/iso20022/uetr.ts";
 import { fetchProof } from "../client/proofs.ts";
-import { connectSettlement } from "../cluster/connect.ts";
-import { findValidators, type OpenAccess, type ValidatorOptions } from "../cluster/find.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { findValidators, type OpenAccess, type ValidatorOptions } from "../cluster/discovery.ts";
+import { connectSettlement } from "../cluster/validator-client.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { ProofResult } from "./schemas.ts";
 

@@ -1,12 +1,12 @@
-/** JSON output of the commands on payments. As in `schemas.ts`, fields may be added, and nothing else changes. */
+/** JSON output of the payment commands. As in `output/schemas.ts`, fields may be added, and nothing else changes. */
 import { z } from "zod";
-import { amount, count, flag, text } from "../output/fields.ts";
+import { amount, count, flag, text } from "../output/schema-fields.ts";
 
 const reason = z.object({
   code: text("ISO 20022 reason, e.g. `AM04`."),
   message: text("Reason in words."),
 });
-export const submitted = z.object({
+export const submitResultSchema = z.object({
   messageId: text("MsgId of the file."),
   status: text(
     "Status of the whole file: `ACSC` settled, `ACSP` ordered, `ACTC` accepted, `PART` payments differ, `RJCT` rejected.",
@@ -31,7 +31,7 @@ export const submitted = z.object({
   ).nullable(),
 });
 /** JSON output of `swarm submit`. */
-export type SubmitResult = Readonly<z.infer<typeof submitted>>;
+export type SubmitResult = Readonly<z.infer<typeof submitResultSchema>>;
 
 const fault = z.object({
   element: text(
@@ -41,7 +41,7 @@ const fault = z.object({
   message: text("What is wrong."),
   advice: text("What to do about it."),
 });
-export const checked = z.object({
+export const checkResultSchema = z.object({
   files: z
     .array(
       z.object({
@@ -61,9 +61,9 @@ export const checked = z.object({
     .meta({ description: "Files in the given order, without those that cannot be read." }),
 });
 /** JSON output of `swarm check`. */
-export type CheckResult = Readonly<z.infer<typeof checked>>;
+export type CheckResult = Readonly<z.infer<typeof checkResultSchema>>;
 
-export const balances = z.object({
+export const balanceResultSchema = z.object({
   height: count("Height of the block after which these were the balances."),
   time: text("Time of that block."),
   accounts: z
@@ -74,7 +74,7 @@ export const balances = z.object({
         debitCap: text("How far the balance may go below zero."),
         available: text("Amount that the bank can still pay: balance plus debit cap."),
         paymentLimit: text("Largest single payment; null: no limit.").nullable(),
-        dayLimit: text("Most that the bank may pay in one day (UTC); null: no limit.").nullable(),
+        dayLimit: text("Maximum that the bank may pay in one day (UTC); null: no limit.").nullable(),
         paidToday: text("Amount paid on the day of that block."),
       }),
     )
@@ -82,17 +82,17 @@ export const balances = z.object({
     .meta({ description: "Accounts, one for each currency." }),
 });
 /** JSON output of `swarm balance`, and a gateway's answer at `/accounts`. */
-export type BalanceResult = Readonly<z.infer<typeof balances>>;
+export type BalanceResult = Readonly<z.infer<typeof balanceResultSchema>>;
 
-export const proven = z.object({
+export const proofResultSchema = z.object({
   uetr: text("The payment's UETR."),
   file: text("File with the proof."),
   bytes: count("Size of the proof."),
 });
 /** JSON output of `swarm proof`. */
-export type ProofResult = Readonly<z.infer<typeof proven>>;
+export type ProofResult = Readonly<z.infer<typeof proofResultSchema>>;
 
-export const verified = z.object({
+export const verifyResultSchema = z.object({
   valid: flag("Whether the proof is valid under the genesis document."),
   reason: text("Why the proof is not valid; absent if it is.").optional(),
   chainId: text("ID of the genesis document's chain, hexadecimal."),
@@ -111,4 +111,4 @@ export const verified = z.object({
     .meta({ description: "Checks, in order." }),
 });
 /** JSON output of `swarm verify-proof`. */
-export type VerifyResult = Readonly<z.infer<typeof verified>>;
+export type VerifyResult = Readonly<z.infer<typeof verifyResultSchema>>;

@@ -9,11 +9,11 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openGateway } from "../../gateway/gateway.ts";
 import { createGatewayServer } from "../../gateway/http/server.ts";
 import { parseConfig } from "../../gateway/runtime/config.ts";
-import { BANKS, startSwarm, type TestSwarm } from "../../gateway/testing/swarm.ts";
-import { issue, makeAuthority } from "../../lib/testing/certificates.ts";
+import { BANKS, startSwarm, type TestSwarm } from "../../gateway/testing/fake-swarm.ts";
+import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { until } from "../../operator/kube/testing/until.ts";
-import { shapes } from "../output/schemas.ts";
-import { documented } from "../testing/cluster.ts";
+import { outputSchemas } from "../output/schemas.ts";
+import { parseDocumentedOutput } from "../testing/cluster.ts";
 import { createHome, type Home } from "../testing/run.ts";
 
 const sample = join(import.meta.dirname, "../../manifests/samples/pacs.008.xml");
@@ -33,7 +33,7 @@ beforeAll(async () => {
     ["gateway", "CN=gateway"],
     ["bank", "CN=QSWADEFFXXX"],
   ] as const) {
-    const { cert, key } = await issue(root, subject);
+    const { cert, key } = await issueCertificate(root, subject);
     write(`${name}.pem`, cert);
     write(`${name}.key`, key);
   }
@@ -77,12 +77,12 @@ describe("check", () => {
   const copy = join(cases, "11a-copy-for-information.xml");
   const ask = (...args: string[]) => home.run(["check", "--today", ...args]);
 
-  test("asks the gateway what would become of files, and sends none", async () => {
+  test("dry-runs files at the gateway, and submits none", async () => {
     const before = swarm.submissions.length;
     const files = [sample, wrong, copy];
     const { code, out, err } = await ask(...files, "--json", "--gateway", gateway, ...tls);
     expect([code, err, swarm.submissions.length]).toEqual([1, "", before]);
-    const { files: checked } = documented(shapes.check, out);
+    const { files: checked } = parseDocumentedOutput(outputSchemas.check, out);
     expect(checked.map(({ file, by }) => [file, by])).toEqual(files.map((file) => [file, "gateway"]));
     // The bank of these tests has a negative balance.
     expect(checked[0]?.faults).toContainEqual({
@@ -101,7 +101,7 @@ describe("check", () => {
     expect((await ask(sample, "--gateway", "http://127.0.0.1:1")).code).toBe(6);
   });
 
-  test("needs no gateway for form alone, and says that nobody was asked", async () => {
+  test("works offline, and says which checks were skipped", async () => {
     const { code, out, err } = await ask(sample, "--offline");
     expect([code, err]).toEqual([0, "Participants, limits and balances were not checked.\n"]);
     expect(out).toMatch(/ACTC would be accepted; \d+ of \d+ payments are fine$/m);
@@ -125,13 +125,13 @@ describe("submit --gateway", () => {
     swarm.settle();
     const { code, out, err } = await running.ended;
     expect([code, err]).toEqual([0, ""]);
-    const result = documented(shapes.submit, out);
+    const result = parseDocumentedOutput(outputSchemas.submit, out);
     expect(result.status).toBe("ACSC");
     expect(result.payments.length).toBeGreaterThan(0);
     expect(result.payments.every(({ status, reason }) => status === "ACSC" && reason === null)).toBe(true);
   });
 
-  test("says when it takes too long, and does not wait when told so", async () => {
+  test("reports a timeout, and does not wait with --no-wait", async () => {
     const other = join(import.meta.dirname, "../../manifests/samples/pacs.008.001.02.xml");
     const late = await home.run(["submit", "--today", other, "--gateway", gateway, ...tls, "--timeout", "0.2"]);
     expect(late).toMatchObject({ code: 5, err: "Not settled within 0.2 s; it is accepted and will settle.\n" });
@@ -147,7 +147,7 @@ describe("submit --gateway", () => {
       ...tls,
     ]);
     expect(code).toBe(0);
-    expect(documented(shapes.submit, out).milliseconds).toBeNull();
+    expect(parseDocumentedOutput(outputSchemas.submit, out).milliseconds).toBeNull();
   });
 
   test("needs the right certificates", async () => {
@@ -163,7 +163,7 @@ describe("submit --gateway", () => {
     });
   });
 
-  test("names a gateway or a swarm of this machine, by URL", async () => {
+  test("names a gateway or a devnet, by URL", async () => {
     expect(await submit("--swarm", "one")).toMatchObject({
       code: 2,
       err: expect.stringContaining("cannot be used with"),
@@ -179,9 +179,12 @@ describe("submit --gateway", () => {
   });
 });
 
-test("balance shows what a bank has, whose certificate asks", async () => {
+test("balance shows the accounts of the client certificate's bank", async () => {
   const json = await home.run(["balance", "--output", "json", "--gateway", gateway, ...tls]);
-  expect(documented(shapes.balance, json.out).accounts[0]).toMatchObject({ currency: "EUR", balance: "-1.50" });
+  expect(parseDocumentedOutput(outputSchemas.balance, json.out).accounts[0]).toMatchObject({
+    currency: "EUR",
+    balance: "-1.50",
+  });
   const { code, out } = await home.run(["balance", "--gateway", gateway, ...tls]);
   expect(code).toBe(0);
   expect(out).toMatch(/^EUR +-1\.50 +98\.50 +2\.50 +10,000\.00 +5,000\.00$/m);

@@ -2,16 +2,16 @@
 import { readFileSync } from "node:fs";
 import {
   awaitSettlement,
-  datedToday,
   type FileStatus,
-  type ReadFile,
+  type ParsedFile,
   readCreditTransfer,
   submitFile,
+  withTodaysDate,
 } from "../client/gateway-client.ts";
 import type { GatewayAddress } from "../client/gateway-http.ts";
 import { bold, paymentTable, red } from "../client/terminal.ts";
-import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/find.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type GatewayOptions, type OpenAccess, withGateway } from "../cluster/discovery.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { SubmitResult } from "./schemas.ts";
 
@@ -24,21 +24,30 @@ export interface SubmitOptions {
 }
 
 /** Sends the file; by default waits until each of its payments is settled or rejected. */
-export const submit = (open: OpenAccess, file: string, options: SubmitOptions & GatewayOptions, output: Output) =>
-  withGateway(open, options, output, (gateway) => send(gateway, file, options, output));
+export const submitPayments = (
+  open: OpenAccess,
+  file: string,
+  options: SubmitOptions & GatewayOptions,
+  output: Output,
+) => withGateway(open, options, output, (gateway) => sendFile(gateway, file, options, output));
 
 /** Reads a file, or standard input; undefined, after an error message, when that fails. */
 export function readPayments(file: string, { today }: { readonly today: boolean }, output: Output) {
   try {
     const content = readFileSync(file === "-" ? 0 : file);
-    return today ? datedToday(content) : content;
+    return today ? withTodaysDate(content) : content;
   } catch {
     output.error(`${file} cannot be read.`);
     return undefined;
   }
 }
 
-async function send(gateway: GatewayAddress, file: string, options: SubmitOptions, output: Output): Promise<ExitCode> {
+async function sendFile(
+  gateway: GatewayAddress,
+  file: string,
+  options: SubmitOptions,
+  output: Output,
+): Promise<ExitCode> {
   const content = readPayments(file, options, output);
   if (content === undefined) return exitCodes.usage;
   const read = readCreditTransfer(content);
@@ -49,7 +58,7 @@ async function send(gateway: GatewayAddress, file: string, options: SubmitOption
   }
   const started = performance.now();
   const submission = await submitFile(gateway, institution, content);
-  const show = (status: FileStatus, settledMs: number | undefined) => report(read, status, settledMs, output);
+  const show = (status: FileStatus, settledMs: number | undefined) => printStatus(read, status, settledMs, output);
   switch (submission.kind) {
     case "busy":
       output.error(`The swarm is busy: ${submission.reason}. Try again in ${submission.retryAfterSeconds} s.`);
@@ -83,7 +92,7 @@ async function send(gateway: GatewayAddress, file: string, options: SubmitOption
   }
 }
 
-function report(read: ReadFile, status: FileStatus, milliseconds: number | undefined, output: Output): void {
+function printStatus(read: ParsedFile, status: FileStatus, milliseconds: number | undefined, output: Output): void {
   const payments = read.kind === "file" ? read.payments : [];
   if (output.json) {
     writeJson(output, {

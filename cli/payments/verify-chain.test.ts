@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { branch, forged, genesisDocument, proofOf, serveBlocks } from "../../operator/fork/testing/branches.ts";
 import { encodeManifest, manifestKey } from "../../protocol/checkpoint/manifest.ts";
-import { shapes } from "../output/schemas.ts";
-import { type Cluster, createCluster, documented, mapResource, podResource } from "../testing/cluster.ts";
-import { listens, onThisMachine, putQuickstart, regions } from "../testing/quickstart.ts";
+import { outputSchemas } from "../output/schemas.ts";
+import { type Cluster, createCluster, mapResource, parseDocumentedOutput, podResource } from "../testing/cluster.ts";
+import { markAsDevnet, putQuickstart, regions, setPodPorts } from "../testing/quickstart.ts";
 
 const main = branch("main", { length: 30 });
 const behind = branch("main", { length: 12, after: main.blocks.slice(0, 12) });
@@ -29,16 +29,16 @@ afterEach(async () => {
 
 /** Starts the swarm's validators on this machine, which show these blocks. */
 async function serve(...shown: readonly Pick<typeof main, "show">[]): Promise<void> {
-  onThisMachine(cluster);
+  markAsDevnet(cluster);
   for (const [i, { show }] of shown.entries()) {
     const server = await serveBlocks(show);
     open.push(server);
-    listens(cluster, podOf(i), { metrics: server.port });
+    setPodPorts(cluster, podOf(i), { metrics: server.port });
   }
 }
 
-describe("of a swarm of this machine", () => {
-  test("one chain is said to be one, by those who prove it", async () => {
+describe("on a devnet", () => {
+  test("reports a single chain, with the validators that prove it", async () => {
     await serve(main, behind, main, liar);
     expect(await cluster.run(["verify-chain", "quickstart"])).toEqual({
       code: 0,
@@ -53,7 +53,7 @@ describe("of a swarm of this machine", () => {
     await serve(main, other, main, behind);
     const { code, out } = await cluster.run(["verify-chain", "--output", "json"]);
     expect(code).toBe(1);
-    const { fork, ...result } = documented(shapes["verify-chain"], out);
+    const { fork, ...result } = parseDocumentedOutput(outputSchemas["verify-chain"], out);
     expect(result).toMatchObject({ verdict: "forked", height: 21, uncounted: [{ name: podOf(3) }] });
     expect(fork?.signedBoth).toEqual({ seats: ["seat-1", "seat-2"], power: 2, fault: 1, proven: true });
     expect(fork?.sides.map(({ block }) => block).sort()).toEqual([main, other].map((b) => b.blocks[20]!.hash).sort());
@@ -68,7 +68,7 @@ describe("of a swarm of this machine", () => {
     expect(text.out).toContain("What to do: docs/operations/runbooks.md#swarmforked\n");
   });
 
-  test("too few who answer are no verdict", async () => {
+  test("too few responses give no verdict", async () => {
     await serve(main);
     const { code, out } = await cluster.run(["verify-chain"]);
     expect([code, out.split("\n")[0]]).toEqual([

@@ -1,16 +1,16 @@
 /** `swarm verify-chain [SWARM]`: has the chain forked? */
 
-import { type Comparison, compareChains, type Member, memberAt } from "../../operator/fork/compare.ts";
-import { type Guilt, type Side, signedBoth } from "../../operator/fork/judge.ts";
+import { type DoubleSigners, findDoubleSigners, type Side } from "../../operator/fork/bisect.ts";
+import { type Comparison, compareChains, createHttpMember, type Member } from "../../operator/fork/compare-chains.ts";
 import { finalityDocument } from "../../protocol/ledger/proof-finality.ts";
 import { bold, dim, green, red, yellow } from "../client/terminal.ts";
-import { noSignal } from "../cluster/ask.ts";
-import { inCluster, type OpenAccess } from "../cluster/find.ts";
-import { findTrust } from "../cluster/trust.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { noSignal } from "../cluster/api-reads.ts";
+import { inCluster, type OpenAccess } from "../cluster/discovery.ts";
+import { loadTrustedGenesis } from "../cluster/trusted-genesis.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { ChainResult } from "../output/schemas.ts";
-import { checkpointsAt, membersOf } from "./final-blocks.ts";
+import { findMembers, readCheckpoints } from "./final-blocks.ts";
 
 export interface VerifyChainOptions {
   readonly member?: readonly string[];
@@ -24,23 +24,23 @@ export async function verifyChain(
   { member = [], checkpoint = [], genesis }: VerifyChainOptions,
   output: Output,
 ): Promise<ExitCode> {
-  const trusted = await findTrust(open, named, genesis);
+  const trusted = await loadTrustedGenesis(open, named, genesis);
   if (trusted.kind === "failed") {
     output.error(trusted.reason);
     return trusted.code;
   }
   const { anchor } = trusted.genesis;
-  const kept = await Promise.all(checkpoint.map((place) => checkpointsAt(place, anchor)));
+  const checkpoints = await Promise.all(checkpoint.map((location) => readCheckpoints(location, anchor)));
   const compare = async (members: readonly Member[]) => {
-    const others = member.map((url) => memberAt(url, url, noSignal));
-    const holders = kept.flatMap((each) => each.holders);
+    const others = member.map((url) => createHttpMember(url, url, noSignal));
+    const holders = checkpoints.flatMap((each) => each.holders);
     return { kind: "compared", ...(await compareChains([...members, ...others], holders, anchor)) } as const;
   };
   const offline = named === undefined && member.length + checkpoint.length > 0;
   const compared = offline
     ? await compare([])
     : await inCluster(open, "Others can be named with --member URL and --checkpoint PLACE.", async (cluster) => {
-        const found = await membersOf(cluster, named);
+        const found = await findMembers(cluster, named);
         return found.kind === "failed" ? found : compare(found.members);
       });
   if (compared.kind === "failed") {
@@ -48,9 +48,12 @@ export async function verifyChain(
     return compared.code;
   }
   const { verdict } = compared;
-  const result = resultOf({ verdict, uncounted: [...kept.flatMap((each) => each.uncounted), ...compared.uncounted] });
+  const result = resultOf({
+    verdict,
+    uncounted: [...checkpoints.flatMap((each) => each.uncounted), ...compared.uncounted],
+  });
   if (output.json) writeJson(output, result);
-  else for (const line of linesOf(result)) output.line(line);
+  else for (const line of formatChainResult(result)) output.line(line);
   return { "one-chain": exitCodes.ok, forked: exitCodes.failed, unknown: exitCodes.unreachable }[result.verdict];
 }
 
@@ -64,7 +67,7 @@ function resultOf({ verdict, uncounted }: Comparison): ChainResult {
     height,
     holders: sides.flatMap(({ holders }) => holders),
     uncounted,
-    fork: { first, sides: sides.map(sideOf), signedBoth: guiltOf(signedBoth(sides)) },
+    fork: { first, sides: sides.map(sideOf), signedBoth: toDoubleSigners(findDoubleSigners(sides)) },
   };
 }
 
@@ -75,9 +78,9 @@ function sideOf({ block: { header, hash, proof }, holders }: Side): NonNullable<
   return { ...facts, holders, signers, proof: finalityDocument(proof) };
 }
 
-const guiltOf = ({ members, ...guilt }: Guilt) => ({ seats: members.map(({ id }) => id), ...guilt });
+const toDoubleSigners = ({ members, ...guilt }: DoubleSigners) => ({ seats: members.map(({ id }) => id), ...guilt });
 
-function linesOf({ verdict, height, holders, uncounted, fork }: ChainResult): readonly string[] {
+function formatChainResult({ verdict, height, holders, uncounted, fork }: ChainResult): readonly string[] {
   const all = holders.length + uncounted.length;
   const silent = uncounted.map(({ name, reason }) => `  ${yellow("not counted")}  ${name} ${reason}`);
   if (verdict === "unknown")
@@ -94,7 +97,7 @@ function linesOf({ verdict, height, holders, uncounted, fork }: ChainResult): re
     `Signed both: ${bold(seats.join(", "))}, with ${power} power where no more than F = ${fault} may fail.`,
     proven
       ? "Each of them signed two blocks of the same view, which proves that it is faulty."
-      : "The certificates are from different views, so some of these seats may be honest. The log event `equivocation` names those that lied.",
+      : "The certificates are from different views, so some of these seats may be honest. The log event `equivocation` names those that equivocated.",
     ...silent,
     "What to do: docs/operations/runbooks.md#swarmforked",
   ];

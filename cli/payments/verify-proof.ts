@@ -2,12 +2,12 @@
 
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
 import { uuidFromBytes } from "../../gateway/iso20022/uetr.ts";
-import { type TrustedGenesis, verifyOffline } from "../../operator/verification.ts";
+import { type TrustedGenesis, verifyOffline } from "../../operator/proof-verification.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
-import { bold, dim, green, red, thousands } from "../client/terminal.ts";
-import type { OpenAccess } from "../cluster/find.ts";
-import { findTrust, readOrNothing } from "../cluster/trust.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { bold, dim, green, groupThousands, red } from "../client/terminal.ts";
+import type { OpenAccess } from "../cluster/discovery.ts";
+import { loadTrustedGenesis, tryReadFile } from "../cluster/trusted-genesis.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { VerifyResult } from "./schemas.ts";
 
@@ -27,14 +27,14 @@ export async function verifyProofFile(
     output.error(reason);
     return code;
   };
-  const proof = readOrNothing(file === "-" ? 0 : file);
+  const proof = tryReadFile(file === "-" ? 0 : file);
   if (proof === undefined) return fail(exitCodes.usage, `${file} cannot be read.`);
-  const trusted = await findTrust(open, options.swarm, options.genesis);
+  const trusted = await loadTrustedGenesis(open, options.swarm, options.genesis);
   if (trusted.kind === "failed") return fail(trusted.code, trusted.reason);
-  return show(proof, trusted.genesis, output);
+  return printVerdict(proof, trusted.genesis, output);
 }
 
-function show(proof: Uint8Array, genesis: TrustedGenesis, output: Output): ExitCode {
+function printVerdict(proof: Uint8Array, genesis: TrustedGenesis, output: Output): ExitCode {
   const verdict = verifyOffline(proof, genesis);
   const { chainName, chainId } = genesis;
   if (verdict.kind === "refused") {
@@ -60,7 +60,9 @@ function show(proof: Uint8Array, genesis: TrustedGenesis, output: Output): ExitC
     return exitCodes.ok;
   }
   output.line(`${green("VALID")} for ${chainName}: payment ${bold(facts.uetr)} is settled.`);
-  output.line(`${thousands(facts.amount)} ${facts.currency} from ${facts.from} to ${facts.to}, in block ${height}`);
+  output.line(
+    `${groupThousands(facts.amount)} ${facts.currency} from ${facts.from} to ${facts.to}, in block ${height}`,
+  );
   for (const { name, detail } of steps) output.line(`  ${name.padEnd(14)} ${dim(detail)}`);
   return exitCodes.ok;
 }

@@ -2,11 +2,11 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
-import { edited, invalidSpecs } from "../../operator/api/testing/invalid-specs.ts";
-import { statusReply } from "../../operator/kube/testing/object-base.ts";
-import { shapes } from "../output/schemas.ts";
-import { type Cluster, createCluster, documented, swarmResource } from "../testing/cluster.ts";
-import { quickstart, quickstartFile, roomy } from "../testing/quickstart.ts";
+import { invalidSpecs, withEdits } from "../../operator/api/testing/invalid-specs.ts";
+import { statusReply } from "../../operator/kube/testing/object-storage.ts";
+import { outputSchemas } from "../output/schemas.ts";
+import { type Cluster, createCluster, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
+import { quickstart, quickstartFile, scalableQuickstart } from "../testing/quickstart.ts";
 
 let cluster: Cluster;
 beforeEach(async () => {
@@ -19,7 +19,7 @@ const apply = (input: unknown, ...more: string[]) =>
 const spec = () => cluster.get(swarmResource, "quickstart")?.["spec"];
 const writes = () => cluster.server.requests.filter(({ verb }) => verb === "patch");
 
-test("created, then unchanged, then configured with what each change takes", async () => {
+test("reports created, then unchanged, then configured with the impact of each change", async () => {
   expect(await cluster.run(["apply", "-f", quickstartFile])).toEqual({
     code: 0,
     out: "validatorswarm/quickstart created\n",
@@ -27,7 +27,7 @@ test("created, then unchanged, then configured with what each change takes", asy
   });
   expect(writes()[0]?.query.get("fieldManager")).toBe("swarm");
   expect((await apply(quickstart())).out).toBe("validatorswarm/quickstart unchanged\n");
-  const changed = edited(quickstart(), { "spec.consensus.checkpointInterval": 300, "spec.paused": true });
+  const changed = withEdits(quickstart(), { "spec.consensus.checkpointInterval": 300, "spec.paused": true });
   expect(await apply(changed)).toEqual({
     code: 0,
     out: `validatorswarm/quickstart configured
@@ -45,15 +45,18 @@ test("created, then unchanged, then configured with what each change takes", asy
 test("a dry run says what would change and changes nothing", async () => {
   const first = await apply(quickstart(), "--dry-run", "--output", "json");
   expect(first.code).toBe(0);
-  expect(documented(shapes.apply, first.out)).toMatchObject({ dryRun: true, results: [{ result: "created" }] });
+  expect(parseDocumentedOutput(outputSchemas.apply, first.out)).toMatchObject({
+    dryRun: true,
+    results: [{ result: "created" }],
+  });
   expect(spec()).toBeUndefined();
   await apply(quickstart());
-  const second = await apply(edited(quickstart(), { "spec.paused": true }), "--dry-run");
+  const second = await apply(withEdits(quickstart(), { "spec.paused": true }), "--dry-run");
   expect(second.out).toMatch(/^validatorswarm\/quickstart configured \(dry run: nothing was changed\)\n {2}paused /);
   expect(spec()).not.toHaveProperty("paused");
 });
 
-test("what a server gave out can be applied again", async () => {
+test("an object read from the server can be applied again", async () => {
   await apply(quickstart());
   const stored = cluster.get(swarmResource, "quickstart");
   expect((await apply({ ...stored, status: { observedGeneration: 7 } })).out).toBe(
@@ -64,7 +67,10 @@ test("what a server gave out can be applied again", async () => {
 
 test("several files, several documents and a checkpoint, in their order", async () => {
   const second = join(cluster.home.path, "second.yaml");
-  writeFileSync(second, stringify(edited(quickstart(), { "metadata.name": "second", "metadata.namespace": "other" })));
+  writeFileSync(
+    second,
+    stringify(withEdits(quickstart(), { "metadata.name": "second", "metadata.namespace": "other" })),
+  );
   const checkpoint = {
     apiVersion: "validatorswarm.io/v1alpha1",
     kind: "SwarmCheckpoint",
@@ -74,27 +80,29 @@ test("several files, several documents and a checkpoint, in their order", async 
   const input = `${readFileSync(quickstartFile, "utf8")}---\n${stringify(checkpoint)}---\n`;
   const { code, out } = await cluster.run(["apply", "-f", "-", second, "--output", "json"], { input });
   expect(code).toBe(0);
-  expect(documented(shapes.apply, out).results.map(({ kind, namespace, name }) => [kind, namespace, name])).toEqual([
+  expect(
+    parseDocumentedOutput(outputSchemas.apply, out).results.map(({ kind, namespace, name }) => [kind, namespace, name]),
+  ).toEqual([
     ["ValidatorSwarm", "default", "quickstart"],
     ["SwarmCheckpoint", "default", "now"],
     ["ValidatorSwarm", "other", "second"],
   ]);
 });
 
-describe("what is not valid", () => {
+describe("invalid input", () => {
   const wrong = invalidSpecs.filter(({ before }) => before === undefined);
   test.each([wrong[0], wrong[Math.floor(wrong.length / 2)], wrong.at(-1)])("is named: $name", async (one) => {
     if (!one) throw new Error("no such spec");
-    const { code, out } = await apply(edited(quickstart(), one.set), "--output", "json");
+    const { code, out } = await apply(withEdits(quickstart(), one.set), "--output", "json");
     expect(code).toBe(2);
-    expect(documented(shapes.apply, out).results[0]).toMatchObject({
+    expect(parseDocumentedOutput(outputSchemas.apply, out).results[0]).toMatchObject({
       result: "invalid",
       problems: expect.arrayContaining([{ field: one.field, message: one.message }]),
     });
   });
 
-  test("keeps everything from being sent, and shows every problem with its field", async () => {
-    const broken = edited(quickstart(), { "spec.replicas": 0, "spec.colour": "red", "metadata.name": "broken" });
+  test("prevents all writes, and shows every problem with its field", async () => {
+    const broken = withEdits(quickstart(), { "spec.replicas": 0, "spec.colour": "red", "metadata.name": "broken" });
     const ended = await apply(`${stringify(quickstart())}---\n${stringify(broken)}`);
     expect(ended).toEqual({
       code: 2,
@@ -112,10 +120,10 @@ describe("what is not valid", () => {
     ["nothing", "# later\n", "The file is empty."],
     ["another kind", "kind: Pod\nmetadata: { name: x }\n", "kind: Must be ValidatorSwarm or SwarmCheckpoint."],
     ["a list", "- 1\n", "kind: Must be ValidatorSwarm or SwarmCheckpoint."],
-    ["a name that is a path", stringify(edited(quickstart(), { "metadata.name": "../pods" })), "metadata.name: "],
+    ["a name that is a path", stringify(withEdits(quickstart(), { "metadata.name": "../pods" })), "metadata.name: "],
     [
       "a namespace that is a path",
-      stringify(edited(quickstart(), { "metadata.namespace": ".." })),
+      stringify(withEdits(quickstart(), { "metadata.namespace": ".." })),
       "metadata.namespace: A name has",
     ],
     [
@@ -130,12 +138,12 @@ describe("what is not valid", () => {
     expect(cluster.server.requests).toEqual([]);
   });
 
-  test("a file that is not there", async () => {
+  test("a missing file", async () => {
     const { code, err } = await cluster.run(["apply", "-f", "none.yaml"]);
     expect([code, err]).toEqual([2, "none.yaml invalid  none.yaml\n  The file cannot be read.\n"]);
   });
 
-  test("to the server alone: its causes are shown", async () => {
+  test("rejected only by the server: its causes are shown", async () => {
     cluster.server.admission(() =>
       statusReply(422, "Invalid", "refused", {
         causes: [{ reason: "FieldValueInvalid", field: "spec.faultModel", message: "is immutable" }],
@@ -143,7 +151,7 @@ describe("what is not valid", () => {
     );
     const { code, out } = await apply(quickstart(), "--output", "json");
     expect(code).toBe(2);
-    expect(documented(shapes.apply, out).results[0]).toMatchObject({
+    expect(parseDocumentedOutput(outputSchemas.apply, out).results[0]).toMatchObject({
       result: "invalid",
       problems: [{ field: "spec.faultModel", message: "is immutable" }],
     });
@@ -152,16 +160,16 @@ describe("what is not valid", () => {
 
 describe("conflicts", () => {
   test("with scaling are explained, and taken over when asked", async () => {
-    await apply(roomy());
+    await apply(scalableQuickstart());
     expect((await cluster.run(["scale", "quickstart", "--replicas", "8"])).code).toBe(0);
-    const refused = await apply(roomy());
+    const refused = await apply(scalableQuickstart());
     expect(refused).toMatchObject({ code: 4, out: "" });
     expect(refused.err).toBe(`validatorswarm/quickstart conflict  -
   .spec.replicas: managed by swarm
-  Somebody else has set these fields to other values. The number of replicas was set by scaling: leave spec.replicas out of the file to keep it. --force-conflicts overwrites them.
+  Another field manager has set these fields to other values. The number of replicas was set by scaling: leave spec.replicas out of the file to keep it. --force-conflicts overwrites them.
 `);
     expect(spec()).toMatchObject({ replicas: 8 });
-    expect((await apply(roomy(), "--force-conflicts")).out).toContain("configured\n  replicas ");
+    expect((await apply(scalableQuickstart(), "--force-conflicts")).out).toContain("configured\n  replicas ");
     expect(spec()).toMatchObject({ replicas: 4 });
   });
 
@@ -195,7 +203,7 @@ test.each<[string, number, ReturnType<typeof statusReply>, string]>([
   expect(ended).toMatchObject({ code, out: "", err: expect.stringContaining(message) });
 });
 
-test("an answer that was lost is not called a success", async () => {
+test("a lost response is not reported as success", async () => {
   cluster.server.inject("patch", { kind: "lost-answer" });
   const { code, err } = await apply(quickstart());
   expect(code).toBe(6);

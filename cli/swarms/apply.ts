@@ -1,16 +1,16 @@
 /** `swarm apply -f FILE…`: server-side apply of swarms and checkpoints. */
 import { isDeepStrictEqual } from "node:util";
-import { type Change, classifyChange } from "../../operator/api/changes.ts";
-import type { Problem } from "../../operator/api/problems.ts";
+import { type Change, classifyChange } from "../../operator/api/change-classes.ts";
+import type { Problem } from "../../operator/api/validation-errors.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../../operator/api/validator-swarm.ts";
-import { classify, type FieldConflict } from "../../operator/kube/apply.ts";
 import { isRecord, type JsonRecord, pathOf, readObject } from "../../operator/kube/objects.ts";
+import { classifyFailure, type FieldConflict } from "../../operator/kube/writer.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
 import { bold, dim, green, red, yellow } from "../client/terminal.ts";
-import { noSignal, requestMs } from "../cluster/ask.ts";
-import type { ClusterAccess } from "../cluster/cluster.ts";
+import { noSignal, requestTimeoutMs } from "../cluster/api-reads.ts";
+import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { failureOf } from "../cluster/failures.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { ApplyResult } from "../output/schemas.ts";
 import { type Manifest, readManifests } from "./manifests.ts";
@@ -22,25 +22,25 @@ export interface ApplyOptions {
 }
 
 /** Checks all documents first and sends nothing if one is invalid. Otherwise sends all of them, even when one fails. */
-export async function apply(cluster: ClusterAccess, options: ApplyOptions, output: Output): Promise<ExitCode> {
+export async function applyManifests(cluster: ClusterAccess, options: ApplyOptions, output: Output): Promise<ExitCode> {
   const { manifests, invalid } = readManifests(options.filename, cluster.namespace);
   const outcomes: readonly Outcome[] =
     invalid.length > 0
       ? invalid.map(({ file, name, problems }) => {
-          const [kind = "", called = ""] = name.split("/");
+          const [kind = "", objectName = ""] = name.split("/");
           const result = {
             file,
             kind,
             namespace: cluster.namespace,
-            name: called,
+            name: objectName,
             result: "invalid",
             problems,
           } as const;
           return { code: exitCodes.usage, result: { ...result, changes: [], conflicts: [], message: "" } };
         })
-      : await inOrder(manifests, (manifest) => applyOne(cluster, manifest, options));
+      : await mapSequentially(manifests, (manifest) => applyOne(cluster, manifest, options));
   if (output.json) writeJson(output, { dryRun: options.dryRun, results: outcomes.map(({ result }) => result) });
-  else for (const { result } of outcomes) show(result, options.dryRun, output);
+  else for (const { result } of outcomes) printResult(result, options.dryRun, output);
   return outcomes.find(({ code }) => code !== exitCodes.ok)?.code ?? exitCodes.ok;
 }
 
@@ -49,7 +49,7 @@ interface Outcome {
   readonly result: ApplyResult;
 }
 
-async function inOrder<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<readonly R[]> {
+async function mapSequentially<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<readonly R[]> {
   const results: R[] = [];
   for (const item of items) results.push(await work(item));
   return results;
@@ -80,7 +80,7 @@ async function applyOne(
     method: "GET",
     path: pathOf(kind, namespace, name),
     signal: noSignal,
-    deadlineMs: requestMs,
+    deadlineMs: requestTimeoutMs,
   });
   const before = answer.kind === "ok" ? readObject(kind, answer.body) : undefined;
   if (answer.kind === "failed" && answer.failure.status !== 404) {
@@ -103,14 +103,14 @@ async function applyOne(
     },
     body: { type: "application/apply-patch+yaml", value: object },
     signal: noSignal,
-    deadlineMs: requestMs,
+    deadlineMs: requestTimeoutMs,
   });
   if (sent.kind === "ok") {
     if (!before) return outcome(exitCodes.ok, "created");
-    if (same(before, sent.body)) return outcome(exitCodes.ok, "unchanged");
+    if (isUnchanged(before, sent.body)) return outcome(exitCodes.ok, "unchanged");
     return outcome(exitCodes.ok, "configured", { changes: changesOf(before, sent.body) });
   }
-  const refused = classify(sent.failure);
+  const refused = classifyFailure(sent.failure);
   switch (refused.kind) {
     case "conflict": {
       const { conflict, message } = refused;
@@ -129,23 +129,23 @@ async function applyOne(
     case "gone":
     case "unavailable": {
       const { code, reason } = failureOf(cluster, sent.failure, `swarm ${name}`);
-      const nowhere = refused.kind === "gone" && /\bnamespaces? ".*" not found/.test(refused.message);
-      const again = refused.kind === "unavailable" && sent.failure.kind !== "unreachable";
-      const message = nowhere
+      const namespaceMissing = refused.kind === "gone" && /\bnamespaces? ".*" not found/.test(refused.message);
+      const mayHaveApplied = refused.kind === "unavailable" && sent.failure.kind !== "unreachable";
+      const message = namespaceMissing
         ? `There is no namespace ${namespace} at ${cluster.name}. Create it first, or choose another with --namespace NAME.`
-        : `${reason}${again ? " It may have been applied nevertheless: apply it again." : ""}`;
+        : `${reason}${mayHaveApplied ? " It may have been applied nevertheless: apply it again." : ""}`;
       return outcome(code, refused.kind === "forbidden" ? "refused" : "failed", { message });
     }
   }
 }
 
 /** Compares only the fields that the author sets: labels, annotations and spec. */
-function same(before: JsonRecord, after: JsonRecord): boolean {
-  const asked = ({ metadata, ["spec"]: spec }: JsonRecord) => {
+function isUnchanged(before: JsonRecord, after: JsonRecord): boolean {
+  const desiredState = ({ metadata, ["spec"]: spec }: JsonRecord) => {
     const { labels = {}, annotations = {} } = isRecord(metadata) ? metadata : {};
     return { labels, annotations, spec };
   };
-  return isDeepStrictEqual(asked(before), asked(after));
+  return isDeepStrictEqual(desiredState(before), desiredState(after));
 }
 
 /** The fields of a swarm's spec that differ, each with what its change requires. */
@@ -162,7 +162,7 @@ function specOf(object: JsonRecord): ValidatorSwarmSpec | undefined {
 function explainConflicts(fields: readonly FieldConflict[]): string {
   const scaled = fields.some(({ field }) => field === ".spec.replicas");
   return [
-    "Somebody else has set these fields to other values.",
+    "Another field manager has set these fields to other values.",
     scaled
       ? "The number of replicas was set by scaling: leave spec.replicas out of the file to keep it."
       : "Leave them out of the file to keep their values.",
@@ -170,7 +170,7 @@ function explainConflicts(fields: readonly FieldConflict[]): string {
   ].join(" ");
 }
 
-const words: Readonly<Record<ApplyResult["result"], (text: string) => string>> = {
+const resultColors: Readonly<Record<ApplyResult["result"], (text: string) => string>> = {
   created: green,
   configured: green,
   unchanged: dim,
@@ -180,13 +180,13 @@ const words: Readonly<Record<ApplyResult["result"], (text: string) => string>> =
   failed: red,
 };
 
-function show({ file, kind, name, result, ...rest }: ApplyResult, dryRun: boolean, output: Output): void {
+function printResult({ file, kind, name, result, ...rest }: ApplyResult, dryRun: boolean, output: Output): void {
   const { changes, problems, conflicts, message } = rest;
   const good = result === "created" || result === "configured" || result === "unchanged";
   const line = good ? output.line : output.error;
-  const called = kind === "" ? file : `${kind.toLowerCase()}/${name}`;
+  const label = kind === "" ? file : `${kind.toLowerCase()}/${name}`;
   line(
-    `${bold(called)} ${words[result](result)}${good ? (dryRun ? " (dry run: nothing was changed)" : "") : `  ${file}`}`,
+    `${bold(label)} ${resultColors[result](result)}${good ? (dryRun ? " (dry run: nothing was changed)" : "") : `  ${file}`}`,
   );
   for (const each of changes) line(`  ${each.field}  ${dim(`${each.class}: ${each.reason}`)}`);
   for (const each of problems) line(`  ${problemText(each)}`);

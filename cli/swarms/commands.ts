@@ -2,74 +2,78 @@
 
 import type { GovernOptions } from "../governance/govern.ts";
 import type { SignRecoveryOptions } from "../governance/sign-recovery.ts";
-import { countOf, nameOf, positive } from "../parsing/arguments.ts";
-import type { Builder, On } from "../parsing/builder.ts";
+import { parseCount, parseName, parseSeconds } from "../parsing/arguments.ts";
+import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
 import type { ApplyOptions } from "./apply.ts";
 import type { DeleteOptions } from "./delete.ts";
 import type { LogsOptions } from "./logs.ts";
-import type { SteerOptions } from "./rollout.ts";
+import type { RolloutControlOptions } from "./rollout.ts";
 import type { ScaleOptions } from "./scale.ts";
 import type { StatusOptions } from "./status.ts";
 
 /** Adds the commands on a swarm's spec and status. */
-export function addSwarms({ command, onCluster, inCluster }: Builder): void {
+export function addSwarmCommands({ command, onCluster, inCluster }: CommandBuilder): void {
   onCluster(command("apply", "Create or change the swarms and checkpoints that files describe."))
     .requiredOption("-f, --filename <files...>", "YAML files, - for standard input")
     .option("--dry-run", "let the server check the files and show what would change, without changing anything", false)
     .option("--force-conflicts", "overwrite fields that other managers have set", false)
-    .action((options: On<ApplyOptions>) =>
-      inCluster(options, async (cluster, output) => (await import("./apply.ts")).apply(cluster, options, output)),
+    .action((options: ClusterCommandOptions<ApplyOptions>) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./apply.ts")).applyManifests(cluster, options, output),
+      ),
     );
   onCluster(command("status", "Show the state of one swarm by region and seat, or of all swarms."))
-    .argument("[name]", "name of the swarm; default: all swarms of the namespace, one line each", nameOf)
+    .argument("[name]", "name of the swarm; default: all swarms of the namespace, one line each", parseName)
     .option("--watch", "show the state again whenever it changes", false)
-    .action((named: string | undefined, options: On<StatusOptions>) =>
+    .action((named: string | undefined, options: ClusterCommandOptions<StatusOptions>) =>
       inCluster(options, async (cluster, output) =>
-        (await import("./status.ts")).status(cluster, named, options, output),
+        (await import("./status.ts")).showStatus(cluster, named, options, output),
       ),
     );
   onCluster(command("scale", "Change the number of seats of a swarm."))
-    .argument("<name>", "name of the swarm", nameOf)
-    .requiredOption("--replicas <count>", "number of seats in all regions together", countOf)
+    .argument("<name>", "name of the swarm", parseName)
+    .requiredOption("--replicas <count>", "number of seats in all regions together", parseCount)
     .option("--wait", "wait until all seats vote, and show epochs and power meanwhile", false)
-    .option("--timeout <seconds>", "how long to wait", positive, 600)
-    .action((named: string, options: On<ScaleOptions>) =>
+    .option("--timeout <seconds>", "how long to wait", parseSeconds, 600)
+    .action((named: string, options: ClusterCommandOptions<ScaleOptions>) =>
       inCluster(options, async (cluster, output) =>
-        (await import("./scale.ts")).scale(cluster, named, options, output),
+        (await import("./scale.ts")).scaleSwarm(cluster, named, options, output),
       ),
     );
   onCluster(command("replace", "Replace a seat's validator by a new one, with new keys on a new volume."))
     .argument(
       "<seat>",
       "name of the seat, such as quickstart-eu-west-0; or of the new validator that is to take it, but never does",
-      nameOf,
+      parseName,
     )
-    .action((seat: string, options: On) =>
+    .action((seat: string, options: ClusterCommandOptions) =>
       inCluster(options, async (cluster, output) =>
-        (await import("./order.ts")).orderReplacement(cluster, seat, output),
+        (await import("./swarm-actions.ts")).requestReplacement(cluster, seat, output),
       ),
     );
   onCluster(command("restart", "Restart all validators of a swarm, a few at a time, so that payments continue."))
-    .argument("<name>", "name of the swarm", nameOf)
-    .action((named: string, options: On) =>
-      inCluster(options, async (cluster, output) => (await import("./order.ts")).orderRestart(cluster, named, output)),
+    .argument("<name>", "name of the swarm", parseName)
+    .action((named: string, options: ClusterCommandOptions) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./swarm-actions.ts")).requestRestart(cluster, named, output),
+      ),
     );
-  const sleeps = {
+  const descriptions = {
     hibernate: "Stop all pods of a swarm and keep its volumes.",
     wake: "Start a hibernating swarm again, on its volumes.",
   };
-  for (const word of ["hibernate", "wake"] as const)
-    onCluster(command(word, sleeps[word]))
-      .argument("<name>", "name of the swarm", nameOf)
-      .action((named: string, options: On) =>
+  for (const verb of ["hibernate", "wake"] as const)
+    onCluster(command(verb, descriptions[verb]))
+      .argument("<name>", "name of the swarm", parseName)
+      .action((named: string, options: ClusterCommandOptions) =>
         inCluster(options, async (cluster, output) =>
-          (await import("./order.ts")).orderSleep(cluster, named, word, output),
+          (await import("./swarm-actions.ts")).setHibernation(cluster, named, verb, output),
         ),
       );
 }
 
 /** Adds the commands on blue-green rollouts. */
-export function addRollouts({ command, onCluster, inCluster }: Builder): void {
+export function addRolloutCommands({ command, onCluster, inCluster }: CommandBuilder): void {
   const rollouts = {
     promote: "Promote the green fleet as soon as it has proven itself, even if promotion.auto is false.",
     pause: "Pause a rollout.",
@@ -82,64 +86,72 @@ export function addRollouts({ command, onCluster, inCluster }: Builder): void {
     resume: "the green fleet holds every seat, or the rollout was rolled back",
     rollback: "the former revision holds every seat again",
   };
-  for (const word of ["promote", "pause", "resume", "rollback"] as const)
-    onCluster(command(word, rollouts[word]))
-      .argument("<name>", "name of the swarm", nameOf)
-      .option("--wait", `wait until ${outcomes[word]}, and show the stages meanwhile`, false)
-      .option("--timeout <seconds>", "how long to wait", positive, 3_600)
-      .action((named: string, options: On<SteerOptions>) =>
+  for (const verb of ["promote", "pause", "resume", "rollback"] as const)
+    onCluster(command(verb, rollouts[verb]))
+      .argument("<name>", "name of the swarm", parseName)
+      .option("--wait", `wait until ${outcomes[verb]}, and show the stages meanwhile`, false)
+      .option("--timeout <seconds>", "how long to wait", parseSeconds, 3_600)
+      .action((named: string, options: ClusterCommandOptions<RolloutControlOptions>) =>
         inCluster(options, async (cluster, output) =>
-          (await import("./rollout.ts")).steerRollout(cluster, named, word, options, output),
+          (await import("./rollout.ts")).controlRollout(cluster, named, verb, options, output),
         ),
       );
 }
 
 /** Adds `explain`, `logs` and `delete`. */
-export function addPods({ command, onCluster, inCluster }: Builder): void {
+export function addObjectCommands({ command, onCluster, inCluster }: CommandBuilder): void {
   onCluster(command("explain", "Show what the operator will do next and why, and what blocks it."))
-    .argument("<name>", "name of the swarm", nameOf)
-    .action((named: string, options: On) =>
-      inCluster(options, async (cluster, output) => (await import("./explain.ts")).explain(cluster, named, output)),
+    .argument("<name>", "name of the swarm", parseName)
+    .action((named: string, options: ClusterCommandOptions) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./explain.ts")).explainSwarm(cluster, named, output),
+      ),
     );
   onCluster(command("logs", "Show the log of a validator or a gateway."))
-    .argument("<seat|pod>", "name of a seat, such as quickstart-eu-west-0, or of a pod", nameOf)
+    .argument("<seat|pod>", "name of a seat, such as quickstart-eu-west-0, or of a pod", parseName)
     .option("--follow", "show new lines as they come, until the container ends", false)
     .option("--previous", "show the log of the container before the last restart", false)
-    .option("--tail <lines>", "show only this many lines from the end", countOf)
-    .action((target: string, options: On<LogsOptions>) =>
-      inCluster(options, async (cluster, output) => (await import("./logs.ts")).logs(cluster, target, options, output)),
+    .option("--tail <lines>", "show only this many lines from the end", parseCount)
+    .action((target: string, options: ClusterCommandOptions<LogsOptions>) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./logs.ts")).showLogs(cluster, target, options, output),
+      ),
     );
   onCluster(command("delete", "Delete a swarm. Its volumes are kept unless storage.retainPolicy is Delete."))
-    .argument("<name>", "name of the swarm", nameOf)
+    .argument("<name>", "name of the swarm", parseName)
     .option("--delete-volumes", "confirm that the volumes are deleted too, if retainPolicy is Delete", false)
     .option("--wait", "wait until the swarm is deleted", false)
-    .option("--timeout <seconds>", "how long to wait", positive, 600)
-    .action((named: string, options: On<DeleteOptions>) =>
+    .option("--timeout <seconds>", "how long to wait", parseSeconds, 600)
+    .action((named: string, options: ClusterCommandOptions<DeleteOptions>) =>
       inCluster(options, async (cluster, output) =>
-        (await import("./delete.ts")).remove(cluster, named, options, output),
+        (await import("./delete.ts")).deleteSwarm(cluster, named, options, output),
       ),
     );
 }
 
 /** Adds the commands that need keys of the governance set. */
-export function addGovernance({ command, onCluster, inCluster }: Builder): void {
+export function addGovernanceCommands({ command, onCluster, inCluster }: CommandBuilder): void {
   onCluster(
     command(
       "sign-recovery",
       "Print a statement, signed by the governance keys, that allows a new swarm to continue from a checkpoint.",
     ),
   )
-    .argument("<checkpoint>", "name of a verified SwarmCheckpoint", nameOf)
-    .requiredOption("--for <swarm>", "name of the new swarm", nameOf)
+    .argument("<checkpoint>", "name of a verified SwarmCheckpoint", parseName)
+    .requiredOption("--for <swarm>", "name of the new swarm", parseName)
     .requiredOption(
       "--sign <file...>",
       "governance keys: key files (docs/operations/hardware-keys.md); if the old swarm is gone, each with its position: 0:FILE",
     )
-    .option("--settled-height <height>", "last height that is known to be settled; default: the checkpoint's", countOf)
+    .option(
+      "--settled-height <height>",
+      "last height that is known to be settled; default: the checkpoint's",
+      parseCount,
+    )
     .option("--recovery <file>", "the same statement with other people's signatures, to which yours are added")
-    .action((checkpoint: string, options: On<SignRecoveryOptions>) =>
+    .action((checkpoint: string, options: ClusterCommandOptions<SignRecoveryOptions>) =>
       inCluster(options, async (cluster, output) =>
-        (await import("../governance/sign-recovery.ts")).signRecoveryOf(cluster, checkpoint, options, output),
+        (await import("../governance/sign-recovery.ts")).signCheckpointRecovery(cluster, checkpoint, options, output),
       ),
     );
   onCluster(
@@ -148,7 +160,7 @@ export function addGovernance({ command, onCluster, inCluster }: Builder): void 
       "Change the chain's institutions, money, limits or keys, with a transaction signed by the governance keys.",
     ),
   )
-    .argument("<name>", "name of the swarm", nameOf)
+    .argument("<name>", "name of the swarm", parseName)
     .option(
       "--sign <file...>",
       "governance keys: key files, or what a key file can contain (docs/operations/hardware-keys.md)",
@@ -156,11 +168,11 @@ export function addGovernance({ command, onCluster, inCluster }: Builder): void 
     .option("-f, --filename <file>", "YAML file with the change (docs/operations/governance.md), - for standard input")
     .option("--transaction <file>", "transaction that others have signed, to which your signatures, if any, are added")
     .option("--as-owner", "sign as the owner of the seat, or as the institution, that the change names", false)
-    .option("--print", "print the signed transaction, for others to hand in", false)
-    .option("--timeout <seconds>", "how long to wait for the chain's answer", positive, 60)
-    .action((named: string, options: On<GovernOptions>) =>
+    .option("--print", "print the signed transaction, for others to submit", false)
+    .option("--timeout <seconds>", "how long to wait for the chain's answer", parseSeconds, 60)
+    .action((named: string, options: ClusterCommandOptions<GovernOptions>) =>
       inCluster(options, async (cluster, output) =>
-        (await import("../governance/govern.ts")).govern(cluster, named, options, output),
+        (await import("../governance/govern.ts")).governSwarm(cluster, named, options, output),
       ),
     );
 }

@@ -1,16 +1,16 @@
 /** `swarm delete NAME` */
 
-import { createWriter } from "../../operator/kube/apply.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, textAt } from "../../operator/kube/objects.ts";
+import { createWriter } from "../../operator/kube/writer.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
 import { bold, red } from "../client/terminal.ts";
-import { getObject, noSignal, requestMs } from "../cluster/ask.ts";
-import type { ClusterAccess } from "../cluster/cluster.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { getObject, noSignal, requestTimeoutMs } from "../cluster/api-reads.ts";
+import type { ClusterAccess } from "../cluster/cluster-access.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { DeleteResult } from "../output/schemas.ts";
-import { followSwarm } from "./follow.ts";
+import { waitForSwarm } from "./wait.ts";
 
 export interface DeleteOptions {
   /** The user accepts that the volumes are deleted too. */
@@ -21,7 +21,7 @@ export interface DeleteOptions {
 }
 
 /** Deletes exactly the object that was read, by its uid. The swarm's spec decides whether its volumes are kept. */
-export async function remove(
+export async function deleteSwarm(
   cluster: ClusterAccess,
   name: string,
   options: DeleteOptions,
@@ -41,9 +41,9 @@ export async function remove(
     );
     return exitCodes.refused;
   }
-  const writer = createWriter({ api: cluster.api, fieldManager, signal: noSignal, deadlineMs: requestMs });
+  const writer = createWriter({ api: cluster.api, fieldManager, signal: noSignal, deadlineMs: requestTimeoutMs });
   const removed = await writer.remove(validatorSwarms, { name, namespace: cluster.namespace, uid });
-  // "gone" is a success: somebody else deleted the swarm first.
+  // "gone" is a success: another client deleted the swarm first.
   if (removed.kind !== "applied" && removed.kind !== "gone") {
     output.error(
       removed.kind === "conflict"
@@ -55,17 +55,17 @@ export async function remove(
   const kept = volumes === "retained" ? "its volumes are kept" : red("its volumes are deleted too");
   const result = { name, namespace: cluster.namespace, volumes } as const;
   if (!output.json) output.line(`validatorswarm/${bold(name)} is being deleted; ${kept}`);
-  if (!options.wait) return finish({ ...result, outcome: "asked" }, output);
-  const followed = await followSwarm(cluster, name, options.timeout * 1_000, output, (swarm) =>
+  if (!options.wait) return printResult({ ...result, outcome: "asked" }, output);
+  const followed = await waitForSwarm(cluster, name, options.timeout * 1_000, output, (swarm) =>
     swarm?.metadata.uid === uid ? undefined : true,
   );
-  if (followed.kind === "reached") return finish({ ...result, outcome: "gone" }, output);
-  finish({ ...result, outcome: "timeout" }, output);
+  if (followed.kind === "reached") return printResult({ ...result, outcome: "gone" }, output);
+  printResult({ ...result, outcome: "timeout" }, output);
   output.error(`Not deleted within ${options.timeout} s. swarm explain ${name} says what blocks it.`);
   return exitCodes.timeout;
 }
 
-function finish(result: DeleteResult, output: Output): ExitCode {
+function printResult(result: DeleteResult, output: Output): ExitCode {
   if (output.json) writeJson(output, result);
   else if (result.outcome === "gone") output.line("gone");
   return exitCodes.ok;

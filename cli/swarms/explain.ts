@@ -1,19 +1,19 @@
 /** `swarm explain NAME`: what the operator will do next, why, and what blocks it. */
 
-import { explanationName, explanationText, readExplanation } from "../../operator/api/explanation.ts";
+import { explanationName, formatExplanation, readExplanation } from "../../operator/api/explanation.ts";
 import { configMaps, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { arrayAt, textAt } from "../../operator/kube/objects.ts";
 import { bold, dim, yellow } from "../client/terminal.ts";
-import { getObject } from "../cluster/ask.ts";
-import type { ClusterAccess } from "../cluster/cluster.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { getObject } from "../cluster/api-reads.ts";
+import type { ClusterAccess } from "../cluster/cluster-access.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { ExplainResult } from "../output/schemas.ts";
 
 /**
  * Shows the explanation that the operator published with its last plan, and any condition that keeps it from planning.
  */
-export async function explain(cluster: ClusterAccess, name: string, output: Output): Promise<ExitCode> {
+export async function explainSwarm(cluster: ClusterAccess, name: string, output: Output): Promise<ExitCode> {
   const [swarm, published] = await Promise.all([
     getObject(cluster, validatorSwarms, name, `swarm ${name}`),
     getObject(cluster, configMaps, explanationName(name), `explanation of swarm ${name}`),
@@ -23,11 +23,11 @@ export async function explain(cluster: ClusterAccess, name: string, output: Outp
     return swarm.code;
   }
   const conditions = arrayAt(swarm.object["status"], "conditions");
-  const said = (type: string) => {
+  const falseConditionText = (type: string) => {
     const found = conditions.find((each) => textAt(each, "type") === type && textAt(each, "status") === "False");
     return found === undefined ? "" : `${textAt(found, "reason")}: ${textAt(found, "message")}`;
   };
-  const notReady = said("Ready");
+  const notReady = falseConditionText("Ready");
   if (published.kind === "failed") {
     const why = notReady === "" ? `Is the operator running at ${cluster.name}?` : notReady;
     output.error(
@@ -51,6 +51,6 @@ export async function explain(cluster: ClusterAccess, name: string, output: Outp
   output.line(`${bold(name)}  ${dim(`namespace ${cluster.namespace}`)}`);
   if (!observed) output.line(yellow("This is about an older spec: the operator has not seen the newest one yet."));
   if (notReady !== "") output.line(`${yellow("Not ready.")} ${notReady}`);
-  output.line(explanationText(explanation, said("Progressing")));
+  output.line(formatExplanation(explanation, falseConditionText("Progressing")));
   return exitCodes.ok;
 }

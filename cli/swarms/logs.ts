@@ -1,14 +1,14 @@
 /** `swarm logs SEAT|POD` */
 import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { pathOf, type StoredObject } from "../../operator/kube/objects.ts";
-import { getObject, listObjects, noSignal, requestMs } from "../cluster/ask.ts";
-import type { ClusterAccess } from "../cluster/cluster.ts";
+import { getObject, listObjects, noSignal, requestTimeoutMs } from "../cluster/api-reads.ts";
+import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { type Failed, failed, failureOf } from "../cluster/failures.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { LogLine } from "../output/schemas.ts";
-import { identityOf } from "./order.ts";
-import { seatLabel } from "./report.ts";
+import { seatLabel } from "./status-report.ts";
+import { identityOf } from "./swarm-actions.ts";
 
 export interface LogsOptions {
   readonly follow: boolean;
@@ -21,7 +21,7 @@ export interface LogsOptions {
 const followIdleMs = 12 * 3_600_000;
 
 /** Copies a pod's log to the output, line by line. */
-export async function logs(
+export async function showLogs(
   cluster: ClusterAccess,
   target: string,
   options: LogsOptions,
@@ -43,8 +43,8 @@ export async function logs(
       tailLines: options.tail,
     },
     signal: noSignal,
-    deadlineMs: requestMs,
-    idleMs: options.follow ? followIdleMs : requestMs,
+    deadlineMs: requestTimeoutMs,
+    idleMs: options.follow ? followIdleMs : requestTimeoutMs,
   });
   const refused = (failure: Parameters<typeof failureOf>[1]) => {
     const why = failureOf(cluster, failure, `log of pod ${pod}`);
@@ -75,12 +75,12 @@ async function findPod(
   if (listed.kind === "failed") return listed;
   const seatOf = ({ metadata }: StoredObject) => metadata.labels?.[seatLabel] ?? "";
   const generationOf = ({ metadata }: StoredObject) => Number(metadata.labels?.["validatorswarm.io/generation"] ?? "0");
-  const leaves = ({ metadata }: StoredObject) => Number(metadata.deletionTimestamp !== undefined);
+  const terminating = ({ metadata }: StoredObject) => Number(metadata.deletionTimestamp !== undefined);
   const own = listed.objects.filter((pod) => seatOf(pod) === target);
   const holder = own.length > 1 ? await holderOf(cluster, target) : undefined;
-  const waits = ({ metadata }: StoredObject) => Number(metadata.name !== holder);
+  const notHolder = ({ metadata }: StoredObject) => Number(metadata.name !== holder);
   const [best, ...others] = own.toSorted(
-    (a, b) => waits(a) - waits(b) || leaves(a) - leaves(b) || generationOf(b) - generationOf(a),
+    (a, b) => notHolder(a) - notHolder(b) || terminating(a) - terminating(b) || generationOf(b) - generationOf(a),
   );
   if (best) {
     const names = others.map(({ metadata }) => metadata.name).join(", ");

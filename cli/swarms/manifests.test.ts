@@ -6,10 +6,10 @@ import { expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../../operator/api/validator-swarm.ts";
-import { genesisDocument } from "../../operator/genesis-document.ts";
+import { buildGenesisDocument } from "../../operator/genesis-document.ts";
 import { delegateKey } from "../../operator/objects/names.ts";
-import { desiredOf } from "../../operator/plan/api.ts";
-import { solve } from "../../operator/plan/placement.ts";
+import { desiredOf } from "../../operator/plan/api-conversion.ts";
+import { solveLayout } from "../../operator/plan/placement.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import { readManifests } from "./manifests.ts";
 
@@ -29,7 +29,7 @@ function read(name: string): { readonly name: string; readonly spec: ValidatorSw
 test.each(swarms)("%s is admitted, has a layout and starts a chain", (file) => {
   expect(readManifests([join(directory, file)], "bank").invalid).toEqual([]);
   const { name, spec } = read(file);
-  const layout = solve(desiredOf(name, spec), undefined);
+  const layout = solveLayout(desiredOf(name, spec), undefined);
   if (layout.kind !== "placed") throw new Error(JSON.stringify(layout));
   const own = layout.seats.map(({ id, power, region, zones }) => {
     const [bls, peer] = [blsSigner(randomBytes(32)), ed25519Signer(randomBytes(32)).publicKey];
@@ -40,7 +40,7 @@ test.each(swarms)("%s is admitted, has a layout and starts a chain", (file) => {
     };
   });
   const others = spec.members.map(({ blsKey, peerKey, ...member }) => ({ ...member, keys: { blsKey, peerKey } }));
-  const genesis = genesisDocument({
+  const genesis = buildGenesisDocument({
     name,
     spec,
     members: [...own, ...others],

@@ -1,8 +1,8 @@
 /** Turns files into objects to send. Every mistake is found before anything is sent. */
 import { readFileSync } from "node:fs";
 import { parseAllDocuments } from "yaml";
-import type { Problem } from "../../operator/api/problems.ts";
 import { checkSwarmCheckpoint } from "../../operator/api/swarm-checkpoint.ts";
+import type { Problem } from "../../operator/api/validation-errors.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, type Kind, type KubeObject, textAt } from "../../operator/kube/objects.ts";
@@ -61,13 +61,16 @@ export function readManifests(files: readonly string[], namespace: string): Read
   const manifests = read.flatMap((each) => each.manifests);
   const invalid = read.flatMap((each) => each.invalid);
   if (manifests.length + invalid.length > 0) return { manifests, invalid };
-  return { manifests, invalid: [{ file: files.join(", "), name: "", problems: [whole("The file is empty.")] }] };
+  return { manifests, invalid: [{ file: files.join(", "), name: "", problems: [fileProblem("The file is empty.")] }] };
 }
 
-const whole = (message: string): Problem => ({ field: "", message });
+const fileProblem = (message: string): Problem => ({ field: "", message });
 
 function readFile(file: string, namespace: string): ReadManifests {
-  const refuse = (message: string) => ({ manifests: [], invalid: [{ file, name: "", problems: [whole(message)] }] });
+  const refuse = (message: string) => ({
+    manifests: [],
+    invalid: [{ file, name: "", problems: [fileProblem(message)] }],
+  });
   let content: Buffer;
   try {
     content = readFileSync(file === "-" ? 0 : file);
@@ -125,13 +128,13 @@ function checkDocument(file: string, value: unknown, namespace: string): Manifes
     ...known.check(value).problems,
   ];
   if (problems.length > 0) return { file, name, problems };
-  return { file, kind: known.kind, object: toSend(known.kind, value, metadata, namespace) };
+  return { file, kind: known.kind, object: stripServerFields(known.kind, value, metadata, namespace) };
 }
 
 /**
  * Removes fields that a server had added to the object: the server would refuse them, or count them as the author's.
  */
-function toSend(kind: Kind, value: Readonly<Record<string, unknown>>, metadata: unknown, namespace: string) {
+function stripServerFields(kind: Kind, value: Readonly<Record<string, unknown>>, metadata: unknown, namespace: string) {
   const meta = isRecord(metadata) ? metadata : {};
   const kept = Object.fromEntries(
     ["labels", "annotations"].flatMap((field) => (meta[field] === undefined ? [] : [[field, meta[field]]])),

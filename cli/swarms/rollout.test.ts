@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { StoredObject } from "../../operator/kube/objects.ts";
 import type { JsonObject } from "../../operator/kube/testing/field-ownership.ts";
-import { shapes } from "../output/schemas.ts";
-import { type Cluster, createCluster, documented, podResource, swarmResource } from "../testing/cluster.ts";
+import { outputSchemas } from "../output/schemas.ts";
+import { type Cluster, createCluster, parseDocumentedOutput, podResource, swarmResource } from "../testing/cluster.ts";
 import { pod, putQuickstart } from "../testing/quickstart.ts";
 import { former, revision, rolloutStatus } from "../testing/rollout.ts";
-import { reportOf } from "./report.ts";
-import { outcomeOf, whyNot } from "./rollout.ts";
-import { statusLines } from "./tree.ts";
+import { outcomeOf, refusalReason } from "./rollout.ts";
+import { statusLines } from "./status-format.ts";
+import { buildSwarmReport } from "./status-report.ts";
 
 let cluster: Cluster;
 beforeEach(async () => {
@@ -16,12 +16,12 @@ beforeEach(async () => {
 });
 afterEach(() => cluster[Symbol.asyncDispose]());
 
-const show = (rollout: JsonObject) => cluster.put(swarmResource, "quickstart", { status: { rollout } });
-const askFirst = () =>
+const setRollout = (rollout: JsonObject) => cluster.put(swarmResource, "quickstart", { status: { rollout } });
+const requireManualPromotion = () =>
   cluster.put(swarmResource, "quickstart", {
     spec: { rollout: { strategy: "BlueGreen", promotion: { auto: false } } },
   });
-const said = () => {
+const lastOrder = () => {
   const metadata = cluster.get(swarmResource, "quickstart")?.["metadata"] as { annotations?: Record<string, string> };
   return metadata.annotations?.["validatorswarm.io/rollout"] ?? "";
 };
@@ -33,20 +33,20 @@ const swarmWith = (rollout: JsonObject, annotations: Readonly<Record<string, str
   status: { rollout },
 });
 
-test("a word names the revision it is about, and said again it is another", async () => {
-  askFirst();
-  show(rolloutStatus("AwaitingPromotion"));
+test("a command names its revision, and repeating it writes a new order", async () => {
+  requireManualPromotion();
+  setRollout(rolloutStatus("AwaitingPromotion"));
   const spoken = new Set<string>();
   for (const word of ["pause", "resume", "pause", "rollback"]) {
     const { code, out } = await cluster.run([word, "quickstart"]);
     expect([code, out]).toEqual([0, expect.stringContaining(`validatorswarm/quickstart: revision ${revision} `)]);
-    expect(said()).toMatch(new RegExp(`^${word} ${revision} \\d{4}-\\S+Z$`));
-    spoken.add(said());
+    expect(lastOrder()).toMatch(new RegExp(`^${word} ${revision} \\d{4}-\\S+Z$`));
+    spoken.add(lastOrder());
   }
   expect(spoken.size).toBe(4);
 });
 
-describe("a word that would change nothing is refused", () => {
+describe("a command that would change nothing is refused", () => {
   const back = { message: "It computed another state." };
   const idle = { stage: "Idle", updatedSeats: 4, updatedPower: 4 };
   test.each<[string, string, JsonObject, string | undefined, string?]>([
@@ -73,8 +73,8 @@ describe("a word that would change nothing is refused", () => {
     ["rollback", "what is promoted", rolloutStatus("Promoted", 4), undefined],
   ])("%s %s", (word, _, status, reason, last) => {
     const swarm = swarmWith(status, last ? { "validatorswarm.io/rollout": `${last} ${revision} 1` } : {});
-    const { rollout } = reportOf(swarm, [], new Map());
-    const found = whyNot(word as Parameters<typeof whyNot>[0], swarm, rollout);
+    const { rollout } = buildSwarmReport(swarm, [], new Map());
+    const found = refusalReason(word as Parameters<typeof refusalReason>[0], swarm, rollout);
     if (reason === undefined) expect(found).toBeUndefined();
     else expect(found).toContain(reason);
   });
@@ -85,7 +85,7 @@ describe("a word that would change nothing is refused", () => {
       out: "",
       err: "Swarm quickstart has no green fleet, so there is nothing to promote.\n",
     });
-    expect(said()).toBe("");
+    expect(lastOrder()).toBe("");
   });
 });
 
@@ -98,14 +98,14 @@ describe("--wait", () => {
     for await (const line of running.lines) {
       lines.push(line.replace(/^ *[\d.]+ s {2}/, "").replace(/after [\d.]+ s/, "after … s"));
       const { value } = lines.length === 1 ? { value: undefined } : next.next();
-      if (value) show(value);
+      if (value) setRollout(value);
     }
     return { ...(await running.ended), lines };
   }
 
   test("shows the stages as they pass, and ends when greens hold every seat", async () => {
-    askFirst();
-    show(rolloutStatus("AwaitingPromotion", 0, { waitingFor: "It waits for swarm promote." }));
+    requireManualPromotion();
+    setRollout(rolloutStatus("AwaitingPromotion", 0, { waitingFor: "It waits for swarm promote." }));
     const { code, lines } = await told(
       ["promote", "quickstart"],
       [rolloutStatus("Promoting", 0), rolloutStatus("Promoting", 2), rolloutStatus("Promoted", 4)],
@@ -122,9 +122,9 @@ describe("--wait", () => {
 
   const idle = (fields: JsonObject) => ({ ...rolloutStatus("Idle"), seats: [], previous: "", ...fields });
 
-  test("a promotion that goes back fails, with the reason", async () => {
-    askFirst();
-    show(rolloutStatus("AwaitingPromotion"));
+  test("a promotion that is rolled back fails, with the reason", async () => {
+    requireManualPromotion();
+    setRollout(rolloutStatus("AwaitingPromotion"));
     const message = "FinalityLatency: worse.";
     const { code, lines } = await told(
       ["promote", "quickstart"],
@@ -146,17 +146,17 @@ describe("--wait", () => {
     ["resume", rolloutStatus("Starting", 0, { revision: "next", previous: revision }), "promoted"],
     ["resume", rolloutStatus("Starting", 0, { revision: "next" }), "rolled-back"],
   ])("%s in %o: %s", (word, status, outcome) => {
-    const { rollout } = reportOf(swarmWith(status), [], new Map());
+    const { rollout } = buildSwarmReport(swarmWith(status), [], new Map());
     if (!rollout) throw new Error("the status was not read");
     expect(outcomeOf(word as Parameters<typeof outcomeOf>[0], revision, rollout)).toBe(outcome);
   });
 
-  test("ends when the time is over, with what it waits for", async () => {
-    show(rolloutStatus("Promoted", 4, { waitingFor: "The former fleet follows." }));
+  test("times out, with what the rollout waits for", async () => {
+    setRollout(rolloutStatus("Promoted", 4, { waitingFor: "The former fleet follows." }));
     const args = ["rollback", "quickstart", "--wait", "--timeout", "0.5", "--output", "json"];
     const { code, out, err } = await cluster.run(args);
     expect([code, err]).toEqual([5, expect.stringContaining("Last seen: Promoted: The former fleet follows.")]);
-    expect(documented(shapes.rollback, out)).toMatchObject({
+    expect(parseDocumentedOutput(outputSchemas.rollback, out)).toMatchObject({
       order: "rollback",
       subject: revision,
       outcome: "timeout",
@@ -164,8 +164,8 @@ describe("--wait", () => {
   });
 });
 
-test("the status shows both identities of every seat, who holds it, and what the rollout rests on", async () => {
-  show(
+test("the status shows both identities of every seat, its holder, and the rollout's analysis", async () => {
+  setRollout(
     rolloutStatus("Promoting", 1, {
       shadowedBlocks: 1_000,
       shadowedPayments: 10_000,
@@ -190,7 +190,7 @@ test("the status shows both identities of every seat, who holds it, and what the
         quickstart-us-east-0   g1  height 120  holds the seat  g2  height ?
 `);
   const { out: json } = await cluster.run(["status", "quickstart", "--output", "json"]);
-  expect(documented(shapes.status, json).swarms[0]?.rollout?.seats[0]).toEqual({
+  expect(parseDocumentedOutput(outputSchemas.status, json).swarms[0]?.rollout?.seats[0]).toEqual({
     seat: "quickstart-eu-west-0",
     blue: "quickstart-eu-west-0-g1",
     green: "quickstart-eu-west-0-g2",
@@ -200,8 +200,8 @@ test("the status shows both identities of every seat, who holds it, and what the
   });
 });
 
-test("a rollout that went back stays in the status with its reason", () => {
+test("a rolled-back rollout stays in the status with its reason", () => {
   const swarm = swarmWith({ ...rolloutStatus("Idle"), seats: [], message: "It crashed." });
-  const lines = statusLines([reportOf(swarm, [], new Map())], "quickstart", { namespace: "", name: "" });
+  const lines = statusLines([buildSwarmReport(swarm, [], new Map())], "quickstart", { namespace: "", name: "" });
   expect(lines).toContain("        It crashed.");
 });

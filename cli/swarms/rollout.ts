@@ -1,33 +1,33 @@
-/** `swarm promote`, `pause`, `resume`, `rollback`: a person's order for the current blue-green rollout. */
+/** `swarm promote`, `pause`, `resume`, `rollback`: manual control of the current blue-green rollout. */
 
 import { isRecord, type StoredObject } from "../../operator/kube/objects.ts";
-import { rolloutAnnotation, rolloutOrderOf, rolloutOrderText } from "../../operator/objects/names.ts";
-import type { RolloutOrder } from "../../operator/plan/desired.ts";
+import { formatRolloutCommand, readRolloutCommand, rolloutAnnotation } from "../../operator/objects/names.ts";
+import type { RolloutCommand } from "../../operator/plan/desired-state.ts";
 import { dim, green, progressText, red } from "../client/terminal.ts";
-import type { ClusterAccess } from "../cluster/cluster.ts";
+import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { failed } from "../cluster/failures.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import type { RolloutReport, SteerResult } from "../output/schemas.ts";
-import { followSwarm } from "./follow.ts";
-import { sendOrder, sentenceOf, swarmNamed } from "./order.ts";
-import { reportOf } from "./report.ts";
+import type { RolloutControlResult, RolloutReport } from "../output/schemas.ts";
+import { buildSwarmReport } from "./status-report.ts";
+import { formatSentOrder, sendOrder, swarmReader } from "./swarm-actions.ts";
+import { waitForSwarm } from "./wait.ts";
 
-type Word = RolloutOrder["word"];
+type RolloutVerb = RolloutCommand["word"];
 
-export interface SteerOptions {
+export interface RolloutControlOptions {
   readonly wait: boolean;
   /** Seconds. */
   readonly timeout: number;
 }
 
-const sentences: Readonly<Record<Word, string>> = {
+const confirmations: Readonly<Record<RolloutVerb, string>> = {
   promote: "is promoted once it has proven itself",
   pause: "is paused",
   resume: "continues",
   rollback: "is rolled back: every seat returns to its former identity",
 };
-const hoped: Readonly<Record<Word, SteerResult["outcome"]>> = {
+const expectedOutcomes: Readonly<Record<RolloutVerb, RolloutControlResult["outcome"]>> = {
   promote: "promoted",
   pause: "paused",
   resume: "promoted",
@@ -38,58 +38,63 @@ const hoped: Readonly<Record<Word, SteerResult["outcome"]>> = {
  * The order applies only to the revision that is being rolled out now. With `wait`, ends when the order has taken
  * effect.
  */
-export async function steerRollout(
+export async function controlRollout(
   cluster: ClusterAccess,
   name: string,
-  word: Word,
-  options: SteerOptions,
+  verb: RolloutVerb,
+  options: RolloutControlOptions,
   output: Output,
 ): Promise<ExitCode> {
-  const sent = await sendOrder(cluster, swarmNamed(cluster, name), (swarm) => {
-    const { rollout } = reportOf(swarm, [], new Map());
-    const reason = whyNot(word, swarm, rollout);
+  const sent = await sendOrder(cluster, swarmReader(cluster, name), (swarm) => {
+    const { rollout } = buildSwarmReport(swarm, [], new Map());
+    const reason = refusalReason(verb, swarm, rollout);
     if (!rollout || reason !== undefined) return failed(exitCodes.refused, reason ?? "");
     const { revision } = rollout;
-    const text = rolloutOrderText({ word, revision, at: new Date().toISOString() });
+    const text = formatRolloutCommand({ word: verb, revision, at: new Date().toISOString() });
     return {
       kind: "order",
       value: { metadata: { annotations: { [rolloutAnnotation]: text } } },
       subject: revision,
-      sentence: `revision ${revision} ${sentences[word]}`,
+      sentence: `revision ${revision} ${confirmations[verb]}`,
     };
   });
   if (sent.kind === "failed") {
     output.error(sent.reason);
     return sent.code;
   }
-  if (!output.json) output.line(sentenceOf(sent));
-  const asked = { ...sent.about, order: word };
-  if (options.wait) return waitForOutcome(cluster, asked, options.timeout, output);
-  if (output.json) writeJson(output, { ...asked, outcome: "asked", seconds: 0, message: "" } satisfies SteerResult);
+  if (!output.json) output.line(formatSentOrder(sent));
+  const request = { ...sent.about, order: verb };
+  if (options.wait) return waitForOutcome(cluster, request, options.timeout, output);
+  if (output.json)
+    writeJson(output, { ...request, outcome: "asked", seconds: 0, message: "" } satisfies RolloutControlResult);
   return exitCodes.ok;
 }
 
-const goesBack = ({ stage }: RolloutReport) => stage === "RollingBack" || stage === "Recovering";
-const isUnderWay = ({ stage }: RolloutReport) => stage !== "Idle" && stage !== "Restarting";
+const isRollingBack = ({ stage }: RolloutReport) => stage === "RollingBack" || stage === "Recovering";
+const isInProgress = ({ stage }: RolloutReport) => stage !== "Idle" && stage !== "Restarting";
 
 /** Why the order would have no effect; undefined when it has one. */
-export function whyNot(word: Word, swarm: StoredObject, rollout: RolloutReport | null): string | undefined {
+export function refusalReason(
+  verb: RolloutVerb,
+  swarm: StoredObject,
+  rollout: RolloutReport | null,
+): string | undefined {
   const { name } = swarm.metadata;
-  if (!rollout || !isUnderWay(rollout)) {
+  if (!rollout || !isInProgress(rollout)) {
     const last = rollout?.message ? ` The last rollout was rolled back: ${rollout.message}` : "";
-    return `Swarm ${name} has no green fleet, so there is nothing to ${verbs[word]}.${last}`;
+    return `Swarm ${name} has no green fleet, so there is nothing to ${verbs[verb]}.${last}`;
   }
   const { revision, stage, paused, message } = rollout;
-  if (goesBack(rollout)) return `Revision ${revision} is already being rolled back: ${message}`;
-  const order = rolloutOrderOf(swarm);
+  if (isRollingBack(rollout)) return `Revision ${revision} is already being rolled back: ${message}`;
+  const order = readRolloutCommand(swarm);
   // The annotation counts as well, because the operator may not have seen the last order yet.
-  const isLast = (each: Word) => order?.revision === revision && order.word === each;
+  const isLast = (each: RolloutVerb) => order?.revision === revision && order.word === each;
   const resumes = paused ? ` It is paused: swarm resume ${name} continues it.` : "";
-  switch (word) {
+  switch (verb) {
     case "promote":
       if (stage === "Promoting" || stage === "Promoted")
         return `Revision ${revision} is already promoted, or being promoted.${resumes}`;
-      return needsNoWord(swarm)
+      return isAutoPromoted(swarm)
         ? `Revision ${revision} is promoted automatically once it has proven itself (spec.rollout.promotion.auto).${resumes}`
         : undefined;
     case "pause":
@@ -101,70 +106,76 @@ export function whyNot(word: Word, swarm: StoredObject, rollout: RolloutReport |
       return undefined;
   }
 }
-const verbs: Readonly<Record<Word, string>> = {
+const verbs: Readonly<Record<RolloutVerb, string>> = {
   promote: "promote",
   pause: "pause",
   resume: "resume",
   rollback: "roll back",
 };
 
-function needsNoWord({ spec }: StoredObject & { readonly spec?: unknown }): boolean {
+function isAutoPromoted({ spec }: StoredObject & { readonly spec?: unknown }): boolean {
   const rollout = isRecord(spec) ? spec["rollout"] : undefined;
   const promotion = isRecord(rollout) ? rollout["promotion"] : undefined;
   return !isRecord(promotion) || promotion["auto"] !== false;
 }
 
-type Asked = Omit<SteerResult, "outcome" | "seconds" | "message">;
+type RolloutRequest = Omit<RolloutControlResult, "outcome" | "seconds" | "message">;
 
 async function waitForOutcome(
   cluster: ClusterAccess,
-  asked: Asked,
+  request: RolloutRequest,
   seconds: number,
   output: Output,
 ): Promise<ExitCode> {
-  const { name, order, subject } = asked;
+  const { name, order, subject } = request;
   const started = performance.now();
   const elapsed = () => (performance.now() - started) / 1_000;
-  let said = "";
-  const followed = await followSwarm(cluster, name, seconds * 1_000, output, (object) => {
+  let lastLine = "";
+  const followed = await waitForSwarm(cluster, name, seconds * 1_000, output, (object) => {
     if (!object || object.metadata.deletionTimestamp !== undefined) return { outcome: "gone", message: "" } as const;
-    const { rollout } = reportOf(object, [], new Map());
+    const { rollout } = buildSwarmReport(object, [], new Map());
     if (!rollout) return undefined;
     const outcome = outcomeOf(order, subject, rollout);
     if (outcome) return { outcome, message: rollout.message };
     const line = progressText(rollout);
-    if (line !== said && !output.json) output.line(`${dim(`${elapsed().toFixed(1).padStart(6)} s`)}  ${line}`);
-    said = line;
+    if (line !== lastLine && !output.json) output.line(`${dim(`${elapsed().toFixed(1).padStart(6)} s`)}  ${line}`);
+    lastLine = line;
     return undefined;
   });
   const { outcome, message } =
-    followed.kind === "timeout" ? { outcome: "timeout" as const, message: said } : followed.value;
-  const asHoped = outcome === hoped[order];
+    followed.kind === "timeout" ? { outcome: "timeout" as const, message: lastLine } : followed.value;
+  const isExpected = outcome === expectedOutcomes[order];
   if (output.json)
-    writeJson(output, { ...asked, outcome, seconds: Number(elapsed().toFixed(1)), message } satisfies SteerResult);
+    writeJson(output, {
+      ...request,
+      outcome,
+      seconds: Number(elapsed().toFixed(1)),
+      message,
+    } satisfies RolloutControlResult);
   else if (outcome !== "gone" && outcome !== "timeout")
     output.line(
-      `${(asHoped ? green : red)(outcome)} after ${elapsed().toFixed(1)} s${message === "" ? "" : `: ${message}`}`,
+      `${(isExpected ? green : red)(outcome)} after ${elapsed().toFixed(1)} s${message === "" ? "" : `: ${message}`}`,
     );
   if (outcome === "gone") output.error(`Swarm ${name} was deleted meanwhile.`);
-  if (outcome === "timeout") output.error(`Not done within ${seconds} s; the rollout continues. Last seen: ${said}`);
-  return asHoped ? exitCodes.ok : (codes[outcome] ?? exitCodes.failed);
+  if (outcome === "timeout")
+    output.error(`Not done within ${seconds} s; the rollout continues. Last seen: ${lastLine}`);
+  return isExpected ? exitCodes.ok : (codes[outcome] ?? exitCodes.failed);
 }
-const codes: Partial<Readonly<Record<SteerResult["outcome"], ExitCode>>> = {
+const codes: Partial<Readonly<Record<RolloutControlResult["outcome"], ExitCode>>> = {
   gone: exitCodes.notFound,
   timeout: exitCodes.timeout,
 };
 
 /** The outcome for the revision that the order was about; undefined while that is open. */
 export function outcomeOf(
-  word: Word,
+  verb: RolloutVerb,
   revision: string,
   rollout: RolloutReport,
 ): "promoted" | "paused" | "rolled-back" | undefined {
   const isShown = rollout.revision === revision;
-  if (!isUnderWay(rollout)) return isShown ? "promoted" : "rolled-back";
+  if (!isInProgress(rollout)) return isShown ? "promoted" : "rolled-back";
   // Another revision is shown: the next rollout has begun.
   if (!isShown) return rollout.previous === revision ? "promoted" : "rolled-back";
-  if (rollout.stage === "Promoted" && word !== "rollback") return "promoted";
-  return rollout.paused && word === "pause" ? "paused" : undefined;
+  if (rollout.stage === "Promoted" && verb !== "rollback") return "promoted";
+  return rollout.paused && verb === "pause" ? "paused" : undefined;
 }

@@ -1,13 +1,17 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { JsonObject } from "../../operator/kube/testing/field-ownership.ts";
-import { shapes } from "../output/schemas.ts";
-import { type Cluster, createCluster, documented, swarmResource } from "../testing/cluster.ts";
-import { condition, healthyStatus, roomy } from "../testing/quickstart.ts";
+import { outputSchemas } from "../output/schemas.ts";
+import { type Cluster, createCluster, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
+import { condition, healthyStatus, scalableQuickstart } from "../testing/quickstart.ts";
 
 let cluster: Cluster;
 beforeEach(async () => {
   cluster = await createCluster();
-  cluster.put(swarmResource, "quickstart", { ...roomy(), kind: "ValidatorSwarm", status: healthyStatus() });
+  cluster.put(swarmResource, "quickstart", {
+    ...scalableQuickstart(),
+    kind: "ValidatorSwarm",
+    status: healthyStatus(),
+  });
 });
 afterEach(() => cluster[Symbol.asyncDispose]());
 
@@ -24,13 +28,13 @@ function onScaled(act: () => void): void {
   });
 }
 
-test("the swarm gets the number, through itself, where admission sees who asks", async () => {
+test("patches the swarm itself, so that admission sees the requester", async () => {
   const ended = await cluster.run(["scale", "quickstart", "--replicas", "7"]);
   expect(ended).toEqual({ code: 0, out: "validatorswarm/quickstart scaled from 4 to 7 seats\n", err: "" });
   expect(cluster.get(swarmResource, "quickstart")?.["spec"]).toMatchObject({ replicas: 7 });
   expect(cluster.server.requests.find(({ verb }) => verb === "patch")?.path).toMatch(/\/validatorswarms\/quickstart$/);
   const again = await cluster.run(["scale", "quickstart", "--replicas", "7", "--output", "json"]);
-  expect(documented(shapes.scale, again.out)).toEqual({
+  expect(parseDocumentedOutput(outputSchemas.scale, again.out)).toEqual({
     name: "quickstart",
     namespace: "default",
     from: 7,
@@ -72,19 +76,19 @@ describe("--wait ends", () => {
   const wait = (...more: string[]) =>
     cluster.run(["scale", "quickstart", "--replicas", "7", "--wait", "--output", "json", ...more]);
 
-  test("when the time is over, with what blocks it", async () => {
+  test("on timeout, with what blocks it", async () => {
     onScaled(() =>
       setStatus({
         observedGeneration: 2,
         conditions: [
           condition("Ready", "False", "SeatsMissing", "Not voting yet."),
-          condition("Progressing", "True", "PermitTaken", "Waits for a restart."),
+          condition("Progressing", "True", "LockAcquired", "Waits for a restart."),
         ],
       }),
     );
     const { code, out, err } = await wait("--timeout", "1");
     expect(code).toBe(5);
-    expect(documented(shapes.scale, out)).toMatchObject({ outcome: "timeout" });
+    expect(parseDocumentedOutput(outputSchemas.scale, out)).toMatchObject({ outcome: "timeout" });
     expect(err).toMatch(
       /^Not ready within 1 s: epoch 3: 4 of 7 seats.*; Waits for a restart\. swarm explain quickstart/,
     );
@@ -93,13 +97,13 @@ describe("--wait ends", () => {
   test("when the swarm is deleted", async () => {
     onScaled(remove);
     const { code, out } = await wait();
-    expect([code, documented(shapes.scale, out).outcome]).toEqual([3, "gone"]);
+    expect([code, parseDocumentedOutput(outputSchemas.scale, out).outcome]).toEqual([3, "gone"]);
   });
 
-  test("when somebody else asks for another number", async () => {
+  test("when another client requests a different number", async () => {
     onScaled(() => cluster.put(swarmResource, "quickstart", { spec: { replicas: 5 } }));
     const { code, out } = await wait();
-    expect([code, documented(shapes.scale, out).outcome]).toEqual([4, "changed"]);
+    expect([code, parseDocumentedOutput(outputSchemas.scale, out).outcome]).toEqual([4, "changed"]);
   });
 });
 

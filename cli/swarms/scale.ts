@@ -5,14 +5,14 @@ import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, numberAt, pathOf, type StoredObject } from "../../operator/kube/objects.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
 import { bold, dim, green } from "../client/terminal.ts";
-import { getObject, noSignal, requestMs } from "../cluster/ask.ts";
-import type { ClusterAccess } from "../cluster/cluster.ts";
+import { getObject, noSignal, requestTimeoutMs } from "../cluster/api-reads.ts";
+import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { failureOf } from "../cluster/failures.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { ScaleResult, SwarmReport } from "../output/schemas.ts";
-import { followSwarm } from "./follow.ts";
-import { reportOf } from "./report.ts";
+import { buildSwarmReport } from "./status-report.ts";
+import { waitForSwarm } from "./wait.ts";
 
 export interface ScaleOptions {
   readonly replicas: number;
@@ -25,7 +25,7 @@ export interface ScaleOptions {
  * Requests another number of seats; with `wait`, ends when all of them vote. The request changes the swarm itself: an
  * admission policy does not see who uses the scale subresource.
  */
-export async function scale(
+export async function scaleSwarm(
   cluster: ClusterAccess,
   name: string,
   options: ScaleOptions,
@@ -41,7 +41,7 @@ export async function scale(
     output.error(`Swarm ${name} is being deleted.`);
     return exitCodes.refused;
   }
-  const problems = problemsWith(got.object, replicas);
+  const problems = validateReplicas(got.object, replicas);
   if (problems.length > 0) {
     output.error(`Swarm ${name} cannot have ${replicas} seats:`);
     for (const problem of problems) output.error(`  ${problem}`);
@@ -53,7 +53,7 @@ export async function scale(
     query: { fieldManager },
     body: { type: "application/merge-patch+json", value: { spec: { replicas } } },
     signal: noSignal,
-    deadlineMs: requestMs,
+    deadlineMs: requestTimeoutMs,
   });
   if (answer.kind === "failed") {
     const { code, reason } = failureOf(cluster, answer.failure, `swarm ${name}`);
@@ -68,16 +68,18 @@ export async function scale(
         ? `validatorswarm/${bold(name)} has ${replicas} seats already`
         : `validatorswarm/${bold(name)} ${green("scaled")} from ${from} to ${replicas} seats`,
     );
-  return options.wait ? waitUntilReady(cluster, result, options.timeout, output) : finish(result, "asked", 0, output);
+  return options.wait
+    ? waitUntilReady(cluster, result, options.timeout, output)
+    : printResult(result, "asked", 0, output);
 }
 
-type Asked = Pick<ScaleResult, "name" | "namespace" | "from" | "to">;
+type ScaleRequest = Pick<ScaleResult, "name" | "namespace" | "from" | "to">;
 
 /**
  * Problems that the API's rules and the planner have with that many seats; none if they already have problems with the
  * current number.
  */
-function problemsWith(swarm: StoredObject, replicas: number): readonly string[] {
+function validateReplicas(swarm: StoredObject, replicas: number): readonly string[] {
   const spec = isRecord(swarm["spec"]) ? swarm["spec"] : {};
   const checked = checkValidatorSwarm({ ...swarm, spec: { ...spec, replicas } });
   if (checked.kind === "ok" || checkValidatorSwarm(swarm).kind === "invalid") return [];
@@ -86,45 +88,45 @@ function problemsWith(swarm: StoredObject, replicas: number): readonly string[] 
 
 async function waitUntilReady(
   cluster: ClusterAccess,
-  asked: Asked,
+  request: ScaleRequest,
   seconds: number,
   output: Output,
 ): Promise<ExitCode> {
-  const { name, to } = asked;
+  const { name, to } = request;
   const started = performance.now();
   const elapsed = () => (performance.now() - started) / 1_000;
-  let said = "";
-  const say = (swarm: SwarmReport) => {
+  let lastLine = "";
+  const printProgress = (swarm: SwarmReport) => {
     const line = progressOf(swarm);
-    if (line === said || output.json) return;
-    said = line;
+    if (line === lastLine || output.json) return;
+    lastLine = line;
     output.line(`${dim(`${elapsed().toFixed(1).padStart(6)} s`)}  ${line}`);
   };
-  const followed = await followSwarm(cluster, name, seconds * 1_000, output, (object) => {
+  const followed = await waitForSwarm(cluster, name, seconds * 1_000, output, (object) => {
     if (!object || object.metadata.deletionTimestamp !== undefined) return "gone" as const;
-    const swarm = reportOf(object, [], new Map());
+    const swarm = buildSwarmReport(object, [], new Map());
     if (swarm.replicas.wanted !== to) return "changed" as const;
     if (!swarm.observed) return undefined;
-    say(swarm);
+    printProgress(swarm);
     return swarm.ready && swarm.replicas.inForce === to ? ("ready" as const) : undefined;
   });
   if (followed.kind === "timeout") {
-    finish(asked, "timeout", elapsed(), output);
+    printResult(request, "timeout", elapsed(), output);
     output.error(
-      `Not ready within ${seconds} s: ${followed.last ? progressOf(reportOf(followed.last, [], new Map())) : "it was not seen"}. swarm explain ${name} says what blocks it.`,
+      `Not ready within ${seconds} s: ${followed.last ? progressOf(buildSwarmReport(followed.last, [], new Map())) : "it was not seen"}. swarm explain ${name} says what blocks it.`,
     );
     return exitCodes.timeout;
   }
   switch (followed.value) {
     case "ready":
-      return finish(asked, "ready", elapsed(), output);
+      return printResult(request, "ready", elapsed(), output);
     case "gone":
-      finish(asked, "gone", elapsed(), output);
+      printResult(request, "gone", elapsed(), output);
       output.error(`Swarm ${name} was deleted meanwhile.`);
       return exitCodes.notFound;
     case "changed":
-      finish(asked, "changed", elapsed(), output);
-      output.error(`Somebody else changed the number of seats of ${name} in the meantime.`);
+      printResult(request, "changed", elapsed(), output);
+      output.error(`Another client changed the number of seats of ${name} in the meantime.`);
       return exitCodes.refused;
   }
 }
@@ -139,8 +141,14 @@ function progressOf({ epoch, replicas, power, conditions }: SwarmReport): string
   return `epoch ${epoch}: ${replicas.inForce} of ${replicas.wanted} seats${votes}${sentence("PlacementSatisfied", "True")}${sentence("Progressing", "False")}`;
 }
 
-function finish(asked: Asked, outcome: ScaleResult["outcome"], seconds: number, output: Output): ExitCode {
-  if (output.json) writeJson(output, { ...asked, outcome, seconds: Number(seconds.toFixed(1)) } satisfies ScaleResult);
+function printResult(
+  request: ScaleRequest,
+  outcome: ScaleResult["outcome"],
+  seconds: number,
+  output: Output,
+): ExitCode {
+  if (output.json)
+    writeJson(output, { ...request, outcome, seconds: Number(seconds.toFixed(1)) } satisfies ScaleResult);
   else if (outcome === "ready") output.line(`${green("ready")} after ${seconds.toFixed(1)} s`);
   return exitCodes.ok;
 }

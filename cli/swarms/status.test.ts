@@ -1,17 +1,17 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { shapes } from "../output/schemas.ts";
-import { type Cluster, createCluster, documented, podResource, swarmResource } from "../testing/cluster.ts";
+import { outputSchemas } from "../output/schemas.ts";
+import { type Cluster, createCluster, parseDocumentedOutput, podResource, swarmResource } from "../testing/cluster.ts";
 import {
   condition,
   healthyStatus,
-  listens,
-  onThisMachine,
+  markAsDevnet,
   pod,
   putQuickstart,
   regions,
   seat,
+  setPodPorts,
 } from "../testing/quickstart.ts";
 
 let cluster: Cluster;
@@ -101,12 +101,12 @@ Degraded     True   SeatsDown: quickstart-us-east-0 with 1 power, of F = 1 that 
 `);
 });
 
-test("the same for programs, and 0 when all is as hoped", async () => {
+test("the same as JSON, with exit code 0 when healthy", async () => {
   putQuickstart(cluster);
   serveMetrics(Object.fromEntries(regions.map((region, i) => [`quickstart-${region}-0-g1`, 40 + i])));
   const { code, out } = await cluster.run(["status", "quickstart", "--output", "json"]);
   expect(code).toBe(0);
-  const [swarm] = documented(shapes.status, out).swarms;
+  const [swarm] = parseDocumentedOutput(outputSchemas.status, out).swarms;
   expect(swarm).toMatchObject({
     name: "quickstart",
     observed: true,
@@ -159,7 +159,7 @@ test("hostile statuses and pods are shown as far as they can be read", async () 
   cluster.put(podResource, "odd", { ...pod("odd", 1), status: "none", spec: [] });
   const { code, out } = await cluster.run(["status", "quickstart", "--output", "json"]);
   expect(code).toBe(1);
-  const [swarm] = documented(shapes.status, out).swarms;
+  const [swarm] = parseDocumentedOutput(outputSchemas.status, out).swarms;
   expect(swarm?.regions.flatMap(({ seats }) => seats.map(({ name }) => name))).toEqual(["quickstart-eu-west-0"]);
   expect(swarm).toMatchObject({
     observed: false,
@@ -171,7 +171,7 @@ test("hostile statuses and pods are shown as far as they can be read", async () 
   });
 });
 
-test("nothing that an object says commands the terminal", async () => {
+test("control characters from objects never reach the terminal", async () => {
   const evil = "\u001b]0;title\u0007\u001b[2J\u001b[8mhidden\u009b2J\r";
   putQuickstart(cluster, healthyStatus({ conditions: [condition("Ready", "True", "Fine", `So ${evil}it is.`)] }));
   const { out } = await cluster.run(["status", "quickstart"]);
@@ -179,7 +179,9 @@ test("nothing that an object says commands the terminal", async () => {
   expect(out.replaceAll("\n", "")).not.toMatch(/\p{Cc}/u);
   const json = await cluster.run(["status", "quickstart", "--output", "json"]);
   expect(json.out.trimEnd()).not.toMatch(/\p{Cc}/u);
-  expect(documented(shapes.status, json.out).swarms[0]?.conditions[0]?.message).toBe(`So ${evil}it is.`);
+  expect(parseDocumentedOutput(outputSchemas.status, json.out).swarms[0]?.conditions[0]?.message).toBe(
+    `So ${evil}it is.`,
+  );
 });
 
 test("a validator that never ends its answer does not hold up the rest", async () => {
@@ -194,7 +196,7 @@ test("a validator that never ends its answer does not hold up the rest", async (
   expect(out).toContain("height ?  lag ?  healthy");
 });
 
-test("validators of this machine are asked where they listen", async () => {
+test("devnet validators are scraped directly", async () => {
   putQuickstart(cluster);
   const validator = createServer((request, response) => {
     response.writeHead(request.url === "/metrics" ? 200 : 404).end('consensus_height{state="final"} 77\n');
@@ -203,10 +205,10 @@ test("validators of this machine are asked where they listen", async () => {
   await once(validator, "listening");
   const address = validator.address();
   const port = address !== null && typeof address === "object" ? address.port : 0;
-  onThisMachine(cluster);
-  listens(cluster, "quickstart-eu-west-0-g1", { metrics: port });
+  markAsDevnet(cluster);
+  setPodPorts(cluster, "quickstart-eu-west-0-g1", { metrics: port });
   // An object may claim any address: the program only asks this machine.
-  listens(cluster, "quickstart-us-east-0-g1", { metrics: port }, "127.0.0.2");
+  setPodPorts(cluster, "quickstart-us-east-0-g1", { metrics: port }, "127.0.0.2");
   const { code, out } = await cluster.run(["status", "quickstart"]);
   validator.closeAllConnections();
   validator.close();
@@ -215,7 +217,7 @@ test("validators of this machine are asked where they listen", async () => {
   expect(out).toMatch(/quickstart-us-east-0 +g1 +power 1 +validator +height \? +lag \? +healthy/);
 });
 
-describe("what the server does not give", () => {
+describe("API server errors", () => {
   test("no such swarm", async () => {
     const { code, err } = await cluster.run(["status", "none"]);
     expect([code, err]).toEqual([3, expect.stringMatching(/^There is no swarm none in namespace default of http:/)]);
@@ -258,7 +260,7 @@ test("--watch shows it again whenever it changes, until the swarm is gone", asyn
   const watching = cluster.start(["status", "quickstart", "--watch", "--output", "json"]);
   const epochs: number[] = [];
   for await (const line of watching.lines) {
-    const epoch = documented(shapes.status, line).swarms[0]?.epoch ?? 0;
+    const epoch = parseDocumentedOutput(outputSchemas.status, line).swarms[0]?.epoch ?? 0;
     if (epochs.at(-1) !== epoch) epochs.push(epoch);
     if (epoch === 3) cluster.put(swarmResource, "quickstart", { status: { epoch: 4 } });
     // The watch breaks here and has to continue.

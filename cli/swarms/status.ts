@@ -1,13 +1,13 @@
 /** `swarm status [NAME]` */
 import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
-import { getObject, listObjects } from "../cluster/ask.ts";
-import type { ClusterAccess } from "../cluster/cluster.ts";
-import { type ExitCode, exitCodes } from "../output/exit.ts";
+import { getObject, listObjects } from "../cluster/api-reads.ts";
+import type { ClusterAccess } from "../cluster/cluster-access.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
-import { askValidators } from "./live.ts";
-import { instanceLabel, reportAll } from "./report.ts";
-import { statusLines } from "./tree.ts";
-import { watchStatus } from "./watch.ts";
+import { scrapeValidators } from "./live-metrics.ts";
+import { statusLines } from "./status-format.ts";
+import { buildSwarmReports, instanceLabel } from "./status-report.ts";
+import { watchStatus } from "./status-watch.ts";
 
 export interface StatusOptions {
   readonly watch: boolean;
@@ -17,7 +17,7 @@ export interface StatusOptions {
  * Shows one swarm as a tree, or all of the namespace as a table. Returns `failed` when one is not ready. Validators are
  * asked for live figures only for a single swarm, because asking those of many would take long.
  */
-export async function status(
+export async function showStatus(
   cluster: ClusterAccess,
   name: string | undefined,
   { watch }: StatusOptions,
@@ -39,7 +39,11 @@ export async function status(
   if (owned.kind === "failed") output.error(`Pods are not shown: ${owned.reason}`);
   if (watch) return watchStatus(cluster, name, owned.kind === "listed", output);
   const swarms = found.kind === "listed" ? found.objects : [found.object];
-  const reports = reportAll(swarms, all, name === undefined ? new Map() : await askValidators(cluster, name, all));
+  const reports = buildSwarmReports(
+    swarms,
+    all,
+    name === undefined ? new Map() : await scrapeValidators(cluster, name, all),
+  );
   if (output.json) writeJson(output, { swarms: reports });
   else for (const line of statusLines(reports, name, cluster)) output.line(line);
   return reports.every(({ ready, observed }) => ready && observed) ? exitCodes.ok : exitCodes.failed;

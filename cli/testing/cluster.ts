@@ -5,14 +5,14 @@ import { expect } from "vitest";
 import type { z } from "zod";
 import { type FaultyServer, startFaultyServer } from "../../operator/kube/testing/faulty-server.ts";
 import { isObject, type Json, type JsonObject } from "../../operator/kube/testing/field-ownership.ts";
-import type { ObjectPath } from "../../operator/kube/testing/object-base.ts";
-import { createHome, type Ended, type Home, type Running, type RunOptions } from "./run.ts";
+import type { ObjectPath } from "../../operator/kube/testing/object-storage.ts";
+import { createHome, type Home, type ProcessResult, type RunningProcess, type RunOptions } from "./run.ts";
 
 export interface Cluster {
   readonly server: FaultyServer;
   readonly home: Home;
-  readonly run: (args: readonly string[], options?: RunOptions) => Promise<Ended>;
-  readonly start: (args: readonly string[], options?: RunOptions) => Running;
+  readonly run: (args: readonly string[], options?: RunOptions) => Promise<ProcessResult>;
+  readonly start: (args: readonly string[], options?: RunOptions) => RunningProcess;
   /** Creates an object, or merges fields into it, as another manager. */
   readonly put: (resource: string, name: string, fields: JsonObject, namespace?: string) => void;
   readonly get: (resource: string, name: string) => JsonObject | undefined;
@@ -55,10 +55,10 @@ export async function createCluster(): Promise<Cluster> {
 
 const part = (value: Json | undefined): JsonObject => (isObject(value) ? value : {});
 
-/** Parses a program's output; throws unless it has exactly the documented shape, without further fields. */
-export function documented<T extends z.ZodType>(shape: T, text: string): z.infer<T> {
+/** Parses a program's output; throws unless it matches the documented schema exactly, without further fields. */
+export function parseDocumentedOutput<T extends z.ZodType>(schema: T, text: string): z.infer<T> {
   const value: unknown = JSON.parse(text);
-  const parsed = shape.parse(value);
+  const parsed = schema.parse(value);
   expect(value).toEqual(parsed);
   return parsed;
 }

@@ -8,7 +8,7 @@ import { type Cluster, podResource, swarmResource } from "./cluster.ts";
 export const quickstartFile: string = join(import.meta.dirname, "../../manifests/quickstart.yaml");
 export const quickstart = (): JsonObject => parse(readFileSync(quickstartFile, "utf8"));
 /** The quickstart's spec, with regions heavy enough for several seats each. */
-export const roomy = (): JsonObject => {
+export const scalableQuickstart = (): JsonObject => {
   const manifest: { spec: { regions: { weight: number }[] } } & JsonObject = parse(
     readFileSync(quickstartFile, "utf8"),
   );
@@ -46,8 +46,8 @@ export function healthyStatus(fields: JsonObject = {}): JsonObject {
   return {
     observedGeneration: 1,
     conditions: [
-      condition("Ready", "True", "AllSeatsVote", "4 of 4 power votes in epoch 3."),
-      condition("Progressing", "False", "Settled", "The swarm matches the spec."),
+      condition("Ready", "True", "AllSeatsVoting", "4 of 4 power votes in epoch 3."),
+      condition("Progressing", "False", "Reconciled", "The swarm matches the spec."),
     ],
     replicas: 4,
     selector: "",
@@ -90,14 +90,14 @@ export function putQuickstart(cluster: Cluster, status: JsonObject = healthyStat
   cluster.put(podResource, "quickstart-gateway-7f9c-x2x", pod("", 0));
 }
 
-/** Turns the cluster into a swarm of this machine, whose pods' ports are reachable. */
-export function onThisMachine({ home }: Cluster): void {
+/** Turns the cluster into a devnet, whose pods' ports are reachable. */
+export function markAsDevnet({ home }: Cluster): void {
   mkdirSync(join(home.path, ".swarm"));
   copyFileSync(join(home.path, ".kube", "config"), join(home.path, ".swarm", "kubeconfig"));
 }
 
 /** Gives the pod this address, and its container these ports. */
-export function listens(
+export function setPodPorts(
   cluster: Cluster,
   name: string,
   ports: Readonly<Record<string, number>>,

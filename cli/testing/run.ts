@@ -6,18 +6,18 @@ import { join } from "node:path";
 import { createInterface, type Interface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 
-export interface Ended {
+export interface ProcessResult {
   readonly code: number;
   readonly out: string;
   readonly err: string;
 }
 
-export interface Running {
+export interface RunningProcess {
   /** Lines of standard output as they arrive. */
   readonly lines: Interface;
-  readonly ended: Promise<Ended>;
+  readonly ended: Promise<ProcessResult>;
   /** Closes the reading end of its standard output. */
-  readonly hangUp: () => void;
+  readonly closeStdout: () => void;
 }
 
 export interface RunOptions {
@@ -28,11 +28,11 @@ export interface RunOptions {
   readonly file?: string;
 }
 
-/** A separate home, so that the program sees neither the user's clusters nor a swarm of this machine. */
+/** A separate home, so that the program sees neither the user's clusters nor a devnet. */
 export interface Home {
   readonly path: string;
-  readonly start: (args: readonly string[], options?: RunOptions) => Running;
-  readonly run: (args: readonly string[], options?: RunOptions) => Promise<Ended>;
+  readonly start: (args: readonly string[], options?: RunOptions) => RunningProcess;
+  readonly run: (args: readonly string[], options?: RunOptions) => Promise<ProcessResult>;
   readonly [Symbol.dispose]: () => void;
 }
 
@@ -45,7 +45,7 @@ export function createHome(): Home {
   const path = mkdtempSync(join(tmpdir(), "swarm-home-"));
   const children = new Set<ChildProcessByStdio<Writable, Readable, Readable>>();
 
-  function start(args: readonly string[], options: RunOptions = {}): Running {
+  function start(args: readonly string[], options: RunOptions = {}): RunningProcess {
     const child = spawn(process.execPath, [options.file ?? mainFile, ...args], {
       cwd: options.cwd ?? path,
       env: {
@@ -58,7 +58,7 @@ export function createHome(): Home {
       stdio: ["pipe", "pipe", "pipe"],
     });
     children.add(child);
-    const { promise: ended, resolve, reject } = Promise.withResolvers<Ended>();
+    const { promise: ended, resolve, reject } = Promise.withResolvers<ProcessResult>();
     let out = "";
     let err = "";
     child.stdout.setEncoding("utf8").on("data", (text: string) => {
@@ -75,7 +75,7 @@ export function createHome(): Home {
     // A program that reads nothing may end before its input is written.
     child.stdin.on("error", () => {});
     child.stdin.end(options.input ?? "");
-    return { lines: createInterface(child.stdout), ended, hangUp: () => void child.stdout.destroy() };
+    return { lines: createInterface(child.stdout), ended, closeStdout: () => void child.stdout.destroy() };
   }
 
   return {

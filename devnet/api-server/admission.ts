@@ -4,29 +4,29 @@
  */
 import type { z } from "zod";
 import { kinds } from "../../operator/api/crd/definitions.ts";
-import { type Structural, withDefaults } from "../../operator/api/crd/structural.ts";
-import { explain, type Problem } from "../../operator/api/problems.ts";
+import { type StructuralSchema, withDefaults } from "../../operator/api/crd/structural-schema.ts";
 import { checkpointChangeRules, checkpointRules } from "../../operator/api/rules/checkpoint-rules.ts";
-import { broken, brokenByChange, type ChangeRule, type Rule } from "../../operator/api/rules/rule.ts";
+import { type ChangeRule, evaluateChangeRules, evaluateRules, type Rule } from "../../operator/api/rules/rule.ts";
 import {
   changeRules,
   objectChangeRules,
   objectRules,
-  type Running,
+  type SwarmVersion,
   specRules,
 } from "../../operator/api/rules/swarm-rules.ts";
 import { spec as swarmSpec } from "../../operator/api/spec/spec.ts";
 import { status as swarmStatus } from "../../operator/api/status.ts";
 import { checkpointSpec, checkpointStatus } from "../../operator/api/swarm-checkpoint.ts";
+import { issueToProblems, type Problem } from "../../operator/api/validation-errors.ts";
 import { isList, isObject, type Json, type JsonObject, listAt, objectAt, sameJson, stringAt, toJson } from "./json.ts";
-import type { Cause } from "./reply.ts";
+import type { Cause } from "./responses.ts";
 
-export type Admitted =
+export type AdmissionResult =
   | { readonly kind: "ok"; readonly object: JsonObject }
   | { readonly kind: "invalid"; readonly causes: readonly Cause[] };
 
 /** Decides on an object; `old` is the stored one, undefined at creation. Pure. */
-export type Admission = (object: JsonObject, old: JsonObject | undefined) => Admitted;
+export type Admission = (object: JsonObject, old: JsonObject | undefined) => AdmissionResult;
 
 interface Rules<Spec> {
   readonly kind: "ValidatorSwarm" | "SwarmCheckpoint";
@@ -35,10 +35,10 @@ interface Rules<Spec> {
   readonly object: readonly Rule<{ readonly metadata: { readonly name: string }; readonly spec: Spec }>[];
   readonly specRules: readonly Rule<Spec>[];
   readonly changes: readonly ChangeRule<Spec>[];
-  readonly objectChanges: readonly ChangeRule<{ readonly spec: Spec; readonly status?: Running["status"] }>[];
+  readonly objectChanges: readonly ChangeRule<{ readonly spec: Spec; readonly status?: SwarmVersion["status"] }>[];
 }
 
-export const admitSwarm: Admission = admission({
+export const admitSwarm: Admission = createAdmission({
   kind: "ValidatorSwarm",
   spec: swarmSpec,
   status: swarmStatus,
@@ -48,7 +48,7 @@ export const admitSwarm: Admission = admission({
   objectChanges: objectChangeRules,
 });
 
-export const admitCheckpoint: Admission = admission({
+export const admitCheckpoint: Admission = createAdmission({
   kind: "SwarmCheckpoint",
   spec: checkpointSpec,
   status: checkpointStatus,
@@ -58,39 +58,43 @@ export const admitCheckpoint: Admission = admission({
   objectChanges: [],
 });
 
-function admission<Spec>(rules: Rules<Spec>): Admission {
+function createAdmission<Spec>(rules: Rules<Spec>): Admission {
   const properties = kinds.find(({ kind }) => kind === rules.kind)?.schema.properties ?? {};
   /** Returns a part as it is stored: as written, plus the defaults of the definition. */
-  const filled = (part: "spec" | "status", value: Json | undefined) =>
+  const applyDefaults = (part: "spec" | "status", value: Json | undefined) =>
     value === undefined ? undefined : toJson(withDefaults(properties[part] ?? {}, value));
   return (object, old) => {
-    const inStatus = checked(rules.status, object["status"], "status");
-    const status = filled("status", object["status"]);
+    const statusProblems = validateSchema(rules.status, object["status"], "status");
+    const status = applyDefaults("status", object["status"]);
     // An admitted spec stays admitted: a rule that was added later must not prevent status updates.
-    if (old && sameJson(old["spec"], object["spec"])) return result(object, inStatus, { status });
+    if (old && sameJson(old["spec"], object["spec"])) return toAdmissionResult(object, statusProblems, { status });
 
     const parsed = rules.spec.safeParse(object["spec"], { reportInput: true });
     if (!parsed.success) {
-      const wrong = parsed.error.issues.flatMap(explain).map((problem) => under("spec", problem));
-      return result(object, [...wrong, ...inStatus], {});
+      const wrong = parsed.error.issues.flatMap(issueToProblems).map((problem) => prefixField("spec", problem));
+      return toAdmissionResult(object, [...wrong, ...statusProblems], {});
     }
     const spec = parsed.data;
     const named = { metadata: { name: stringAt(objectAt(object, "metadata"), "name") }, spec };
     const before = old ? rules.spec.safeParse(old["spec"]) : undefined;
-    const wrong = [...broken(rules.object, named, ""), ...broken(rules.specRules, spec, "spec"), ...inStatus];
-    const was = before?.success ? before.data : undefined;
-    const forbidden = was
+    const wrong = [
+      ...evaluateRules(rules.object, named, ""),
+      ...evaluateRules(rules.specRules, spec, "spec"),
+      ...statusProblems,
+    ];
+    const oldSpec = before?.success ? before.data : undefined;
+    const forbidden = oldSpec
       ? [
-          ...brokenByChange(rules.objectChanges, { spec }, { spec: was, status: lastStatus(old) }, ""),
-          ...brokenByChange(rules.changes, spec, was, "spec"),
+          ...evaluateChangeRules(rules.objectChanges, { spec }, { spec: oldSpec, status: lastStatus(old) }, ""),
+          ...evaluateChangeRules(rules.changes, spec, oldSpec, "spec"),
         ]
       : [];
-    return result(object, wrong, { spec: filled("spec", object["spec"]), status }, forbidden);
+    return toAdmissionResult(object, wrong, { spec: applyDefaults("spec", object["spec"]), status }, forbidden);
   };
 }
 
-/** Returns the status that rules over two versions read. */
-function lastStatus(old: JsonObject | undefined): Running["status"] {
+/** Returns the stored status that transition rules read. */
+function lastStatus(old: JsonObject | undefined): SwarmVersion["status"] {
   const status = objectAt(old, "status");
   const conditions = listAt(status, "conditions");
   return {
@@ -99,22 +103,22 @@ function lastStatus(old: JsonObject | undefined): Running["status"] {
   };
 }
 
-function checked(schema: z.ZodType, value: Json | undefined, root: string): readonly Problem[] {
+function validateSchema(schema: z.ZodType, value: Json | undefined, root: string): readonly Problem[] {
   const parsed = value === undefined ? undefined : schema.safeParse(value, { reportInput: true });
-  return parsed?.error?.issues.flatMap(explain).map((problem) => under(root, problem)) ?? [];
+  return parsed?.error?.issues.flatMap(issueToProblems).map((problem) => prefixField(root, problem)) ?? [];
 }
 
-const under = (root: string, { field, message }: Problem): Problem => ({
+const prefixField = (root: string, { field, message }: Problem): Problem => ({
   field: field === "" ? root : `${root}.${field}`,
   message,
 });
 
-function result(
+function toAdmissionResult(
   object: JsonObject,
   problems: readonly Problem[],
   fields: Readonly<Record<string, Json | undefined>>,
   forbidden: readonly Problem[] = [],
-): Admitted {
+): AdmissionResult {
   const causes: readonly Cause[] = [
     ...problems.map((problem) => causeOf(object, problem)),
     ...forbidden.map(({ field, message }) => ({
@@ -156,36 +160,39 @@ export interface Pruned {
 }
 
 /** Leaves out fields that the schema does not have, except in the metadata. */
-export function prune(schema: Structural, object: JsonObject): Pruned {
+export function pruneUnknownFields(schema: StructuralSchema, object: JsonObject): Pruned {
   const unknown: string[] = [];
   const always = new Set(["apiVersion", "kind", "metadata"]);
   const kept = Object.entries(object).flatMap(([name, value]): [string, Json][] => {
     if (always.has(name)) return [[name, value]];
     const property = propertyOf(schema, name);
-    if (property) return [[name, pruned(property, value, name, unknown)]];
+    if (property) return [[name, pruneValue(property, value, name, unknown)]];
     unknown.push(name);
     return [];
   });
   return { object: unknown.length === 0 ? object : Object.fromEntries(kept), unknown };
 }
 
-function pruned(schema: Structural, value: Json, path: string, unknown: string[]): Json {
+function pruneValue(schema: StructuralSchema, value: Json, path: string, unknown: string[]): Json {
   if (schema["x-kubernetes-preserve-unknown-fields"]) return value;
   if (isList(value)) {
     const { items } = schema;
-    return items ? value.map((entry, at) => pruned(items, entry, `${path}[${at}]`, unknown)) : value;
+    return items ? value.map((entry, at) => pruneValue(items, entry, `${path}[${at}]`, unknown)) : value;
   }
   if (!isObject(value) || schema.type !== "object") return value;
   return Object.fromEntries(
     Object.entries(value).flatMap(([name, field]): [string, Json][] => {
       const property = propertyOf(schema, name);
-      if (property) return [[name, pruned(property, field, `${path}.${name}`, unknown)]];
+      if (property) return [[name, pruneValue(property, field, `${path}.${name}`, unknown)]];
       unknown.push(`${path}.${name}`);
       return [];
     }),
   );
 }
 
-function propertyOf({ properties, additionalProperties }: Structural, name: string): Structural | undefined {
+function propertyOf(
+  { properties, additionalProperties }: StructuralSchema,
+  name: string,
+): StructuralSchema | undefined {
   return properties && Object.hasOwn(properties, name) ? properties[name] : additionalProperties;
 }

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, describe, expect, test } from "vitest";
-import type { Answer, ApiClient, ContentType } from "../../operator/kube/api-client.ts";
+import type { ApiClient, ApiResponse, ContentType } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { configMaps, pods } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, type JsonRecord, type Kind, pathOf, textAt } from "../../operator/kube/objects.ts";
@@ -46,13 +46,13 @@ const configMap = (name: string, data: JsonRecord, metadata: JsonRecord = {}): J
 const apply = (api: ApiClient, name: string, data: JsonRecord) =>
   send(api, "PATCH", configMaps, name, configMap(name, data), "application/apply-patch+yaml");
 
-function bodyOf(answer: Answer): JsonRecord {
+function bodyOf(answer: ApiResponse): JsonRecord {
   if (answer.kind === "failed") throw new Error(answer.failure.message);
   return answer.body;
 }
 
 /** Returns all objects with their versions and owners, as text. */
-async function everything(server: ApiServer): Promise<string> {
+async function dumpObjects(server: ApiServer): Promise<string> {
   return JSON.stringify(arrayAt(bodyOf(await send(server.client("test"), "GET", configMaps)), "items"));
 }
 
@@ -62,7 +62,7 @@ const operation = fc.record({
   data: fc.dictionary(fc.constantFrom("x", "y", "z"), fc.string({ maxLength: 3 })),
 });
 
-test("a crash after any write: every object as it was then, with its version, its owners and its finalizers", async () => {
+test("a crash after any write restores every object with its version, field managers and finalizers", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(operation, { minLength: 1, maxLength: 12 }), fc.boolean(), async (operations, small) => {
       const directory = join(root, String(directories++));
@@ -78,17 +78,17 @@ test("a crash after any write: every object as it was then, with its version, it
           const finalizers = act === "finalize" ? ["validatorswarm.io/test"] : null;
           await send(api, "PATCH", configMaps, name, { metadata: { finalizers } }, "application/merge-patch+json");
         }
-        moments.push({ bytes: readFileSync(file), state: await everything(server) });
+        moments.push({ bytes: readFileSync(file), state: await dumpObjects(server) });
       }
       await server.close();
       for (const { bytes, state } of moments) {
         const copy = join(root, String(directories++));
         mkdirSync(copy);
-        // Half of an unanswered write follows the answered ones.
+        // Half of an unacknowledged write follows the acknowledged ones.
         writeFileSync(join(copy, "journal.ndjson"), Buffer.concat([bytes, Buffer.from('0123abcd {"v":99,"r":"')]));
         const again = await open(copy);
         expect(again.stats().tornBytes).toBe(22);
-        expect(await everything(again)).toBe(state);
+        expect(await dumpObjects(again)).toBe(state);
         await again.close();
         rmSync(copy, { recursive: true });
       }
@@ -98,7 +98,7 @@ test("a crash after any write: every object as it was then, with its version, it
   );
 });
 
-test("versions go on after a restart, and a watch of the time before is told to list again", async () => {
+test("resource versions continue after a restart, and an older watch must relist", async () => {
   const directory = join(root, String(directories++));
   const first = await open(directory);
   const before = bodyOf(await apply(first.client("test"), "a", { x: "1" }));
@@ -136,7 +136,7 @@ describe("dependants", () => {
     ],
   });
 
-  test("go when their owner went while the server was down", async () => {
+  test("are collected when their owner was deleted before a restart", async () => {
     const directory = join(root, String(directories++));
     const first = await open(directory);
     const api = first.client("test");
@@ -145,18 +145,18 @@ describe("dependants", () => {
     const file = join(directory, "journal.ndjson");
     const length = readFileSync(file).length;
     await send(api, "DELETE", configMaps, "owner");
-    await first.collected();
+    await first.waitForGarbageCollection();
     await first.close();
     // Only the owner's deletion was written before the crash.
     const bytes = readFileSync(file);
     writeFileSync(file, bytes.subarray(0, bytes.indexOf(0x0a, length) + 1));
     const second = await open(directory);
-    await second.collected();
+    await second.waitForGarbageCollection();
     expect((await send(second.client("test"), "GET", configMaps, "child")).kind).toBe("failed");
     await second.close();
   });
 
-  test("keep their finalizers, and go when those do", async () => {
+  test("keep their finalizers, and are deleted once those are removed", async () => {
     const server = await open(join(root, String(directories++)));
     const api = server.client("test");
     const owner = bodyOf(await send(api, "POST", configMaps, undefined, configMap("owner", {})));
@@ -169,7 +169,7 @@ describe("dependants", () => {
     };
     await send(api, "POST", pods, undefined, pod);
     await send(api, "DELETE", configMaps, "owner");
-    await server.collected();
+    await server.waitForGarbageCollection();
     const leaving = bodyOf(await send(api, "GET", pods, "pod"));
     expect(isRecord(leaving["metadata"]) && leaving["metadata"]["deletionTimestamp"]).toMatch(/^\d{4}-/);
     const released = { metadata: { finalizers: null } };

@@ -1,19 +1,19 @@
 /**
- * The API server of the embedded world. It implements the part of the Kubernetes API that the operator, the command
- * line and kubectl need, keeps its objects in a directory, and answers a write only once it is durable.
+ * The devnet's API server. It implements the part of the Kubernetes API that the operator, the CLI and kubectl need,
+ * stores its objects in a directory, and acknowledges a write only once it is durable.
  */
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import type { Clock } from "../../operator/kube/clock.ts";
-import { createInProcessClient } from "./client.ts";
 import { type Credentials, createCredentials, kubeconfigText, writeKubeconfig } from "./credentials.ts";
-import { createCollector } from "./garbage.ts";
-import type { Hooks } from "./hooks.ts";
-import { type HttpFace, startHttpFace } from "./http-face.ts";
-import { createHandler } from "./requests.ts";
+import { createCollector } from "./garbage-collector.ts";
+import { type HttpServer, startHttpServer } from "./http-server.ts";
+import { createInProcessClient } from "./in-process-client.ts";
+import type { KubeletHooks } from "./kubelet-hooks.ts";
+import { createHandler } from "./request-handler.ts";
 import { type Resource, resourceOf } from "./resources.ts";
-import { type ServedKind, servedKinds } from "./served.ts";
+import { type ServedKind, servedKinds } from "./served-kinds.ts";
 import { type Entry, openStore } from "./store.ts";
-import { patch, remove, type Target } from "./writes.ts";
+import { decideDelete, decidePatch, type Target } from "./write-decisions.ts";
 
 export interface ApiServerOptions {
   /** Directory of the objects, created if needed; absent: they are kept in memory only. One process at a time. */
@@ -22,12 +22,12 @@ export interface ApiServerOptions {
   readonly kinds?: readonly ServedKind[];
   /** The existing namespaces; no others can be created. */
   readonly namespaces?: readonly string[];
-  /** Called once, with a sentence, when nothing can be stored any more; from then on every request is refused. */
+  /** Called once when storage fails; from then on every request is rejected. */
   readonly onFailure?: (message: string) => void;
-  /** Most changes, and most bytes of their JSON, kept for watches and pages. */
+  /** Maximum number of changes, and bytes of their JSON, kept for watches and pagination. */
   readonly historyChanges?: number;
   readonly historyBytes?: number;
-  /** Size above which the file of the objects is rewritten. */
+  /** Size above which the journal is compacted. */
   readonly compactBytes?: number;
   readonly maxObjectBytes?: number;
   readonly maxBytes?: number;
@@ -38,7 +38,7 @@ export interface ApiServerOptions {
 
 export type OpenedApiServer =
   | { readonly kind: "open"; readonly server: ApiServer }
-  /** A sentence that names the file and, if it is damaged, the place. */
+  /** `message` names the file and, if it is corrupt, the position. */
   | { readonly kind: "failed"; readonly message: string };
 
 export type ListenResult =
@@ -51,12 +51,12 @@ export interface ApiServer {
   /** Serves HTTPS on 127.0.0.1; port 0 takes any. Writes a kubeconfig too if a file is named. Call it once only. */
   readonly listen: (options: { readonly port: number; readonly kubeconfig?: string }) => Promise<ListenResult>;
   /** Sets the kubelet's part of the API; the kubelet replaces it when it starts and empties it when it ends. */
-  readonly setHooks: (hooks: Hooks) => void;
+  readonly setHooks: (hooks: KubeletHooks) => void;
   readonly stats: () => ApiServerStats;
-  /** Forgets all past changes, so that watches from older versions are told to list again. */
+  /** Drops the change history, so that watches from older versions must relist. */
   readonly compact: () => void;
   /** Resolves when the garbage collector has no work left. */
-  readonly collected: () => Promise<void>;
+  readonly waitForGarbageCollection: () => Promise<void>;
   /** Ends streams, stores what was written and closes the sockets. */
   readonly close: () => Promise<void>;
 }
@@ -66,11 +66,11 @@ export interface ApiServerStats {
   /** Size of the objects' JSON. */
   readonly bytes: number;
   readonly historyBytes: number;
-  /** Bytes cut off the end of the file when it was opened: writes that were never answered. */
+  /** Bytes of unacknowledged writes truncated from the journal when it was opened. */
   readonly tornBytes: number;
 }
 
-const sweepMs = 60_000;
+const sweepIntervalMs = 60_000;
 
 export async function createApiServer(options: ApiServerOptions): Promise<OpenedApiServer> {
   const { clock, kinds = servedKinds, namespaces = ["default"], onFailure = () => {} } = options;
@@ -85,7 +85,7 @@ export async function createApiServer(options: ApiServerOptions): Promise<Opened
   });
   if (opened.kind === "failed") return opened;
   const { store, tornBytes } = opened;
-  let hooks: Hooks = {};
+  let hooks: KubeletHooks = {};
   const closing = new AbortController();
   const handler = createHandler({
     store,
@@ -103,10 +103,15 @@ export async function createApiServer(options: ApiServerOptions): Promise<Opened
     maxBytes: options.maxBytes ?? 512 << 20,
   });
 
-  const own = () => ({ manager: "garbage-collector", subresource: "", strict: false, nowMs: clock.wall() });
+  const collectorContext = () => ({
+    manager: "garbage-collector",
+    subresource: "",
+    strict: false,
+    nowMs: clock.wall(),
+  });
   const drop = (entry: Entry) =>
-    handler.carryOut(
-      remove(targetOf(entry), entry, {
+    handler.commit(
+      decideDelete(targetOf(entry), entry, {
         preconditions: { uid: entry.uid },
         propagation: "Background",
         grace: undefined,
@@ -116,10 +121,10 @@ export async function createApiServer(options: ApiServerOptions): Promise<Opened
   const everything = [...resources.values()].flatMap((resource) => store.list(resource, undefined));
   const collector = createCollector(store, everything, {
     remove: drop,
-    patch: (entry, body) => handler.carryOut(patch(targetOf(entry), entry, body, "merge", own())),
+    patch: (entry, body) => handler.commit(decidePatch(targetOf(entry), entry, body, "merge", collectorContext())),
   });
 
-  let cancelSweep = clock.after(sweepMs, sweep);
+  let cancelSweep = clock.after(sweepIntervalMs, sweep);
   /** Deletes objects that are older than their kind's lifetime. */
   function sweep(): void {
     for (const resource of resources.values()) {
@@ -128,11 +133,11 @@ export async function createApiServer(options: ApiServerOptions): Promise<Opened
       const limit = clock.wall() - lifetimeMs;
       for (const entry of store.list(resource, undefined)) if (lastWrite(entry) < limit) drop(entry);
     }
-    cancelSweep = clock.after(sweepMs, sweep);
+    cancelSweep = clock.after(sweepIntervalMs, sweep);
   }
 
   let credentials: Credentials | undefined;
-  let face: HttpFace | undefined;
+  let httpServer: HttpServer | undefined;
 
   return {
     kind: "open",
@@ -141,27 +146,27 @@ export async function createApiServer(options: ApiServerOptions): Promise<Opened
       async listen({ port, kubeconfig: file }) {
         if (credentials) return { kind: "failed", message: "the API server listens already" };
         credentials = await createCredentials(clock.wall());
-        const listening = await startHttpFace({ handler, port, ...credentials });
+        const listening = await startHttpServer({ handler, port, ...credentials });
         if (listening.kind === "failed") {
           credentials = undefined;
           return listening;
         }
-        face = listening.face;
-        const kubeconfig = kubeconfigText(face.port, namespaces[0] ?? "default", credentials);
+        httpServer = listening.httpServer;
+        const kubeconfig = kubeconfigText(httpServer.port, namespaces[0] ?? "default", credentials);
         if (file !== undefined) await writeKubeconfig(file, kubeconfig);
-        return { kind: "listening", port: face.port, kubeconfig };
+        return { kind: "listening", port: httpServer.port, kubeconfig };
       },
       setHooks(next) {
         hooks = next;
       },
       stats: () => ({ ...store.stats(), tornBytes }),
       compact: () => store.compact(),
-      collected: () => collector.idle(),
+      waitForGarbageCollection: () => collector.idle(),
       async close() {
         cancelSweep();
         collector.close();
         closing.abort();
-        await face?.close();
+        await httpServer?.close();
         await store.close();
       },
     },

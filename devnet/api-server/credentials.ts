@@ -63,7 +63,7 @@ export function kubeconfigText(port: number, namespace: string, { certificate, t
 
 /** Writes the file atomically, readable by its owner only. */
 export async function writeKubeconfig(file: string, text: string): Promise<void> {
-  const fresh = `${file}.${process.pid}`;
-  await writeFile(fresh, text, { mode: 0o600 });
-  await rename(fresh, file);
+  const temporary = `${file}.${process.pid}`;
+  await writeFile(temporary, text, { mode: 0o600 });
+  await rename(temporary, file);
 }

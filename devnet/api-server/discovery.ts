@@ -1,18 +1,18 @@
 /** Discovery: groups, versions, resources and health, which clients ask for first. */
 import type { JsonObject } from "./json.ts";
-import { openApi } from "./openapi.ts";
-import { notFound, type Reply, unknownPath } from "./reply.ts";
+import { serveOpenApi } from "./openapi.ts";
 import type { Resource } from "./resources.ts";
+import { notFound, type Reply, unknownPath } from "./responses.ts";
 
 const ok = (body: JsonObject): Reply => ({ status: 200, body });
 const verbs = ["create", "delete", "get", "list", "patch", "update", "watch"];
 
 /** Returns a discovery document; undefined for paths that are answered with the text `ok`. */
-export function discover(resources: readonly Resource[], path: string): Reply | undefined {
+export function serveDiscovery(resources: readonly Resource[], path: string): Reply | undefined {
   const parts = path.split("/").filter((part) => part !== "");
   const groups = [...new Set(resources.map(({ kind }) => kind.group).filter((group) => group !== ""))];
   if (["/healthz", "/livez", "/readyz"].includes(path)) return undefined;
-  const described = openApi(resources, path);
+  const described = serveOpenApi(resources, path);
   if (described) return described;
   if (path === "/version") return ok({ major: "1", minor: "35", gitVersion: "v1.35.0-validator-swarm", platform: "" });
   if (path === "/api" || path === "/api/")
@@ -23,8 +23,8 @@ export function discover(resources: readonly Resource[], path: string): Reply | 
     return ok({ kind: "APIGroup", apiVersion: "v1", ...groupOf(resources, parts[1]!) });
   const groupVersion = parts[0] === "api" ? parts[1] : parts.slice(1).join("/");
   const found = resources.filter(({ apiVersion }) => apiVersion === groupVersion);
-  const whole = parts[0] === "api" ? parts.length === 2 : parts[0] === "apis" && parts.length === 3;
-  if (!whole || found.length === 0) return unknownPath();
+  const isGroupVersionPath = parts[0] === "api" ? parts.length === 2 : parts[0] === "apis" && parts.length === 3;
+  if (!isGroupVersionPath || found.length === 0) return unknownPath();
   const listed = [
     ...(groupVersion === "v1"
       ? [
@@ -51,7 +51,7 @@ function groupOf(resources: readonly Resource[], group: string): JsonObject {
 
 function resourcesOf({ kind, singular, shortNames, categories, status, scale }: Resource): readonly JsonObject[] {
   const { plural: name, kind: type, namespaced } = kind;
-  const below = (subresource: string, extra: JsonObject, allowed: readonly string[]): JsonObject => ({
+  const subresourceEntry = (subresource: string, extra: JsonObject, allowed: readonly string[]): JsonObject => ({
     name: `${name}/${subresource}`,
     singularName: "",
     namespaced,
@@ -61,12 +61,15 @@ function resourcesOf({ kind, singular, shortNames, categories, status, scale }: 
   });
   return [
     { name, singularName: singular, namespaced, kind: type, verbs, shortNames, categories },
-    ...(status ? [below("status", {}, ["get", "patch", "update"])] : []),
+    ...(status ? [subresourceEntry("status", {}, ["get", "patch", "update"])] : []),
     ...(scale
-      ? [below("scale", { kind: "Scale", group: "autoscaling", version: "v1" }, ["get", "patch", "update"])]
+      ? [subresourceEntry("scale", { kind: "Scale", group: "autoscaling", version: "v1" }, ["get", "patch", "update"])]
       : []),
     ...(type === "Pod"
-      ? [below("log", {}, ["get"]), below("eviction", { kind: "Eviction", group: "policy", version: "v1" }, ["create"])]
+      ? [
+          subresourceEntry("log", {}, ["get"]),
+          subresourceEntry("eviction", { kind: "Eviction", group: "policy", version: "v1" }, ["create"]),
+        ]
       : []),
   ];
 }
@@ -86,7 +89,8 @@ export function namespaceReply(namespaces: readonly string[], name: string): Rep
       metadata: { resourceVersion: "1" },
       items: namespaces.map(object),
     });
-  return namespaces.includes(name) ? ok(object(name)) : noNamespace(name);
+  return namespaces.includes(name) ? ok(object(name)) : namespaceNotFound(name);
 }
 
-export const noNamespace = (name: string) => notFound({ group: "", plural: "namespaces", kind: "Namespace", name });
+export const namespaceNotFound = (name: string) =>
+  notFound({ group: "", plural: "namespaces", kind: "Namespace", name });

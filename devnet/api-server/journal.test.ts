@@ -1,4 +1,4 @@
-/** Tests which damage a crash can cause, and that no other damage is taken for it. */
+/** Tests recovery from torn writes, and that other corruption is not mistaken for one. */
 import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -62,7 +62,7 @@ async function reopened(bytes: Buffer) {
 const words = ["one", "two", "dreißig", "four\nlines", "", "six"];
 
 describe("a crash", () => {
-  test("at any byte leaves what was written before, in order, and says how much was torn off", async () => {
+  test("at any byte keeps the earlier records in order and reports the torn bytes", async () => {
     const { bytes, head } = await written(words);
     for (let length = head; length <= bytes.length; length++) {
       const { opened, state } = await reopened(bytes.subarray(0, length));
@@ -82,7 +82,7 @@ describe("a crash", () => {
     expect(opened).toMatchObject({ kind: "open", tornBytes: 4_096 });
   });
 
-  test("during the rewriting leaves the old file in force", async () => {
+  test("during compaction keeps the old file", async () => {
     const { bytes } = await written(words);
     const directory = fresh();
     writeFileSync(fileOf(directory), bytes);
@@ -93,7 +93,7 @@ describe("a crash", () => {
   });
 });
 
-test("a changed byte anywhere in a finished record stops the start, and names the place", async () => {
+test("a changed byte in any complete record fails startup and reports the position", async () => {
   const { bytes } = await written(words);
   await fc.assert(
     fc.asyncProperty(fc.nat({ max: bytes.length - 2 }), fc.integer({ min: 1, max: 255 }), async (at, change) => {
@@ -106,7 +106,7 @@ test("a changed byte anywhere in a finished record stops the start, and names th
   );
 });
 
-test("what is appended while the file is written anew is not lost", async () => {
+test("records appended during compaction are not lost", async () => {
   const directory = fresh();
   const { opened, append, state } = await open(directory, 256);
   if (opened.kind === "failed") throw new Error(opened.message);
@@ -119,7 +119,7 @@ test("what is appended while the file is written anew is not lost", async () => 
   if (again.opened.kind === "open") await again.opened.journal.close();
 });
 
-test("records of one turn are synced together, and nothing is durable after a failure", async () => {
+test("records of one event-loop turn are synced together, and nothing is durable after a failure", async () => {
   const directory = fresh();
   const { opened, append } = await open(directory);
   if (opened.kind === "failed") throw new Error(opened.message);
@@ -130,7 +130,7 @@ test("records of one turn are synced together, and nothing is durable after a fa
   expect(await append("c")).toMatchObject({ kind: "failed" });
 });
 
-test("after a rewriting that failed it closes", async () => {
+test("closes after a failed compaction", async () => {
   const directory = fresh();
   const { opened, append, failures } = await open(directory, 1);
   if (opened.kind === "failed") throw new Error(opened.message);
@@ -142,7 +142,7 @@ test("after a rewriting that failed it closes", async () => {
   expect(failures).toHaveLength(1);
 });
 
-test("a file of another program is not written over", async () => {
+test("a foreign file is not overwritten", async () => {
   const directory = fresh();
   const path = fileOf(directory);
   writeFileSync(path, "hello\n");

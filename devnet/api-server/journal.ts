@@ -1,6 +1,6 @@
 /**
- * The store's records on disk: one file of lines with checksums, which grows until it is rewritten. Records appended in
- * one turn of the event loop are synced together. A record is durable when its promise says so.
+ * The store's append-only log: one file of checksummed lines, compacted by rewriting. Records appended in one turn of
+ * the event loop are synced together (group commit). `append` reports when a record is durable.
  */
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,23 +9,26 @@ import { crc32 } from "node:zlib";
 import { makeFolder, syncFolder } from "../../lib/fs/durable-files.ts";
 
 /** `failed`: a write to disk failed. Nothing more is written from then on, and every append fails. */
-export type Durable = { readonly kind: "durable" } | { readonly kind: "failed"; readonly message: string };
+export type AppendResult = { readonly kind: "durable" } | { readonly kind: "failed"; readonly message: string };
 
 export interface Journal {
   /** Appends a record, which must be a single line. */
-  readonly append: (record: string) => Promise<Durable>;
+  readonly append: (record: string) => Promise<AppendResult>;
   /** Writes pending records, then closes the file. */
   readonly close: () => Promise<void>;
 }
 
 export type OpenedJournal =
   | { readonly kind: "open"; readonly journal: Journal; readonly tornBytes: number }
-  /** A sentence that names the file and the place. */
+  /** `message` names the file and the position. */
   | { readonly kind: "failed"; readonly message: string };
 
 export interface JournalOptions {
   readonly directory: string;
-  /** Called for every record in the file, in order, before the rewrite. Returns a sentence if a record is unusable. */
+  /**
+   * Called for every record in the file, in order, before the rewrite. Returns an error message if a record is
+   * unusable.
+   */
   readonly onRecord: (record: string) => string | undefined;
   /** Returns records that replace everything appended so far. They are read slowly, so their data must not change. */
   readonly snapshot: () => Iterable<string>;
@@ -40,7 +43,7 @@ const newline = 0x0a;
 const sliceBytes = 1 << 20;
 const mode = 0o600;
 
-const line = (record: string) => {
+const encodeLine = (record: string) => {
   const bytes = Buffer.from(record);
   return `${checksum(bytes)} ${record}\n`;
 };
@@ -50,7 +53,7 @@ const checksum = (bytes: Buffer) => crc32(bytes).toString(16).padStart(8, "0");
 export async function openJournal(options: JournalOptions): Promise<OpenedJournal> {
   const { directory, onRecord, snapshot, onFailure, compactBytes = 16 << 20 } = options;
   const path = join(directory, fileName);
-  const fresh = `${path}.new`;
+  const temporaryPath = `${path}.new`;
   let file: FileHandle;
   let size: number;
   let tornBytes = 0;
@@ -59,25 +62,25 @@ export async function openJournal(options: JournalOptions): Promise<OpenedJourna
     const read = await readRecords(path, onRecord);
     if (read.kind === "failed") return read;
     tornBytes = read.tornBytes;
-    [file, size] = await writeAnew();
+    [file, size] = await writeSnapshot();
     await replace();
   } catch (error) {
     return { kind: "failed", message: `${path}: ${messageOf(error)}` };
   }
 
   let pending: string[] = [];
-  let batch = Promise.withResolvers<Durable>();
+  let batch = Promise.withResolvers<AppendResult>();
   let running: Promise<void> | undefined;
-  let failure: Durable | undefined;
+  let failure: AppendResult | undefined;
   let closed = false;
-  let kept = size;
+  let compactedSize = size;
   /** Text appended since the current rewrite began; undefined when there is none. */
-  let behind: string[] | undefined;
+  let appendedDuringRewrite: string[] | undefined;
   let rewriting: Promise<void> | undefined;
   let rewritten: { readonly file: FileHandle; readonly size: number } | undefined;
 
-  async function writeAnew(): Promise<[FileHandle, number]> {
-    const made = await open(fresh, "w", mode);
+  async function writeSnapshot(): Promise<[FileHandle, number]> {
+    const handle = await open(temporaryPath, "w", mode);
     let bytes = 0;
     let slice: string[] = [];
     let length = 0;
@@ -86,27 +89,27 @@ export async function openJournal(options: JournalOptions): Promise<OpenedJourna
       slice = [];
       length = 0;
       bytes += buffer.length;
-      await made.appendFile(buffer);
+      await handle.appendFile(buffer);
     };
     try {
       for (const record of snapshot()) {
-        const text = line(record);
+        const text = encodeLine(record);
         slice.push(text);
         length += text.length;
         if (length >= sliceBytes) await flush();
       }
       await flush();
-      await made.datasync();
+      await handle.datasync();
     } catch (error) {
-      await made.close();
+      await handle.close();
       throw error;
     }
-    return [made, bytes];
+    return [handle, bytes];
   }
 
   /** Renames the new file to the old one's name, durably. */
   async function replace(): Promise<void> {
-    await rename(fresh, path);
+    await rename(temporaryPath, path);
     await syncFolder(directory);
   }
 
@@ -117,7 +120,7 @@ export async function openJournal(options: JournalOptions): Promise<OpenedJourna
     onFailure(message);
   }
 
-  async function run(): Promise<void> {
+  async function flushLoop(): Promise<void> {
     // Records that are appended later in this turn of the event loop are written too.
     await turn();
     while (pending.length > 0 || (rewritten && !failure)) {
@@ -131,35 +134,35 @@ export async function openJournal(options: JournalOptions): Promise<OpenedJourna
           await file.appendFile(bytes);
           await file.datasync();
           size += bytes.length;
-          behind?.push(text);
+          appendedDuringRewrite?.push(text);
         }
-        if (!failure && rewritten) await takeRewritten(rewritten);
+        if (!failure && rewritten) await finishRewrite(rewritten);
       } catch (error) {
         fail(error);
       }
       done.resolve(failure ?? { kind: "durable" });
-      if (!failure && !closed && !rewriting && size > Math.max(compactBytes, 2 * kept)) rewriting = rewrite();
+      if (!failure && !closed && !rewriting && size > Math.max(compactBytes, 2 * compactedSize)) rewriting = rewrite();
     }
     running = undefined;
   }
 
   async function rewrite(): Promise<void> {
-    behind = [];
+    appendedDuringRewrite = [];
     // Appended records that are not written yet are in the snapshot too; reading them twice changes nothing.
     try {
-      const [made, bytes] = await writeAnew();
+      const [made, bytes] = await writeSnapshot();
       rewritten = { file: made, size: bytes };
-      running ??= run();
+      running ??= flushLoop();
     } catch (error) {
-      behind = undefined;
+      appendedDuringRewrite = undefined;
       rewriting = undefined;
       fail(error);
     }
   }
 
-  async function takeRewritten(made: { readonly file: FileHandle; readonly size: number }): Promise<void> {
-    const late = Buffer.from((behind ?? []).join(""));
-    behind = undefined;
+  async function finishRewrite(made: { readonly file: FileHandle; readonly size: number }): Promise<void> {
+    const late = Buffer.from((appendedDuringRewrite ?? []).join(""));
+    appendedDuringRewrite = undefined;
     await made.file.appendFile(late);
     await made.file.datasync();
     await replace();
@@ -167,7 +170,7 @@ export async function openJournal(options: JournalOptions): Promise<OpenedJourna
     file = made.file;
     rewritten = undefined;
     size = made.size + late.length;
-    kept = size;
+    compactedSize = size;
     rewriting = undefined;
   }
 
@@ -178,9 +181,9 @@ export async function openJournal(options: JournalOptions): Promise<OpenedJourna
       append(record) {
         if (failure) return Promise.resolve(failure);
         if (closed) return Promise.resolve({ kind: "failed", message: "the API server is closed" });
-        pending.push(line(record));
+        pending.push(encodeLine(record));
         const { promise } = batch;
-        running ??= run();
+        running ??= flushLoop();
         return promise;
       },
       async close() {
@@ -215,32 +218,32 @@ async function readRecords(path: string, onRecord: (record: string) => string | 
     throw error;
   }
   try {
-    let held: Buffer = Buffer.alloc(0);
-    let heldAt = 0;
+    let remainder: Buffer = Buffer.alloc(0);
+    let remainderOffset = 0;
     let number = 0;
     for await (const chunk of file.createReadStream({ autoClose: false, highWaterMark: sliceBytes })) {
-      const bytes: Buffer = Buffer.concat([held, chunk as Buffer]);
+      const bytes: Buffer = Buffer.concat([remainder, chunk as Buffer]);
       let from = 0;
       for (let at = bytes.indexOf(newline); at >= 0; at = bytes.indexOf(newline, from)) {
         number++;
-        const bad = take(bytes.subarray(from, at), onRecord);
+        const bad = replayLine(bytes.subarray(from, at), onRecord);
         if (bad !== undefined)
-          return { kind: "failed", message: `${path}: line ${number}, byte ${heldAt + from}: ${bad}` };
+          return { kind: "failed", message: `${path}: line ${number}, byte ${remainderOffset + from}: ${bad}` };
         from = at + 1;
       }
-      held = bytes.subarray(from);
-      heldAt += from;
+      remainder = bytes.subarray(from);
+      remainderOffset += from;
     }
-    return { kind: "read", tornBytes: held.length };
+    return { kind: "read", tornBytes: remainder.length };
   } finally {
     await file.close();
   }
 }
 
-function take(bytes: Buffer, onRecord: (record: string) => string | undefined): string | undefined {
+function replayLine(bytes: Buffer, onRecord: (record: string) => string | undefined): string | undefined {
   const record = bytes.subarray(9);
   if (bytes.subarray(0, 9).toString("latin1") !== `${checksum(record)} `)
-    return "the record does not fit its checksum: the disk or somebody else has changed it";
+    return "the record does not fit its checksum: the file is corrupt or was modified externally";
   return onRecord(record.toString("utf8"));
 }
 

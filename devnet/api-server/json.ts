@@ -62,11 +62,11 @@ export function mergePatch(value: Json | undefined, patch: Json): Json {
   return Object.fromEntries(next);
 }
 
-/** True when lists and objects are nested deeper than `most`. Not recursive, since the input is untrusted. */
-export function isDeeper(value: Json, most: number): boolean {
+/** True when lists and objects are nested deeper than `maxDepth`. Not recursive, since the input is untrusted. */
+export function exceedsDepth(value: Json, maxDepth: number): boolean {
   let level: readonly Json[] = [value];
   for (let depth = 0; level.length > 0; depth++) {
-    if (depth > most) return true;
+    if (depth > maxDepth) return true;
     level = level.flatMap((each) => (isList(each) ? each : isObject(each) ? Object.values(each) : []));
   }
   return false;

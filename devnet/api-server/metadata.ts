@@ -1,7 +1,7 @@
 /** Rules for metadata: what writers may set, and what only the server sets. */
 import { isObject, type Json, type JsonObject, listAt, objectAt, sameJson, stringAt } from "./json.ts";
-import type { Cause } from "./reply.ts";
 import type { Resource } from "./resources.ts";
+import type { Cause } from "./responses.ts";
 
 const subdomain = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/;
 const label = /^[a-z]([-a-z0-9]*[a-z0-9])?$/;
@@ -10,25 +10,29 @@ const qualifiedName =
   /^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/;
 const maxAnnotationBytes = 256 * 1_024;
 
-const wrong = (field: string, value: Json, message: string): Cause => ({
+const invalidValue = (field: string, value: Json, message: string): Cause => ({
   reason: "FieldValueInvalid",
   field,
   message: `Invalid value: ${JSON.stringify(value)}: ${message}`,
 });
 
 /** Returns everything wrong with an object's metadata; `old` is the stored object. */
-export function metadataCauses(resource: Resource, object: JsonObject, old: JsonObject | undefined): readonly Cause[] {
+export function validateMetadata(
+  resource: Resource,
+  object: JsonObject,
+  old: JsonObject | undefined,
+): readonly Cause[] {
   const metadata = objectAt(object, "metadata");
   const causes: Cause[] = [];
-  if (!old) causes.push(...nameCauses(resource, stringAt(metadata, "name")));
-  causes.push(...mapCauses("metadata.labels", metadata["labels"], true));
-  causes.push(...mapCauses("metadata.annotations", metadata["annotations"], false));
-  causes.push(...finalizerCauses(metadata, old ? objectAt(old, "metadata") : undefined));
-  causes.push(...ownerCauses(metadata["ownerReferences"]));
+  if (!old) causes.push(...validateName(resource, stringAt(metadata, "name")));
+  causes.push(...validateStringMap("metadata.labels", metadata["labels"], true));
+  causes.push(...validateStringMap("metadata.annotations", metadata["annotations"], false));
+  causes.push(...validateFinalizers(metadata, old ? objectAt(old, "metadata") : undefined));
+  causes.push(...validateOwnerReferences(metadata["ownerReferences"]));
   return causes;
 }
 
-function nameCauses({ names }: Resource, name: string): readonly Cause[] {
+function validateName({ names }: Resource, name: string): readonly Cause[] {
   const field = "metadata.name";
   if (name === "")
     return [{ reason: "FieldValueRequired", field, message: "Required value: name or generateName is required" }];
@@ -36,7 +40,7 @@ function nameCauses({ names }: Resource, name: string): readonly Cause[] {
     return label.test(name) && name.length <= 63
       ? []
       : [
-          wrong(
+          invalidValue(
             field,
             name,
             "a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an alphabetic character, and end with an alphanumeric character (at most 63)",
@@ -45,7 +49,7 @@ function nameCauses({ names }: Resource, name: string): readonly Cause[] {
   return subdomain.test(name) && name.length <= 253
     ? []
     : [
-        wrong(
+        invalidValue(
           field,
           name,
           "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (at most 253)",
@@ -53,24 +57,24 @@ function nameCauses({ names }: Resource, name: string): readonly Cause[] {
       ];
 }
 
-function mapCauses(field: string, map: Json | undefined, labels: boolean): readonly Cause[] {
+function validateStringMap(field: string, map: Json | undefined, labels: boolean): readonly Cause[] {
   if (map === undefined || map === null) return [];
-  if (!isObject(map)) return [wrong(field, map, "must be a map of text")];
+  if (!isObject(map)) return [invalidValue(field, map, "must be a map of text")];
   const causes: Cause[] = [];
   let bytes = 0;
   for (const [name, value] of Object.entries(map)) {
     if (!qualifiedName.test(name) || name.length > 317)
       causes.push(
-        wrong(
+        invalidValue(
           field,
           name,
           "name part must consist of alphanumeric characters, '-', '_' or '.', with an optional DNS subdomain prefix and '/'",
         ),
       );
-    if (typeof value !== "string") causes.push(wrong(`${field}.${name}`, value, "must be text"));
+    if (typeof value !== "string") causes.push(invalidValue(`${field}.${name}`, value, "must be text"));
     else if (labels && (value.length > 63 || !labelValue.test(value)))
       causes.push(
-        wrong(
+        invalidValue(
           field,
           value,
           "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (at most 63)",
@@ -87,12 +91,12 @@ function mapCauses(field: string, map: Json | undefined, labels: boolean): reado
   return causes;
 }
 
-function finalizerCauses(metadata: JsonObject, old: JsonObject | undefined): readonly Cause[] {
+function validateFinalizers(metadata: JsonObject, old: JsonObject | undefined): readonly Cause[] {
   const field = "metadata.finalizers";
   const finalizers = listAt(metadata, "finalizers");
   const causes = finalizers
     .filter((each) => typeof each !== "string" || !qualifiedName.test(each))
-    .map((each) => wrong(field, each, "name part must consist of alphanumeric characters, '-', '_' or '.'"));
+    .map((each) => invalidValue(field, each, "name part must consist of alphanumeric characters, '-', '_' or '.'"));
   if (old?.["deletionTimestamp"] === undefined) return causes;
   const added = finalizers.filter((each) => !listAt(old, "finalizers").includes(each));
   if (added.length > 0)
@@ -104,18 +108,18 @@ function finalizerCauses(metadata: JsonObject, old: JsonObject | undefined): rea
   return causes;
 }
 
-function ownerCauses(owners: Json | undefined): readonly Cause[] {
+function validateOwnerReferences(owners: Json | undefined): readonly Cause[] {
   if (owners === undefined || owners === null) return [];
   const field = "metadata.ownerReferences";
-  if (!Array.isArray(owners)) return [wrong(field, owners, "must be a list")];
+  if (!Array.isArray(owners)) return [invalidValue(field, owners, "must be a list")];
   const missing = owners.flatMap((owner: Json, at) =>
     ["apiVersion", "kind", "name", "uid"]
       .filter((key) => stringAt(owner, key) === "")
-      .map((key): Cause => wrong(`${field}[${at}].${key}`, "", "must not be empty")),
+      .map((key): Cause => invalidValue(`${field}[${at}].${key}`, "", "must not be empty")),
   );
   const controllers = owners.filter((owner: Json) => isObject(owner) && owner["controller"] === true);
   return controllers.length > 1
-    ? [...missing, wrong(field, `${controllers.length}`, "Only one reference can have Controller set to true")]
+    ? [...missing, invalidValue(field, `${controllers.length}`, "Only one reference can have Controller set to true")]
     : missing;
 }
 
@@ -158,4 +162,4 @@ export function sameSpec(a: JsonObject, b: JsonObject): boolean {
 export const finalizersOf = (object: JsonObject) => listAt(objectAt(object, "metadata"), "finalizers");
 
 /** Formats a time as RFC 3339 in whole seconds, as the API does. */
-export const timeText = (milliseconds: number) => `${new Date(milliseconds).toISOString().slice(0, 19)}Z`;
+export const formatTimestamp = (milliseconds: number) => `${new Date(milliseconds).toISOString().slice(0, 19)}Z`;

@@ -4,15 +4,15 @@
  */
 import { kinds } from "../../operator/api/crd/definitions.ts";
 import { type JsonObject, toJson } from "./json.ts";
-import { type Reply, unknownPath } from "./reply.ts";
 import type { Resource } from "./resources.ts";
+import { type Reply, unknownPath } from "./responses.ts";
 
 const root = "/openapi/v3";
 const ok = (body: JsonObject): Reply => ({ status: 200, body });
 const pathOf = (apiVersion: string) => (apiVersion.includes("/") ? `apis/${apiVersion}` : `api/${apiVersion}`);
 
 /** Returns an OpenAPI document; undefined for other paths. */
-export function openApi(resources: readonly Resource[], path: string): Reply | undefined {
+export function serveOpenApi(resources: readonly Resource[], path: string): Reply | undefined {
   if (path !== root && !path.startsWith(`${root}/`)) return undefined;
   const versions = [...new Set(resources.map(({ apiVersion }) => apiVersion))];
   if (path === root)
@@ -22,14 +22,16 @@ export function openApi(resources: readonly Resource[], path: string): Reply | u
       ),
     });
   const version = versions.find((each) => path === `${root}/${pathOf(each)}`);
-  return version === undefined ? unknownPath() : ok(document(resources.filter((each) => each.apiVersion === version)));
+  return version === undefined
+    ? unknownPath()
+    : ok(buildDocument(resources.filter((each) => each.apiVersion === version)));
 }
 
-function document(resources: readonly Resource[]): JsonObject {
+function buildDocument(resources: readonly Resource[]): JsonObject {
   return {
     openapi: "3.0.0",
     info: { title: "Validator Swarm", version: "v1alpha1" },
-    paths: Object.fromEntries(resources.map((resource) => [collectionOf(resource), operations(resource)])),
+    paths: Object.fromEntries(resources.map((resource) => [collectionOf(resource), buildOperations(resource)])),
     components: { schemas: Object.fromEntries(resources.map((resource) => [nameOf(resource), schemaOf(resource)])) },
   };
 }
@@ -42,7 +44,7 @@ function collectionOf({ apiVersion, kind }: Resource): string {
   return `/${pathOf(apiVersion)}/${namespace}${kind.plural}/{name}`;
 }
 
-function operations(resource: Resource): JsonObject {
+function buildOperations(resource: Resource): JsonObject {
   const query = (name: string, type: string): JsonObject => ({
     name,
     in: "query",

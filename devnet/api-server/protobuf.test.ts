@@ -8,7 +8,7 @@ const configMap =
 /** Body of `kubectl create secret generic keys --from-literal=key=ab`. */
 const secret = "azhzAAoMCgJ2MRIGU2VjcmV0EiMKFAoEa2V5cxIAGgAiACoAMgA4AEIAEgkKA2tleRICYWIaABoAIgA=";
 
-test("what kubectl sends is read as the object that it means", () => {
+test("decodes the bodies that kubectl sends", () => {
   expect(readProtobuf(Buffer.from(configMap, "base64"))).toEqual({
     apiVersion: "v1",
     kind: "ConfigMap",
@@ -18,7 +18,7 @@ test("what kubectl sends is read as the object that it means", () => {
   expect(readProtobuf(Buffer.from(secret, "base64"))).toMatchObject({ kind: "Secret", data: { key: "YWI=" } });
 });
 
-test("anything else is nothing", () => {
+test("returns undefined for any other body", () => {
   const bytes = Buffer.from(configMap, "base64");
   fc.assert(
     fc.property(fc.nat(bytes.length - 1), fc.nat(255), (at, byte) => {

@@ -1,7 +1,7 @@
 /** Resource types, by their names in paths and stored records. */
 import { apiVersionOf } from "../../operator/kube/objects.ts";
-import type { About } from "./reply.ts";
-import type { ServedKind } from "./served.ts";
+import type { ObjectRef } from "./responses.ts";
+import type { ServedKind } from "./served-kinds.ts";
 
 export interface Resource extends ServedKind {
   /** `group/version/plural`. */
@@ -14,7 +14,7 @@ export function resourceOf(served: ServedKind): Resource {
   return { ...served, id: `${group}/${version}/${plural}`, apiVersion: apiVersionOf(served.kind) };
 }
 
-/** Returns the description of an object for refusals. */
-export function aboutOf({ kind }: Resource, name: string): About {
+/** Identifies an object in error responses. */
+export function objectRefOf({ kind }: Resource, name: string): ObjectRef {
   return { group: kind.group, plural: kind.plural, kind: kind.kind, name };
 }

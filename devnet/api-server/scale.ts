@@ -1,7 +1,7 @@
 /** The scale subresource (`autoscaling/v1`): wanted and observed replicas, and the selector of their pods. */
 import { isObject, type Json, type JsonObject, objectAt, stringAt } from "./json.ts";
-import { invalid, type Reply } from "./reply.ts";
-import { aboutOf } from "./resources.ts";
+import { objectRefOf } from "./resources.ts";
+import { invalid, type Reply } from "./responses.ts";
 import type { Entry } from "./store.ts";
 
 export function scaleOf({ object, resource }: Entry): JsonObject {
@@ -14,7 +14,8 @@ export function scaleOf({ object, resource }: Entry): JsonObject {
     creationTimestamp = null,
   } = objectAt(object, "metadata");
   // Kinds of Kubernetes have a selector object in the spec; swarms report theirs as text.
-  const selector = resource.kind.group === "apps" ? textOf(objectAt(spec, "selector")) : stringAt(status, "selector");
+  const selector =
+    resource.kind.group === "apps" ? formatSelector(objectAt(spec, "selector")) : stringAt(status, "selector");
   return {
     kind: "Scale",
     apiVersion: "autoscaling/v1",
@@ -24,7 +25,7 @@ export function scaleOf({ object, resource }: Entry): JsonObject {
   };
 }
 
-function textOf(selector: JsonObject): string {
+function formatSelector(selector: JsonObject): string {
   return Object.entries(objectAt(selector, "matchLabels"))
     .map(([name, value]) => `${name}=${String(value)}`)
     .join();
@@ -35,8 +36,8 @@ export type ScalePatch =
   | { readonly kind: "refused"; readonly reply: Reply };
 
 /** Converts a Scale into a merge patch of its object, or says why that is impossible. */
-export function patchOf(entry: Entry, scale: Json): ScalePatch {
-  const about = aboutOf(entry.resource, entry.name);
+export function scaleToPatch(entry: Entry, scale: Json): ScalePatch {
+  const about = objectRefOf(entry.resource, entry.name);
   const replicas = objectAt(scale, "spec")["replicas"] ?? 0;
   if (typeof replicas !== "number" || !Number.isInteger(replicas) || replicas < 0)
     return {
@@ -50,10 +51,10 @@ export function patchOf(entry: Entry, scale: Json): ScalePatch {
       ]),
     };
   const metadata = objectAt(scale, "metadata");
-  const asked = Object.fromEntries(
+  const preconditions = Object.fromEntries(
     ["uid", "resourceVersion"].flatMap((field) =>
       isObject(metadata) && metadata[field] !== undefined ? [[field, metadata[field]]] : [],
     ),
   );
-  return { kind: "patch", patch: { metadata: asked, spec: { replicas } } };
+  return { kind: "patch", patch: { metadata: preconditions, spec: { replicas } } };
 }

@@ -9,15 +9,15 @@ export type Selector =
   | { readonly kind: "invalid"; readonly message: string };
 
 const maxLength = 8_192;
-const everything: Selector = { kind: "selector", matches: () => true, empty: true };
+const matchAll: Selector = { kind: "selector", matches: () => true, empty: true };
 
 /** Parses both selectors; an object must match both. */
-export function selector(resource: Resource, labels: string, fields: string): Selector {
+export function parseSelectors(resource: Resource, labels: string, fields: string): Selector {
   if (labels.length > maxLength || fields.length > maxLength)
     return { kind: "invalid", message: `a selector has more than ${maxLength} characters` };
-  const byLabels = labels === "" ? everything : labelSelector(labels);
+  const byLabels = labels === "" ? matchAll : parseLabelSelector(labels);
   if (byLabels.kind === "invalid") return byLabels;
-  const byFields = fields === "" ? everything : fieldSelector(resource, fields);
+  const byFields = fields === "" ? matchAll : parseFieldSelector(resource, fields);
   if (byFields.kind === "invalid" || byLabels.empty) return byFields;
   if (byFields.empty) return byLabels;
   return {
@@ -32,7 +32,7 @@ const inSet = new RegExp(`^${key}\\s+(in|notin)\\s+\\(([^()]*)\\)$`);
 const compared = new RegExp(`^${key}\\s*(==|=|!=)\\s*([A-Za-z0-9._-]*)$`);
 const present = new RegExp(`^(!?)\\s*${key}$`);
 
-function labelSelector(text: string): Selector {
+function parseLabelSelector(text: string): Selector {
   const rules: ((value: string | undefined) => boolean)[] = [];
   const keys: string[] = [];
   // Commas inside parentheses separate values, not requirements.
@@ -68,7 +68,7 @@ function labelSelector(text: string): Selector {
   };
 }
 
-function fieldSelector(resource: Resource, text: string): Selector {
+function parseFieldSelector(resource: Resource, text: string): Selector {
   const rules: Matches[] = [];
   const selectable = ["metadata.name", "metadata.namespace", ...resource.selectable];
   for (const part of text.split(",")) {

@@ -3,9 +3,9 @@
  * watches and pages of lists. A change is published once it is durable; nothing is answered before that.
  */
 
-import { type Durable, type Journal, openJournal } from "./journal.ts";
+import { type AppendResult, type Journal, openJournal } from "./journal.ts";
 import { isObject, type JsonObject, objectAt, parseJson, stringAt } from "./json.ts";
-import { type Owners, ownersFromJson, ownersToJson } from "./ownership.ts";
+import { type FieldOwners, ownersFromJson, ownersToJson } from "./managed-fields.ts";
 import type { Resource } from "./resources.ts";
 
 export interface Entry {
@@ -16,7 +16,7 @@ export interface Entry {
   readonly uid: string;
   readonly version: number;
   readonly object: JsonObject;
-  readonly owners: Owners;
+  readonly owners: FieldOwners;
   /** Size of the object's JSON. */
   readonly bytes: number;
 }
@@ -36,7 +36,7 @@ export interface Draft {
   readonly namespace: string;
   readonly name: string;
   readonly object: JsonObject;
-  readonly owners: Owners;
+  readonly owners: FieldOwners;
 }
 
 export interface Store {
@@ -47,7 +47,7 @@ export interface Store {
   /** Returns the version after which all changes are still known. */
   readonly oldest: () => number;
   readonly get: (resource: Resource, namespace: string, name: string) => Entry | undefined;
-  readonly withUid: (uid: string) => Entry | undefined;
+  readonly getByUid: (uid: string) => Entry | undefined;
   /** Lists entries by namespace and name; undefined: all namespaces. */
   readonly list: (resource: Resource, namespace: string | undefined) => readonly Entry[];
   /** Lists entries as of a version; undefined when its state is no longer known. */
@@ -58,7 +58,7 @@ export interface Store {
   /** Removes an object; returns its last state, with the version of the deletion. */
   readonly remove: (draft: Draft) => Entry;
   /** Resolves when everything done so far is durable; undefined when it already is. */
-  readonly settled: () => Promise<Durable> | undefined;
+  readonly whenDurable: () => Promise<AppendResult> | undefined;
   /** Returns why nothing can be stored any more; undefined while it can. */
   readonly failure: () => string | undefined;
   readonly stats: () => { readonly objects: number; readonly bytes: number; readonly historyBytes: number };
@@ -66,7 +66,7 @@ export interface Store {
   readonly onPublished: (listener: () => void) => () => void;
   /** Called for each change at once, before it is durable. */
   readonly onChange: (listener: (change: Change) => void) => () => void;
-  /** Forgets all past changes. */
+  /** Drops the change history. */
   readonly compact: () => void;
   readonly close: () => Promise<void>;
 }
@@ -87,7 +87,7 @@ export type OpenedStore =
 
 /** Changes that become durable together. */
 interface Batch {
-  readonly done: Promise<Durable>;
+  readonly done: Promise<AppendResult>;
   version: number;
 }
 
@@ -98,7 +98,7 @@ interface Collection {
 
 const format = 1;
 const keyOf = (namespace: string, name: string) => `${namespace}/${name}`;
-const order = (a: Entry, b: Entry) => {
+const compareEntries = (a: Entry, b: Entry) => {
   const [left, right] = [keyOf(a.namespace, a.name), keyOf(b.namespace, b.name)];
   return left < right ? -1 : left > right ? 1 : 0;
 };
@@ -113,8 +113,8 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
     resources.map((resource) => [resource, { entries: new Map(), sorted: undefined }]),
   );
   const byUid = new Map<string, Entry>();
-  const publishing = new Set<() => void>();
-  const changing = new Set<(change: Change) => void>();
+  const publishListeners = new Set<() => void>();
+  const changeListeners = new Set<(change: Change) => void>();
   let history: Change[] = [];
   let version = firstVersion;
   let published = firstVersion;
@@ -126,7 +126,7 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
 
   const collectionOf = (resource: Resource) => collections.get(resource)!;
 
-  function keep(entry: Entry): void {
+  function indexEntry(entry: Entry): void {
     const collection = collectionOf(entry.resource);
     const key = keyOf(entry.namespace, entry.name);
     const before = collection.entries.get(key);
@@ -137,7 +137,7 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
     collection.sorted = undefined;
   }
 
-  function forget(entry: Entry): void {
+  function unindexEntry(entry: Entry): void {
     const collection = collectionOf(entry.resource);
     const key = keyOf(entry.namespace, entry.name);
     const before = collection.entries.get(key);
@@ -153,10 +153,11 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
     const all = [...collections.values()].map(({ entries }) => [...entries.values()]);
     const at = version;
     yield JSON.stringify({ format, version: at });
-    for (const entries of all) for (const entry of entries) yield recordOf(entry, JSON.stringify(entry.object), true);
+    for (const entries of all)
+      for (const entry of entries) yield encodeRecord(entry, JSON.stringify(entry.object), true);
   }
 
-  /** Applies a record; returns a sentence if it is unusable. */
+  /** Applies a record; returns an error message if it is unusable. */
   function replay(text: string): string | undefined {
     const record = parseJson(text);
     if (!isObject(record)) return "a record that is no object";
@@ -172,11 +173,11 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
     const before = collectionOf(resource).entries.get(keyOf(namespace, name));
     const owners = "w" in record ? ownersFromJson(record["w"]) : (before?.owners ?? []);
     const uid = stringAt(objectAt(object, "metadata"), "uid");
-    const itsVersion = Number(record["v"]);
-    const entry = { resource, namespace, name, uid, object, owners, version: itsVersion, bytes: text.length };
-    if (record["d"] === true) forget(entry);
-    else keep(entry);
-    version = Math.max(version, itsVersion);
+    const recordVersion = Number(record["v"]);
+    const entry = { resource, namespace, name, uid, object, owners, version: recordVersion, bytes: text.length };
+    if (record["d"] === true) unindexEntry(entry);
+    else indexEntry(entry);
+    version = Math.max(version, recordVersion);
     return undefined;
   }
 
@@ -194,7 +195,7 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
           ...(compactBytes === undefined ? {} : { compactBytes }),
         });
   if (opened?.kind === "failed") return opened;
-  const journal: Journal = opened?.journal ?? inMemory();
+  const journal: Journal = opened?.journal ?? createMemoryJournal();
   published = version;
   oldest = version;
 
@@ -205,32 +206,32 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
     const object = { ...draft.object, metadata };
     const text = JSON.stringify(object);
     const entry: Entry = { ...draft, object, version, uid: stringAt(metadata, "uid"), bytes: text.length };
-    if (type === "DELETED") forget(entry);
-    else keep(entry);
+    if (type === "DELETED") unindexEntry(entry);
+    else indexEntry(entry);
     const change: Change = { version, type, entry, previous: before, text };
     history.push(change);
     heldBytes += change.text.length;
-    const done = journal.append(recordOf(entry, text, entry.owners !== before?.owners, type === "DELETED"));
+    const done = journal.append(encodeRecord(entry, text, entry.owners !== before?.owners, type === "DELETED"));
     if (batch?.done === done) batch.version = version;
     else {
       const begun = { done, version };
       batch = begun;
-      void done.then((durable) => settle(begun, durable));
+      void done.then((durable) => publishBatch(begun, durable));
     }
-    for (const listener of changing) listener(change);
+    for (const listener of changeListeners) listener(change);
     return entry;
   }
 
-  function settle(settled: Batch, durable: Durable): void {
-    if (batch === settled) batch = undefined;
+  function publishBatch(synced: Batch, durable: AppendResult): void {
+    if (batch === synced) batch = undefined;
     if (durable.kind === "failed") {
       failure ??= durable.message;
       return;
     }
-    published = settled.version;
+    published = synced.version;
     // Trimmed only when an eighth too long, since shortening a long list at each change would be slow.
     if (history.length > historyChanges * 1.125 || heldBytes > historyBytes * 1.125) trim();
-    for (const listener of publishing) listener();
+    for (const listener of publishListeners) listener();
   }
 
   /** Drops old changes beyond the limits, if they are published. */
@@ -250,7 +251,7 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
 
   function list(resource: Resource, namespace: string | undefined): readonly Entry[] {
     const collection = collectionOf(resource);
-    collection.sorted ??= [...collection.entries.values()].sort(order);
+    collection.sorted ??= [...collection.entries.values()].sort(compareEntries);
     return inNamespace(collection.sorted, namespace);
   }
 
@@ -259,7 +260,7 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
     published: () => published,
     oldest: () => oldest,
     get: (resource, namespace, name) => collectionOf(resource).entries.get(keyOf(namespace, name)),
-    withUid: (uid) => byUid.get(uid),
+    getByUid: (uid) => byUid.get(uid),
     list,
     listAt(resource, namespace, at) {
       if (at < oldest || at > version) return undefined;
@@ -272,7 +273,7 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
         if (previous) then.set(keyOf(entry.namespace, entry.name), previous);
         else then.delete(keyOf(entry.namespace, entry.name));
       }
-      return inNamespace([...then.values()].sort(order), namespace);
+      return inNamespace([...then.values()].sort(compareEntries), namespace);
     },
     change: (at) => history[at - oldest - 1]!,
     put: (draft) =>
@@ -281,23 +282,23 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
         draft,
       ),
     remove: (draft) => record("DELETED", draft),
-    settled: () => batch?.done,
+    whenDurable: () => batch?.done,
     failure: () => failure,
     stats: () => ({ objects: byUid.size, bytes, historyBytes: heldBytes }),
     onPublished(listener) {
-      publishing.add(listener);
-      return () => void publishing.delete(listener);
+      publishListeners.add(listener);
+      return () => void publishListeners.delete(listener);
     },
     onChange(listener) {
-      changing.add(listener);
-      return () => void changing.delete(listener);
+      changeListeners.add(listener);
+      return () => void changeListeners.delete(listener);
     },
     compact() {
       const kept = history.findIndex((change) => change.version > published);
       history = kept < 0 ? [] : history.slice(kept);
       heldBytes = history.reduce((sum, change) => sum + change.text.length, 0);
       oldest = published;
-      for (const listener of publishing) listener();
+      for (const listener of publishListeners) listener();
     },
     close: () => journal.close(),
   };
@@ -309,19 +310,24 @@ function inNamespace(entries: readonly Entry[], namespace: string | undefined): 
 }
 
 /** Writes a record as one line, without owners if they are the same as in the record before. */
-function recordOf({ resource, namespace, name, version, owners }: Entry, object: string, all: boolean, gone = false) {
+function encodeRecord(
+  { resource, namespace, name, version, owners }: Entry,
+  object: string,
+  withOwners: boolean,
+  deleted = false,
+) {
   const head = `{"v":${version},"r":"${resource.id}","ns":${JSON.stringify(namespace)},"n":${JSON.stringify(name)}`;
   // The state of a deleted object is never read again.
-  if (gone) return `${head},"d":true}`;
-  return `${head}${all ? `,"w":${JSON.stringify(ownersToJson(owners))}` : ""},"o":${object}}`;
+  if (deleted) return `${head},"d":true}`;
+  return `${head}${withOwners ? `,"w":${JSON.stringify(ownersToJson(owners))}` : ""},"o":${object}}`;
 }
 
 /**
  * A journal without a disk. Changes of one turn of the event loop are published together in a later turn, as with a
  * disk: a caller that writes without a pause would otherwise starve all timers, including that of its own lease.
  */
-function inMemory(): Journal {
-  let batch: Promise<Durable> | undefined;
+function createMemoryJournal(): Journal {
+  let batch: Promise<AppendResult> | undefined;
   return {
     append() {
       batch ??= new Promise((resolve) => {

@@ -1,6 +1,7 @@
 /** Lists as tables, which kubectl prints. */
-import { since } from "./columns.ts";
+
 import { isList, isObject, type Json, type JsonObject, objectAt } from "./json.ts";
+import { formatAge } from "./printer-columns.ts";
 import type { Resource } from "./resources.ts";
 
 /** True when the client prefers a table. */
@@ -29,18 +30,18 @@ export function tableOf(
       cells: columns.map(({ cell, type }) =>
         typeof cell === "string" ? cellOf(valueAt(object, cell), type, nowMs) : cell(object, nowMs),
       ),
-      object: include === "Object" ? object : partial(object),
+      object: include === "Object" ? object : toPartialMetadata(object),
     })),
   };
 }
 
-function partial(object: JsonObject): JsonObject {
+function toPartialMetadata(object: JsonObject): JsonObject {
   return { kind: "PartialObjectMetadata", apiVersion: "meta.k8s.io/v1", metadata: objectAt(object, "metadata") };
 }
 
 function cellOf(value: Json | undefined, type: string, nowMs: number): Json {
   if (value === undefined || value === null) return type === "integer" ? null : "";
-  if (type === "date") return since(String(value), nowMs);
+  if (type === "date") return formatAge(String(value), nowMs);
   if (type === "integer") return typeof value === "number" ? value : null;
   return typeof value === "object" ? JSON.stringify(value) : value;
 }

@@ -9,23 +9,27 @@ export interface Asset {
   readonly content: Uint8Array;
 }
 
-const page = join(import.meta.dirname, "page");
+const pageDirectory = join(import.meta.dirname, "page");
 
 /** Returns the assets by path. They come only from this package and its dependencies; the page loads nothing else. */
 export function buildAssets(): ReadonlyMap<string, Asset> {
   const plotStyle = fileURLToPath(import.meta.resolve("uplot/dist/uPlot.min.css"));
-  const style = Buffer.concat([readFileSync(plotStyle), Buffer.from("\n"), readFileSync(join(page, "style.css"))]);
+  const style = Buffer.concat([
+    readFileSync(plotStyle),
+    Buffer.from("\n"),
+    readFileSync(join(pageDirectory, "style.css")),
+  ]);
   return new Map<string, Asset>([
-    ["/", { type: "text/html; charset=utf-8", content: readFileSync(join(page, "index.html")) }],
+    ["/", { type: "text/html; charset=utf-8", content: readFileSync(join(pageDirectory, "index.html")) }],
     ["/style.css", { type: "text/css; charset=utf-8", content: style }],
-    ["/main.js", { type: "text/javascript; charset=utf-8", content: bundle() }],
-    ["/icon.svg", { type: "image/svg+xml", content: readFileSync(join(page, "icon.svg")) }],
+    ["/main.js", { type: "text/javascript; charset=utf-8", content: bundleScript() }],
+    ["/icon.svg", { type: "image/svg+xml", content: readFileSync(join(pageDirectory, "icon.svg")) }],
   ]);
 }
 
-function bundle(): Uint8Array {
+function bundleScript(): Uint8Array {
   const { outputFiles } = buildSync({
-    entryPoints: [join(page, "main.ts")],
+    entryPoints: [join(pageDirectory, "main.ts")],
     bundle: true,
     format: "esm",
     target: "es2023",

@@ -1,7 +1,7 @@
 import { request } from "node:http";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import type { ConsoleEvent, ConsoleSnapshot, ConsoleSource } from "./data-source.ts";
 import { type ConsoleServer, startConsole } from "./server.ts";
-import type { ConsoleEvent, ConsoleSnapshot, ConsoleSource } from "./source.ts";
 
 const snapshot: ConsoleSnapshot = {
   swarm: {
@@ -39,7 +39,7 @@ beforeEach(async () => {
 });
 afterEach(() => server.close());
 
-test("the page loads nothing from elsewhere and runs nothing inline", async () => {
+test("the page loads no external resources and has no inline scripts", async () => {
   const response = await fetch(server.url);
   const policy = response.headers.get("content-security-policy") ?? "";
   expect(policy).toMatch(/^default-src 'none'/);
@@ -52,7 +52,7 @@ test("the page loads nothing from elsewhere and runs nothing inline", async () =
     expect((await fetch(server.url + path)).status).toBe(200);
 });
 
-describe("requests that are not the page's own", () => {
+describe("invalid and cross-site requests", () => {
   const ask = (path: string, options: { method?: string; host?: string } = {}) => {
     const { promise, resolve, reject } = Promise.withResolvers<number | undefined>();
     const url = new URL(path, server.url);
@@ -80,7 +80,7 @@ describe("requests that are not the page's own", () => {
   });
 });
 
-test("a proof is asked for in any case, and downloaded as it is", async () => {
+test("proof lookup is case-insensitive, and the download is the raw proof", async () => {
   const answer = await fetch(`${server.url}/proof?uetr=${uetr.toUpperCase()}`);
   expect(await answer.json()).toEqual({ kind: "none", reason: `none for ${uetr}` });
   const bytes = await fetch(`${server.url}/proof.bin?uetr=${uetr}`);
@@ -88,7 +88,7 @@ test("a proof is asked for in any case, and downloaded as it is", async () => {
   expect(new Uint8Array(await bytes.arrayBuffer())).toEqual(Uint8Array.of(1, 2, 3));
 });
 
-test("events begin with a snapshot, go on as they happen, and end with the page", async () => {
+test("the event stream starts with a snapshot, sends live updates, and ends on disconnect", async () => {
   const leaving = new AbortController();
   const response = await fetch(`${server.url}/events`, { signal: leaving.signal });
   expect(response.headers.get("content-type")).toContain("text/event-stream");
@@ -106,7 +106,7 @@ test("events begin with a snapshot, go on as they happen, and end with the page"
   await expect.poll(() => listeners.size).toBe(0);
 });
 
-test("only so many pages are served events at once", async () => {
+test("limits the number of concurrent event streams", async () => {
   const leaving = new AbortController();
   const open = () => fetch(`${server.url}/events`, { signal: leaving.signal });
   const responses = await Promise.all(Array.from({ length: 32 }, open));

@@ -1,17 +1,17 @@
 /** Serves the page on the loopback address: its files, events and proofs. */
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { type Asset, buildAssets } from "./assets.ts";
-import type { ConsoleEvent, ConsoleSource } from "./source.ts";
+import type { ConsoleEvent, ConsoleSource } from "./data-source.ts";
 
 export interface ConsoleServer {
   readonly url: string;
   readonly close: () => Promise<void>;
 }
 
-/** Most pages open at once; further ones are answered 503. */
-const mostPages = 32;
-/** Most unsent bytes of a page before it is disconnected; it reconnects by itself and gets a new snapshot. */
-const mostBacklog = 4 * 1024 * 1024;
+/** Maximum concurrent event streams; further requests get 503. */
+const maxEventStreams = 32;
+/** A client with more unsent bytes is disconnected; it reconnects and gets a new snapshot. */
+const maxBacklogBytes = 4 * 1024 * 1024;
 const uetrPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
 
 const headers = {
@@ -27,27 +27,34 @@ const headers = {
 /** Listens on 127.0.0.1; rejects with the system's error when it cannot. */
 export async function startConsole(source: ConsoleSource, port: number): Promise<ConsoleServer> {
   const assets = buildAssets();
-  const pages = new Set<ServerResponse>();
+  const streams = new Set<ServerResponse>();
   const server = createServer({ requestTimeout: 10_000, maxHeaderSize: 16_384 }, (request, response) => {
-    answer(request, response).catch(() => {
+    handleRequest(request, response).catch(() => {
       if (response.headersSent) response.destroy();
-      else reply(response, 502, "application/json", JSON.stringify({ reason: "No validator answered. Try again." }));
+      else
+        sendResponse(
+          response,
+          502,
+          "application/json",
+          JSON.stringify({ reason: "No validator answered. Try again." }),
+        );
     });
   });
 
-  const answer = async (request: IncomingMessage, response: ServerResponse) => {
+  const handleRequest = async (request: IncomingMessage, response: ServerResponse) => {
     // Another site whose name resolves to this machine (DNS rebinding) sends its own name.
-    if (!isOwnHost(request.headers.host)) return reply(response, 403, "text/plain", "Unknown host.\n");
+    if (!isOwnHost(request.headers.host)) return sendResponse(response, 403, "text/plain", "Unknown host.\n");
     if (request.method !== "GET" && request.method !== "HEAD")
-      return reply(response, 405, "text/plain", "Only GET and HEAD.\n");
+      return sendResponse(response, 405, "text/plain", "Only GET and HEAD.\n");
     const { pathname, searchParams } = new URL(request.url ?? "/", "http://localhost");
     const asset = assets.get(pathname);
-    if (asset) return serve(response, asset);
+    if (asset) return serveAsset(response, asset);
     if (pathname === "/events") return subscribe(request, response);
     const uetr = (searchParams.get("uetr") ?? "").trim().toLowerCase();
-    if (pathname !== "/proof" && pathname !== "/proof.bin") return reply(response, 404, "text/plain", "Not found.\n");
+    if (pathname !== "/proof" && pathname !== "/proof.bin")
+      return sendResponse(response, 404, "text/plain", "Not found.\n");
     if (!uetrPattern.test(uetr))
-      return reply(
+      return sendResponse(
         response,
         400,
         "application/json",
@@ -55,19 +62,19 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
       );
     // A missing proof is answered with 200 too, since the request was valid.
     if (pathname === "/proof")
-      return reply(response, 200, "application/json", JSON.stringify(await source.proof(uetr)));
+      return sendResponse(response, 200, "application/json", JSON.stringify(await source.proof(uetr)));
     const bytes = await source.proofBytes(uetr);
-    if (bytes === undefined) return reply(response, 404, "text/plain", "No proof.\n");
+    if (bytes === undefined) return sendResponse(response, 404, "text/plain", "No proof.\n");
     response.setHeader("content-disposition", `attachment; filename="${uetr}.proof"`);
-    return reply(response, 200, "application/octet-stream", bytes);
+    return sendResponse(response, 200, "application/octet-stream", bytes);
   };
 
   const subscribe = (request: IncomingMessage, response: ServerResponse) => {
-    if (pages.size >= mostPages) return reply(response, 503, "text/plain", "Too many pages are open.\n");
+    if (streams.size >= maxEventStreams) return sendResponse(response, 503, "text/plain", "Too many pages are open.\n");
     response.writeHead(200, { ...headers, "content-type": "text/event-stream; charset=utf-8" });
-    pages.add(response);
+    streams.add(response);
     const send = (event: ConsoleEvent) => {
-      if (response.writableLength > mostBacklog) response.destroy();
+      if (response.writableLength > maxBacklogBytes) response.destroy();
       else response.write(`data: ${JSON.stringify(event)}\n\n`);
     };
     response.write("retry: 1000\n\n");
@@ -75,7 +82,7 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
     const stop = source.watch(send);
     request.once("close", () => {
       stop();
-      pages.delete(response);
+      streams.delete(response);
     });
   };
 
@@ -91,7 +98,7 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
     close: async () => {
       const closed = Promise.withResolvers<void>();
       server.close(() => closed.resolve());
-      for (const response of pages) response.destroy();
+      for (const response of streams) response.destroy();
       server.closeAllConnections();
       await closed.promise;
     },
@@ -102,11 +109,11 @@ function isOwnHost(host: string | undefined): boolean {
   return host !== undefined && /^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host);
 }
 
-function serve(response: ServerResponse, { type, content }: Asset): void {
-  reply(response, 200, type, content);
+function serveAsset(response: ServerResponse, { type, content }: Asset): void {
+  sendResponse(response, 200, type, content);
 }
 
-function reply(response: ServerResponse, status: number, type: string, content: string | Uint8Array): void {
+function sendResponse(response: ServerResponse, status: number, type: string, content: string | Uint8Array): void {
   response.writeHead(status, { ...headers, "content-type": type });
   response.end(content);
 }

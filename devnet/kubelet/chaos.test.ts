@@ -10,7 +10,7 @@ import { persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
 import type { StoredObject } from "../../operator/kube/objects.ts";
 import type { Kubelet } from "./kubelet.ts";
 import { isReady } from "./pod-status.ts";
-import { createTestWorld, statusOf, type TestWorld } from "./testing/world.ts";
+import { createKubeletFixture, type KubeletFixture, statusOf } from "./testing/kubelet-fixture.ts";
 
 const names = ["quick-a", "quick-b"] as const;
 const events = [
@@ -26,13 +26,13 @@ const events = [
 ] as const;
 const step = fc.record({ name: fc.constantFrom(...names), event: fc.constantFrom(...events), pauseMs: fc.nat(600) });
 
-test("nothing that happens puts two processes on one volume, and everything recovers", async () => {
+test("no fault puts two processes on one volume, and everything recovers", async () => {
   const seed = Number(process.env["SEED"] ?? Date.now() % 2 ** 31);
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 12 }), async (steps) => {
-      const world = await createTestWorld();
+      const world = await createKubeletFixture();
       try {
-        await live(world, steps);
+        await runFaults(world, steps);
       } finally {
         await world[Symbol.asyncDispose]();
       }
@@ -41,8 +41,8 @@ test("nothing that happens puts two processes on one volume, and everything reco
   );
 });
 
-async function live(
-  world: TestWorld,
+async function runFaults(
+  world: KubeletFixture,
   steps: readonly {
     readonly name: string;
     readonly event: (typeof events)[number];
@@ -53,7 +53,7 @@ async function live(
   const lost = new Map<string, number>();
   let kubelet: Kubelet = await world.start();
   for (const name of names)
-    await world.member(name, { config: { stubborn: true }, spec: { terminationGracePeriodSeconds: 1 } });
+    await world.createMember(name, { config: { stubborn: true }, spec: { terminationGracePeriodSeconds: 1 } });
 
   for (const { name, event, pauseMs } of steps) {
     const volume = join(folder, name);
@@ -66,7 +66,7 @@ async function live(
         break;
       case "force and make anew":
         world.remove(pods, name);
-        await world.member(name);
+        await world.createMember(name);
         break;
       case "lose volume":
         // The volume is moved instead of deleted, so that later starts on it can be counted.
@@ -93,11 +93,11 @@ async function live(
   world.fixture.server.clearFaults();
 
   for (const name of names) {
-    if (!world.get(pods, name)) await world.member(name);
-    if (!lost.has(name)) await world.until(pods, name, (pod) => isReady(pod?.["status"]));
+    if (!world.get(pods, name)) await world.createMember(name);
+    if (!lost.has(name)) await world.waitFor(pods, name, (pod) => isReady(pod?.["status"]));
     else {
-      await world.until(persistentVolumeClaims, name, (claim) => statusOf(claim)["phase"] === "Lost");
-      await world.until(pods, name, (pod) => JSON.stringify(statusOf(pod)).includes("ContainerCreating"));
+      await world.waitFor(persistentVolumeClaims, name, (claim) => statusOf(claim)["phase"] === "Lost");
+      await world.waitFor(pods, name, (pod) => JSON.stringify(statusOf(pod)).includes("ContainerCreating"));
       expect(existsSync(join(folder, name))).toBe(false);
     }
   }
@@ -117,7 +117,7 @@ function killMember(pod: StoredObject | undefined): void {
 
 function isMember(pid: number): boolean {
   try {
-    return readFileSync(`/proc/${pid}/cmdline`, "utf8").includes("kubelet/testing/member.ts");
+    return readFileSync(`/proc/${pid}/cmdline`, "utf8").includes("kubelet/testing/fake-validator.ts");
   } catch {
     return false;
   }

@@ -1,7 +1,7 @@
 /** The controllers beside the kubelet: each reads the state, decides with a pure function and writes what differs. */
 import type { ApiClient } from "../../operator/kube/api-client.ts";
-import { createWriter } from "../../operator/kube/apply.ts";
 import type { Clock } from "../../operator/kube/clock.ts";
+import type { ObjectCache } from "../../operator/kube/informers.ts";
 import {
   configMaps,
   deployments as deploymentKind,
@@ -21,43 +21,43 @@ import {
   type StoredObject,
   textAt,
 } from "../../operator/kube/objects.ts";
-import type { Objects } from "../../operator/kube/watched.ts";
 import type { RunResult } from "../../operator/kube/work-queue.ts";
+import { createWriter } from "../../operator/kube/writer.ts";
 import type { Addresses } from "../addresses.ts";
-import { forecastSuffix, type Member, readForecast } from "../links/forecast.ts";
+import { linkRulesSuffix, type Member, parseLinkRules } from "../links/link-rules.ts";
 import type { Links } from "../links/links.ts";
-import { budgetStatus } from "./budgets.ts";
-import type { Claims } from "./claims.ts";
+import { type KubeletWriteResult, type KubeletWriter, kubeletManager } from "./api-writer.ts";
 import { type DeploymentStep, planDeployment } from "./deployments.ts";
-import { timestamp } from "./exit.ts";
+import { computeBudgetStatus } from "./disruption-budgets.ts";
 import type { ImageStore } from "./images.ts";
 import { hasLabels, isSafeName, label, swarmOf } from "./labels.ts";
 import type { ClaimResult } from "./mounts.ts";
 import { nodeStatus, nodesOf } from "./nodes.ts";
 import { type PodPlan, portOf, readPod, referencesOf } from "./pod-spec.ts";
-import { isOver } from "./pod-status.ts";
+import { isTerminal } from "./pod-status.ts";
 import type { Placement } from "./pods.ts";
-import { schedule } from "./scheduling.ts";
-import { kubeletManager, type Writes, type Written } from "./writes.ts";
+import { selectNode } from "./scheduling.ts";
+import { formatTimestamp } from "./terminated-state.ts";
+import type { Claims } from "./volume-claims.ts";
 
 export interface Controllers {
-  readonly claim: (key: ObjectKey) => Promise<RunResult>;
+  readonly reconcileClaim: (key: ObjectKey) => Promise<RunResult>;
   /** Key of a Deployment, a StatefulSet, or both. */
-  readonly deployment: (key: ObjectKey) => Promise<RunResult>;
+  readonly reconcileDeployment: (key: ObjectKey) => Promise<RunResult>;
   /** Key: `namespace/swarm`. */
-  readonly budgets: (key: string) => Promise<RunResult>;
+  readonly reconcileBudgets: (key: string) => Promise<RunResult>;
   /** Key: `namespace/swarm`. */
-  readonly links: (key: string) => Promise<RunResult>;
-  readonly nodes: () => Promise<RunResult>;
+  readonly reconcileLinks: (key: string) => Promise<RunResult>;
+  readonly reconcileNodes: () => Promise<RunResult>;
   readonly useClaim: (namespace: string, name: string) => ClaimResult;
-  readonly place: (pod: StoredObject, plan: PodPlan) => Promise<Placement>;
+  readonly schedulePod: (pod: StoredObject, plan: PodPlan) => Promise<Placement>;
 }
 
 export interface ControllersOptions {
   readonly api: ApiClient;
   readonly signal: AbortSignal;
-  readonly objects: Objects;
-  readonly writes: Writes;
+  readonly objects: ObjectCache;
+  readonly writes: KubeletWriter;
   readonly clock: Clock;
   readonly claims: Claims;
   readonly images: ImageStore;
@@ -80,22 +80,22 @@ const done: RunResult = { kind: "done" };
 export function createControllers(options: ControllersOptions): Controllers {
   const { objects, writes, clock, claims, images, addresses, links, onProblem, isHeld, onLost } = options;
   const writer = createWriter({ api: options.api, fieldManager: kubeletManager, signal: options.signal });
-  const startedAt = timestamp(clock.wall());
+  const startedAt = formatTimestamp(clock.wall());
   const announced = new Set<string>();
   const inNamespace = (kind: Kind, namespace: string | undefined) =>
     objects.list(kind).filter(({ metadata }) => metadata.namespace === namespace);
 
   /** Asks for a retry if a write may succeed later. Writes that never will have been reported. */
-  function outcome(...results: readonly Written[]): RunResult {
+  function toRunResult(...results: readonly KubeletWriteResult[]): RunResult {
     return results.some(({ kind }) => kind === "unavailable") ? { kind: "retry" } : done;
   }
 
   /** Writes a status unless the object already has it. */
-  async function tell(kind: Kind, object: StoredObject, status: JsonRecord): Promise<Written> {
+  async function updateStatus(kind: Kind, object: StoredObject, status: JsonRecord): Promise<KubeletWriteResult> {
     return covers(object["status"], status) ? { kind: "written", object } : writes.status(kind, object, status);
   }
 
-  async function claim(key: ObjectKey): Promise<RunResult> {
+  async function reconcileClaim(key: ObjectKey): Promise<RunResult> {
     const found = objects.get(persistentVolumeClaims, key);
     if (!found) return done;
     const { deletionTimestamp, finalizers = [], namespace, name } = found.metadata;
@@ -105,11 +105,11 @@ export function createControllers(options: ControllersOptions): Controllers {
     }
     if (deletionTimestamp !== undefined) {
       const used = inNamespace(podKind, namespace).some(
-        (pod) => referencesOf(pod).claims.includes(key) && !isOver(pod["status"]),
+        (pod) => referencesOf(pod).claims.includes(key) && !isTerminal(pod["status"]),
       );
       if (used || isHeld(key) || !finalizers.includes(claimFinalizer)) return done;
       await claims.destroy(found);
-      addresses.forget(name);
+      addresses.release(name);
       const freed = await writer.setFinalizer(persistentVolumeClaims, found, claimFinalizer, false);
       return freed.kind === "unavailable" || freed.kind === "conflict" ? { kind: "retry" } : done;
     }
@@ -118,53 +118,54 @@ export function createControllers(options: ControllersOptions): Controllers {
       if (kept.kind === "unavailable" || kept.kind === "conflict") return { kind: "retry" };
       if (kept.kind !== "applied" && kept.kind !== "unchanged") return done;
     }
-    const state = await claims.settle(found);
+    const state = await claims.reconcile(found);
     if (state.kind === "lost" && textAt(found["status"], "phase") !== "Lost") {
       onProblem(`the volume ${key} is lost: ${state.message}`);
       onLost(key);
-      return outcome(await tell(persistentVolumeClaims, found, { phase: "Lost" }));
+      return toRunResult(await updateStatus(persistentVolumeClaims, found, { phase: "Lost" }));
     }
     if (state.kind === "lost") return done;
     const spec = isRecord(found["spec"]) ? found["spec"] : {};
     const requests = isRecord(spec["resources"]) ? spec["resources"]["requests"] : undefined;
     const status = { phase: "Bound", accessModes: spec["accessModes"] ?? [], capacity: requests ?? {} };
-    return outcome(await tell(persistentVolumeClaims, found, status));
+    return toRunResult(await updateStatus(persistentVolumeClaims, found, status));
   }
 
   /**
-   * A Deployment ends its pods for a StatefulSet of its name, because their pods would have the same names and ports.
+   * A Deployment scales to zero when a StatefulSet has its name, because their pods would have the same names and
+   * ports.
    */
-  async function deployment(key: ObjectKey): Promise<RunResult> {
+  async function reconcileDeployment(key: ObjectKey): Promise<RunResult> {
     const [set, found] = [objects.get(statefulSets, key), objects.get(deploymentKind, key)];
     const ending =
       found && set && isRecord(found["spec"]) ? { ...found, spec: { ...found["spec"], replicas: 0 } } : found;
     const results = [
-      ...(ending ? await replicate(deploymentKind, ending) : []),
-      ...(set ? await replicate(statefulSets, set) : []),
+      ...(ending ? await reconcileReplicas(deploymentKind, ending) : []),
+      ...(set ? await reconcileReplicas(statefulSets, set) : []),
     ];
-    return outcome(...results);
+    return toRunResult(...results);
   }
 
-  async function replicate(kind: Kind, found: StoredObject): Promise<readonly Written[]> {
+  async function reconcileReplicas(kind: Kind, found: StoredObject): Promise<readonly KubeletWriteResult[]> {
     const { uid, namespace } = found.metadata;
     const owned = inNamespace(podKind, namespace).filter(({ metadata }) =>
       metadata.ownerReferences?.some((owner) => owner.uid === uid && owner.controller === true),
     );
     const { steps, status } = planDeployment(found, owned, {
       portFor: addresses.other,
-      whyNoImage(image, container) {
+      imageError(image, container) {
         const program = images.find(image, container);
         return program.kind === "absent" ? program.message : undefined;
       },
       hasClaim: (name) =>
         objects.get(persistentVolumeClaims, keyOf({ metadata: { ...found.metadata, name } })) !== undefined,
     });
-    const results: Written[] = [];
-    for (const step of steps) results.push(await take(step, namespace));
-    return [...results, await tell(kind, found, status)];
+    const results: KubeletWriteResult[] = [];
+    for (const step of steps) results.push(await applyStep(step, namespace));
+    return [...results, await updateStatus(kind, found, status)];
   }
 
-  function take(step: DeploymentStep, namespace: string | undefined): Promise<Written> {
+  function applyStep(step: DeploymentStep, namespace: string | undefined): Promise<KubeletWriteResult> {
     switch (step.kind) {
       case "claim":
         return writes.create(persistentVolumeClaims, namespace, step.claim);
@@ -175,28 +176,32 @@ export function createControllers(options: ControllersOptions): Controllers {
     }
   }
 
-  async function budgets(key: string): Promise<RunResult> {
-    const [namespace, swarm] = split(key);
+  async function reconcileBudgets(key: string): Promise<RunResult> {
+    const [namespace, swarm] = splitKey(key);
     const pods = inNamespace(podKind, namespace);
-    const mine = inNamespace(podDisruptionBudgets, namespace).filter((budget) => ["", swarm].includes(swarmOf(budget)));
-    const results = await Promise.all(
-      mine.map((budget) => tell(podDisruptionBudgets, budget, budgetStatus(budget, pods))),
+    const matching = inNamespace(podDisruptionBudgets, namespace).filter((budget) =>
+      ["", swarm].includes(swarmOf(budget)),
     );
-    return outcome(...results);
+    const results = await Promise.all(
+      matching.map((budget) => updateStatus(podDisruptionBudgets, budget, computeBudgetStatus(budget, pods))),
+    );
+    return toRunResult(...results);
   }
 
-  async function linksOf(key: string): Promise<RunResult> {
-    const [namespace, swarm] = split(key);
+  async function reconcileLinks(key: string): Promise<RunResult> {
+    const [namespace, swarm] = splitKey(key);
     if (swarm === "") return done;
     const members = inNamespace(podKind, namespace)
       .filter((pod) => swarmOf(pod) === swarm && pod.metadata.labels?.[label.component] === "validator")
       .flatMap((pod) => memberOf(pod) ?? []);
     const pairs = members.flatMap((from) => members.filter((to) => to !== from).map((to) => ({ from, to })));
-    const forecast = readForecast(objects.get(configMaps, `${namespace}/${swarm}${forecastSuffix}`)?.["data"] ?? {});
-    for (const problem of forecast.problems) onProblem(`configmap ${swarm}${forecastSuffix}: ${problem}`);
-    // The weather is set before the link opens, so that a cut link never carries a byte.
-    for (const { from, to } of pairs) links.set(from.pod, to.pod, forecast.of(from, to));
-    const problems = await links.have(
+    const linkRules = parseLinkRules(
+      objects.get(configMaps, `${namespace}/${swarm}${linkRulesSuffix}`)?.["data"] ?? {},
+    );
+    for (const problem of linkRules.problems) onProblem(`configmap ${swarm}${linkRulesSuffix}: ${problem}`);
+    // Conditions are set before the link opens, so that a cut link never carries a byte.
+    for (const { from, to } of pairs) links.set(from.pod, to.pod, linkRules.conditionsFor(from, to));
+    const problems = await links.sync(
       key,
       pairs.map(({ from, to }) => ({
         from: from.pod,
@@ -209,13 +214,13 @@ export function createControllers(options: ControllersOptions): Controllers {
     return problems.length > 0 ? { kind: "again", afterMs: linkRetryMs } : done;
   }
 
-  async function nodes(): Promise<RunResult> {
+  async function reconcileNodes(): Promise<RunResult> {
     const wanted = nodesOf(objects.list(validatorSwarms));
-    const results: Written[] = [];
+    const results: KubeletWriteResult[] = [];
     for (const { name, labels } of wanted) {
       const all = { ...labels, ...managedBy };
       const known = objects.get(nodeKind, name);
-      const written: Written = !known
+      const written: KubeletWriteResult = !known
         ? await writes.create(nodeKind, undefined, {
             apiVersion: "v1",
             kind: "Node",
@@ -227,9 +232,9 @@ export function createControllers(options: ControllersOptions): Controllers {
           : await writes.merge(nodeKind, known, { metadata: { labels: all } });
       results.push(written);
       if (written.kind !== "written" || announced.has(written.object.metadata.uid)) continue;
-      const told = await writes.status(nodeKind, written.object, nodeStatus(name, startedAt));
-      if (told.kind === "written") announced.add(written.object.metadata.uid);
-      results.push(told);
+      const statusWrite = await writes.status(nodeKind, written.object, nodeStatus(name, startedAt));
+      if (statusWrite.kind === "written") announced.add(written.object.metadata.uid);
+      results.push(statusWrite);
     }
     const inUse = new Set(objects.list(podKind).map(({ spec }) => textAt(spec, "nodeName")));
     const stale = objects
@@ -237,13 +242,13 @@ export function createControllers(options: ControllersOptions): Controllers {
       .filter(({ metadata }) => hasLabels(metadata.labels ?? {}, managedBy) && !inUse.has(metadata.name))
       .filter(({ metadata }) => !wanted.some(({ name }) => name === metadata.name));
     for (const node of stale) results.push(await writes.remove(nodeKind, node));
-    return outcome(...results);
+    return toRunResult(...results);
   }
 
-  async function place(pod: StoredObject, plan: PodPlan): Promise<Placement> {
+  async function schedulePod(pod: StoredObject, plan: PodPlan): Promise<Placement> {
     if (plan.nodeName !== "") return { kind: "placed" };
     const onNode = Map.groupBy(objects.list(podKind), ({ spec }) => textAt(spec, "nodeName"));
-    const choice = schedule(plan, objects.list(nodeKind), (node) => onNode.get(node)?.length ?? 0);
+    const choice = selectNode(plan, objects.list(nodeKind), (node) => onNode.get(node)?.length ?? 0);
     if (choice.kind === "unschedulable") return choice;
     const bound = await writes.merge(podKind, pod, { spec: { nodeName: choice.name } });
     switch (bound.kind) {
@@ -257,12 +262,12 @@ export function createControllers(options: ControllersOptions): Controllers {
   }
 
   return {
-    claim,
-    deployment,
-    budgets,
-    links: linksOf,
-    nodes,
-    place,
+    reconcileClaim,
+    reconcileDeployment,
+    reconcileBudgets,
+    reconcileLinks,
+    reconcileNodes,
+    schedulePod,
     useClaim(namespace, name) {
       const found = objects.get(persistentVolumeClaims, keyOf({ metadata: { namespace, name } }));
       const message = `persistentvolumeclaim "${name}" not found`;
@@ -274,12 +279,12 @@ export function createControllers(options: ControllersOptions): Controllers {
 function memberOf(pod: StoredObject): (Member & { readonly port: number }) | undefined {
   const reading = readPod(pod);
   const port = reading.kind === "pod" ? portOf(reading.plan.container, "p2p") : undefined;
-  if (reading.kind !== "pod" || port === undefined || isOver(pod["status"])) return undefined;
+  if (reading.kind !== "pod" || port === undefined || isTerminal(pod["status"])) return undefined;
   const seat = pod.metadata.labels?.["validatorswarm.io/seat"] ?? "";
   return { pod: pod.metadata.name, seat, region: reading.plan.nodeName, port };
 }
 
-function split(key: string): readonly [namespace: string, swarm: string] {
+function splitKey(key: string): readonly [namespace: string, swarm: string] {
   const at = key.indexOf("/");
   return [key.slice(0, at), key.slice(at + 1)];
 }

@@ -1,12 +1,12 @@
 /**
- * Deployments and StatefulSets: a number of pods from one template, replaced one at a time. Pods of both are numbered,
- * and only one pod has a number at a time, because its ports, which alone tell replicas apart on one IP address, depend
- * on it. Pods of a StatefulSet also have volumes of their own, which stay when the pod goes.
+ * Deployments and StatefulSets: a number of pods from one template, replaced one at a time. Pods of both have ordinals,
+ * each held by one pod at a time, because replicas share an IP address and their ports depend on the ordinal. Pods of a
+ * StatefulSet also have their own volumes, which outlive the pod.
  */
 import { createHash } from "node:crypto";
 import { z } from "zod";
 import { type JsonRecord, numberAt, type StoredObject, textAt } from "../../operator/kube/objects.ts";
-import { isOver, isReady } from "./pod-status.ts";
+import { isReady, isTerminal } from "./pod-status.ts";
 
 const hashLabel = "pod-template-hash";
 
@@ -45,11 +45,11 @@ export interface DeploymentPlan {
   readonly status: JsonRecord;
 }
 
-export interface DeploymentWorld {
+export interface DeploymentContext {
   /** Returns a port for any replica but the first, which has the ports of the template. */
   readonly portFor: (pod: string, port: string) => number;
   /** Returns why a container of this name cannot run the image; undefined when it can. */
-  readonly whyNoImage: (image: string, container: string) => string | undefined;
+  readonly imageError: (image: string, container: string) => string | undefined;
   readonly hasClaim: (name: string) => boolean;
 }
 
@@ -59,13 +59,13 @@ type Parsed = z.infer<typeof schema>;
 export function planDeployment(
   deployment: StoredObject,
   owned: readonly StoredObject[],
-  { portFor, whyNoImage, hasClaim }: DeploymentWorld,
+  { portFor, imageError, hasClaim }: DeploymentContext,
 ): DeploymentPlan {
   const parsed = schema.safeParse(deployment["spec"]);
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
     const message = `spec.${issue?.path.join(".")}: ${issue?.message}`;
-    return { steps: [], status: statusOf(deployment, owned, "", 0, { reason: "InvalidSpec", message }) };
+    return { steps: [], status: buildStatus(deployment, owned, "", 0, { reason: "InvalidSpec", message }) };
   }
   const { replicas, template } = parsed.data;
   const hash = createHash("sha256").update(JSON.stringify(template)).digest("hex").slice(0, 10);
@@ -75,36 +75,36 @@ export function planDeployment(
     (_, at) => at,
   );
   const byName = new Map(owned.map((pod) => [pod.metadata.name, pod]));
-  const leaving = (pod: StoredObject) => pod.metadata.deletionTimestamp !== undefined;
+  const isTerminating = (pod: StoredObject) => pod.metadata.deletionTimestamp !== undefined;
 
-  const surplus = owned.filter((pod) => !leaving(pod) && !wanted.some((at) => podName(at) === pod.metadata.name));
-  const ended = owned.filter((pod) => !leaving(pod) && isOver(pod["status"]));
+  const surplus = owned.filter((pod) => !isTerminating(pod) && !wanted.some((at) => podName(at) === pod.metadata.name));
+  const ended = owned.filter((pod) => !isTerminating(pod) && isTerminal(pod["status"]));
   const missing = wanted.filter((at) => !byName.has(podName(at)));
   const current = wanted.flatMap((at) => byName.get(podName(at)) ?? []);
-  const outdated = current.filter((pod) => !leaving(pod) && pod.metadata.labels?.[hashLabel] !== hash);
+  const outdated = current.filter((pod) => !isTerminating(pod) && pod.metadata.labels?.[hashLabel] !== hash);
   // A pod is replaced only when all others are ready; one that is not ready itself, at once.
   const broken = outdated.find((pod) => !isReady(pod["status"]));
-  const others = current.every((pod) => isReady(pod["status"]) && !leaving(pod));
+  const allReady = current.every((pod) => isReady(pod["status"]) && !isTerminating(pod));
   // A cluster starts the new pod first, so a missing image ends no pod. Here both would need the same ports, so the
   // image is checked first.
   const [{ name: container = "", image = "" } = {}] = template.spec.containers;
-  const noImage = whyNoImage(image, container);
-  const next = others && missing.length === 0 && noImage === undefined ? outdated[0] : undefined;
+  const noImage = imageError(image, container);
+  const next = allReady && missing.length === 0 && noImage === undefined ? outdated[0] : undefined;
   const replaced = broken ?? next;
 
   const gone = new Set([...surplus, ...ended, ...(replaced ? [replaced] : [])]);
   const create = missing.flatMap((ordinal): readonly DeploymentStep[] => {
     const pod = podName(ordinal);
-    const claims = claimsOf(deployment, parsed.data, pod).filter(({ metadata }) => !hasClaim(metadata.name));
-    const port = (name: string, asked: number) => (ordinal === 0 ? asked : portFor(pod, name));
+    const claims = buildClaims(deployment, parsed.data, pod).filter(({ metadata }) => !hasClaim(metadata.name));
+    const port = (name: string, requested: number) => (ordinal === 0 ? requested : portFor(pod, name));
     return [
       ...claims.map((claim): DeploymentStep => ({ kind: "claim", claim })),
-      { kind: "create", pod: podOf(deployment, parsed.data, pod, hash, port) },
+      { kind: "create", pod: buildPod(deployment, parsed.data, pod, hash, port) },
     ];
   });
   return {
     steps: [...[...gone].map((pod): DeploymentStep => ({ kind: "delete", pod })), ...create],
-    status: statusOf(
+    status: buildStatus(
       deployment,
       owned,
       hash,
@@ -121,7 +121,7 @@ const ownerOf = ({ apiVersion, kind, metadata: { name, uid } }: StoredObject) =>
 const claimName = (template: string, pod: string) => `${template}-${pod}`;
 
 /** The volumes of a StatefulSet's pod. They stay when the pod or the set goes, and its next one gets them again. */
-function claimsOf(set: StoredObject, { volumeClaimTemplates }: Parsed, pod: string) {
+function buildClaims(set: StoredObject, { volumeClaimTemplates }: Parsed, pod: string) {
   const { namespace = "" } = set.metadata;
   return volumeClaimTemplates.map(({ metadata: { name, labels }, spec }) => ({
     apiVersion: "v1",
@@ -131,12 +131,12 @@ function claimsOf(set: StoredObject, { volumeClaimTemplates }: Parsed, pod: stri
   }));
 }
 
-function podOf(
+function buildPod(
   deployment: StoredObject,
   { template: { metadata, spec }, volumeClaimTemplates }: Parsed,
   name: string,
   hash: string,
-  portOf: (port: string, asked: number) => number,
+  portOf: (port: string, requested: number) => number,
 ): JsonRecord {
   const containers = spec.containers.map((container) => ({
     ...container,
@@ -163,7 +163,7 @@ function podOf(
   };
 }
 
-function statusOf(
+function buildStatus(
   deployment: StoredObject,
   owned: readonly StoredObject[],
   hash: string,

@@ -1,6 +1,6 @@
 /** Environment and arguments of a container's process. */
 import { type StoredObject, textAt } from "../../operator/kube/objects.ts";
-import { contentsOf, rewritePath, type Sources } from "./mounts.ts";
+import { contentsOf, rewritePath, type VolumeSources } from "./mounts.ts";
 import type { ContainerSpec, PodPlan } from "./pod-spec.ts";
 
 export interface Command {
@@ -17,26 +17,32 @@ export type CommandResult =
  * itself. In addition, paths below mounts become real ones, and `PORT_<NAME>` holds each named port, because replicas
  * of a Deployment share one address here and have different ports (`deployments.ts`).
  */
-export function commandOf(pod: StoredObject, plan: PodPlan, root: string, sources: Sources): CommandResult {
+export function resolveCommand(pod: StoredObject, plan: PodPlan, root: string, sources: VolumeSources): CommandResult {
   const { container } = plan;
   const env = new Map<string, string>();
   for (const { name, value, valueFrom } of container.env) {
-    const found = valueFrom === undefined ? expand(value, env) : read(valueFrom, pod, plan, sources);
+    const found =
+      valueFrom === undefined ? expandVariables(value, env) : resolveValueFrom(valueFrom, pod, plan, sources);
     if (found === undefined) return { kind: "missing", message: `nothing to read the variable ${name} from` };
     env.set(name, rewritePath(found, container, root));
   }
   for (const { name, containerPort } of container.ports)
     if (name !== undefined) env.set(`PORT_${name.toUpperCase().replaceAll("-", "_")}`, String(containerPort));
-  const args = container.args.map((arg) => rewritePath(expand(arg, env), container, root));
+  const args = container.args.map((arg) => rewritePath(expandVariables(arg, env), container, root));
   return { kind: "command", command: { args, env: Object.fromEntries(env) } };
 }
 
 type ValueFrom = NonNullable<ContainerSpec["env"][number]["valueFrom"]>;
 
 /** Returns the value; undefined when the object or the key is missing. */
-function read(from: ValueFrom, pod: StoredObject, plan: PodPlan, sources: Sources): string | undefined {
+function resolveValueFrom(
+  from: ValueFrom,
+  pod: StoredObject,
+  plan: PodPlan,
+  sources: VolumeSources,
+): string | undefined {
   const { fieldRef, configMapKeyRef, secretKeyRef } = from;
-  if (fieldRef) return field(fieldRef.fieldPath, pod, plan);
+  if (fieldRef) return resolveFieldRef(fieldRef.fieldPath, pod, plan);
   const ref = configMapKeyRef ?? secretKeyRef;
   if (!ref) return "";
   const object = configMapKeyRef ? sources.configMap(ref.name) : sources.secret(ref.name);
@@ -44,7 +50,7 @@ function read(from: ValueFrom, pod: StoredObject, plan: PodPlan, sources: Source
   return bytes?.toString("utf8") ?? (ref.optional ? "" : undefined);
 }
 
-function field(path: string, { metadata }: StoredObject, plan: PodPlan): string {
+function resolveFieldRef(path: string, { metadata }: StoredObject, plan: PodPlan): string {
   switch (path) {
     case "metadata.name":
     case "metadata.namespace":
@@ -62,7 +68,7 @@ function field(path: string, { metadata }: StoredObject, plan: PodPlan): string 
   }
 }
 
-function expand(text: string, env: ReadonlyMap<string, string>): string {
+function expandVariables(text: string, env: ReadonlyMap<string, string>): string {
   return text.replace(/\$(\$)?\(([A-Za-z_][A-Za-z0-9_.-]*)\)/g, (whole, escaped, name) =>
     escaped ? whole.slice(1) : (env.get(name) ?? whole),
   );

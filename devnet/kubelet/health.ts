@@ -3,7 +3,7 @@ import type { Clock } from "../../operator/kube/clock.ts";
 import { type ContainerSpec, type ProbeSpec, portOf } from "./pod-spec.ts";
 import { type Probe, startProbe } from "./probes.ts";
 
-export interface Health {
+export interface HealthHandlers {
   /** Called when readiness changes; `why` is the probe's last answer. */
   readonly onReady: (ready: boolean, why: string) => void;
   /** Called when the liveness probe has failed. */
@@ -11,7 +11,7 @@ export interface Health {
 }
 
 /** Starts the probes. A probe of a port that the container does not name never passes. */
-export function watchHealth(container: ContainerSpec, clock: Clock, health: Health): readonly Probe[] {
+export function watchHealth(container: ContainerSpec, clock: Clock, health: HealthHandlers): readonly Probe[] {
   const { readinessProbe, livenessProbe } = container;
   const start = (
     probe: ProbeSpec | undefined,

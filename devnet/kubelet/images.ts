@@ -31,13 +31,13 @@ export interface ImageOptions {
   readonly programs: Readonly<Record<string, string>>;
 }
 
-const digestShape = /(?:^|@)sha256:([0-9a-f]{64})$/;
+const digestPattern = /(?:^|@)sha256:([0-9a-f]{64})$/;
 
 export function createImageStore({ bundles, programs }: ImageOptions): ImageStore {
   /** Bundles with a verified digest; checked once, since bundles never change. */
   const checked = new Set<string>();
 
-  function ofSources(container: string): ImageResult {
+  function findInSources(container: string): ImageResult {
     const program = Object.hasOwn(programs, container) ? programs[container] : undefined;
     return program === undefined
       ? absent("InvalidImageName", `there is no program for a container named ${container}: give it an image`)
@@ -46,8 +46,8 @@ export function createImageStore({ bundles, programs }: ImageOptions): ImageStor
 
   return {
     find(image, container) {
-      if (image === sourcesImage) return ofSources(container);
-      const digest = digestShape.exec(image)?.[1];
+      if (image === sourcesImage) return findInSources(container);
+      const digest = digestPattern.exec(image)?.[1];
       if (digest === undefined)
         return absent(
           "InvalidImageName",

@@ -8,11 +8,11 @@ import { nodes, persistentVolumeClaims, pods } from "../../operator/kube/kinds.t
 import type { StoredObject } from "../../operator/kube/objects.ts";
 import { identifyProcess } from "../process-identity.ts";
 import { isReady } from "./pod-status.ts";
-import { createTestWorld, statusOf, type TestWorld } from "./testing/world.ts";
+import { createKubeletFixture, type KubeletFixture, statusOf } from "./testing/kubelet-fixture.ts";
 
-let world: TestWorld;
+let world: KubeletFixture;
 beforeEach(async () => {
-  world = await createTestWorld();
+  world = await createKubeletFixture();
 });
 afterEach(() => world[Symbol.asyncDispose]());
 
@@ -38,10 +38,10 @@ const waitingFor = (reason: string) => (pod: StoredObject | undefined) =>
 const messageOf = (pod: StoredObject | undefined) => String(container(pod)?.state["waiting"]?.["message"]);
 
 describe("a pod", () => {
-  test("gets a node, a volume, its files and a process, and says so", async () => {
+  test("gets a node, a volume, its files and a process, and reports its status", async () => {
     await world.start();
-    await world.member("quick-a");
-    const pod = await world.until(pods, "quick-a", ready);
+    await world.createMember("quick-a");
+    const pod = await world.waitFor(pods, "quick-a", ready);
     expect(statusOf(pod)).toMatchObject({ phase: "Running", podIP: "127.0.0.1" });
     expect(container(pod)).toMatchObject({ ready: true, restartCount: 0, name: "validator" });
     expect(pod?.["spec"]).toMatchObject({ nodeName: "eu-west" });
@@ -50,45 +50,45 @@ describe("a pod", () => {
     expect(startsOf("quick-a")).toHaveLength(1);
   });
 
-  test("is ready when its probe says so, and not when it does not", async () => {
+  test("is ready exactly while its readiness probe passes", async () => {
     await world.start();
-    await world.member("quick-a");
-    await world.until(pods, "quick-a", ready);
+    await world.createMember("quick-a");
+    await world.waitFor(pods, "quick-a", ready);
     writeFileSync(join(volume("quick-a"), "unready"), "");
-    const unready = await world.until(pods, "quick-a", (pod) => !ready(pod));
+    const unready = await world.waitFor(pods, "quick-a", (pod) => !ready(pod));
     expect(JSON.stringify(statusOf(unready)["conditions"])).toContain("status 503: not yet");
     rmSync(join(volume("quick-a"), "unready"));
-    await world.until(pods, "quick-a", ready);
+    await world.waitFor(pods, "quick-a", ready);
     expect(startsOf("quick-a")).toHaveLength(1);
   });
 
-  test("that holds more memory than its limit is killed, and says so; it is started again", async () => {
+  test("that exceeds its memory limit is OOMKilled and restarted", async () => {
     await world.start();
-    await world.member("quick-a", { container: { resources: { limits: { memory: "1Mi" } } } });
-    const down = await world.until(pods, "quick-a", waitingFor("CrashLoopBackOff"));
+    await world.createMember("quick-a", { container: { resources: { limits: { memory: "1Mi" } } } });
+    const down = await world.waitFor(pods, "quick-a", waitingFor("CrashLoopBackOff"));
     expect(container(down)?.lastState).toMatchObject({ terminated: { reason: "OOMKilled", exitCode: 137, signal: 9 } });
-    await world.until(pods, "quick-a", (pod) => (container(pod)?.restartCount ?? 0) > 0);
+    await world.waitFor(pods, "quick-a", (pod) => (container(pod)?.restartCount ?? 0) > 0);
   });
 
-  test("killed from outside, shows how it ended and starts again", async () => {
+  test("killed externally reports its exit and restarts", async () => {
     await world.start();
-    await world.member("quick-a");
-    await world.until(pods, "quick-a", ready);
+    await world.createMember("quick-a");
+    await world.waitFor(pods, "quick-a", ready);
     process.kill(startsOf("quick-a")[0]!, "SIGKILL");
-    const down = await world.until(pods, "quick-a", (pod) => !ready(pod));
+    const down = await world.waitFor(pods, "quick-a", (pod) => !ready(pod));
     expect(container(down)?.state).toHaveProperty("waiting.reason", "CrashLoopBackOff");
     expect(container(down)?.lastState).toHaveProperty("terminated.exitCode", 137);
-    const up = await world.until(pods, "quick-a", ready);
+    const up = await world.waitFor(pods, "quick-a", ready);
     expect(container(up)).toMatchObject({ restartCount: 1 });
     expect(startsOf("quick-a")).toHaveLength(2);
   });
 
-  test("that ends again and again waits longer and counts", async () => {
+  test("in a crash loop backs off and counts restarts", async () => {
     await world.start();
-    await world.member("quick-a", { config: { exit: 3 } });
-    const pod = await world.until(pods, "quick-a", (found) => (container(found)?.restartCount ?? 0) >= 4);
+    await world.createMember("quick-a", { config: { exit: 3 } });
+    const pod = await world.waitFor(pods, "quick-a", (found) => (container(found)?.restartCount ?? 0) >= 4);
     expect(statusOf(pod)["phase"]).toBe("Running");
-    const looping = await world.until(pods, "quick-a", waitingFor("CrashLoopBackOff"));
+    const looping = await world.waitFor(pods, "quick-a", waitingFor("CrashLoopBackOff"));
     expect(container(looping)?.lastState).toHaveProperty("terminated.exitCode", 3);
     expect(container(looping)?.lastState?.["terminated"]?.["message"]).toContain("started with --config");
   });
@@ -98,77 +98,77 @@ describe("a pod", () => {
     const port = world.ports.port("quick-a metrics");
     const stranger = createServer().listen(port, "127.0.0.1");
     await once(stranger, "listening");
-    await world.member("quick-a");
-    const pod = await world.until(pods, "quick-a", waitingFor("RunContainerError"));
+    await world.createMember("quick-a");
+    const pod = await world.waitFor(pods, "quick-a", waitingFor("RunContainerError"));
     expect(messageOf(pod)).toBe(`port ${port} (metrics) is taken by another program`);
     expect(container(pod)?.restartCount).toBe(0);
     stranger.close();
-    await world.until(pods, "quick-a", ready);
+    await world.waitFor(pods, "quick-a", ready);
   });
 
-  test("ends with its liveness", async () => {
+  test("is killed when its liveness probe fails", async () => {
     await world.start();
     const livenessProbe = { httpGet: { path: "/healthz", port: "metrics" }, periodSeconds: 1, failureThreshold: 1 };
-    await world.member("quick-a", { container: { livenessProbe } });
-    await world.until(pods, "quick-a", ready);
+    await world.createMember("quick-a", { container: { livenessProbe } });
+    await world.waitFor(pods, "quick-a", ready);
     writeFileSync(join(volume("quick-a"), "sick"), "");
-    const pod = await world.until(pods, "quick-a", (found) => container(found)?.restartCount === 1);
+    const pod = await world.waitFor(pods, "quick-a", (found) => container(found)?.restartCount === 1);
     expect(container(pod)?.lastState).toHaveProperty("terminated.message", "ended by SIGKILL");
   });
 
-  test("stays as an object until its finalizers go, and says first how it ended", async () => {
+  test("reports its exit and remains until its finalizers are removed", async () => {
     await world.start();
-    await world.member("quick-a", { metadata: { finalizers: ["validatorswarm.io/identity"] } });
-    await world.until(pods, "quick-a", ready);
+    await world.createMember("quick-a", { metadata: { finalizers: ["validatorswarm.io/identity"] } });
+    await world.waitFor(pods, "quick-a", ready);
     const [pid] = startsOf("quick-a");
     world.remove(pods, "quick-a");
-    const ended = await world.until(pods, "quick-a", (pod) => statusOf(pod)["phase"] === "Succeeded");
+    const ended = await world.waitFor(pods, "quick-a", (pod) => statusOf(pod)["phase"] === "Succeeded");
     expect(container(ended)?.state).toHaveProperty("terminated.exitCode", 0);
     expect(identifyProcess(pid!)).toBeUndefined();
     world.patch(pods, "quick-a", { metadata: { finalizers: [] } });
-    await world.until(pods, "quick-a", (pod) => pod === undefined);
+    await world.waitFor(pods, "quick-a", (pod) => pod === undefined);
     expect(existsSync(volume("quick-a"))).toBe(true);
   });
 
-  test("that does not want to end is killed after its grace", async () => {
+  test("that ignores SIGTERM is killed after its grace period", async () => {
     await world.start();
-    await world.member("quick-a", {
+    await world.createMember("quick-a", {
       config: { stubborn: true },
       spec: { terminationGracePeriodSeconds: 1 },
       metadata: { finalizers: ["validatorswarm.io/identity"] },
     });
-    await world.until(pods, "quick-a", ready);
+    await world.waitFor(pods, "quick-a", ready);
     world.remove(pods, "quick-a");
-    const ended = await world.until(pods, "quick-a", (pod) => statusOf(pod)["phase"] === "Failed");
+    const ended = await world.waitFor(pods, "quick-a", (pod) => statusOf(pod)["phase"] === "Failed");
     expect(container(ended)?.state).toHaveProperty("terminated.exitCode", 137);
   });
 
-  test("deleted by force and made anew never meets its predecessor on the volume", async () => {
+  test("force-deleted and recreated never shares the volume with its predecessor", async () => {
     await world.start();
-    await world.member("quick-a", { config: { stubborn: true } });
-    await world.until(pods, "quick-a", ready);
+    await world.createMember("quick-a", { config: { stubborn: true } });
+    await world.waitFor(pods, "quick-a", ready);
     const [pid] = startsOf("quick-a");
     world.remove(pods, "quick-a");
-    await world.member("quick-a");
-    await world.until(pods, "quick-a", ready);
+    await world.createMember("quick-a");
+    await world.waitFor(pods, "quick-a", ready);
     expect(identifyProcess(pid!)).toBeUndefined();
     expect(startsOf("quick-a")).toHaveLength(2);
     expect(existsSync(join(volume("quick-a"), "two"))).toBe(false);
   });
 
-  test("waits for a volume that another pod is on", async () => {
+  test("waits for a volume that another pod holds", async () => {
     await world.start();
-    await world.member("quick-a");
-    await world.until(pods, "quick-a", ready);
+    await world.createMember("quick-a");
+    await world.waitFor(pods, "quick-a", ready);
     const volumes = [
       { name: "data", persistentVolumeClaim: { claimName: "quick-a" } },
       { name: "config", configMap: { name: "quick-b" } },
     ];
-    await world.member("quick-b", { spec: { volumes } });
-    const waits = await world.until(pods, "quick-b", (pod) => messageOf(pod).includes("another pod"));
+    await world.createMember("quick-b", { spec: { volumes } });
+    const waits = await world.waitFor(pods, "quick-b", (pod) => messageOf(pod).includes("another pod"));
     expect(messageOf(waits)).toBe("another pod is on the volume default/quick-a");
     world.remove(pods, "quick-a");
-    await world.until(pods, "quick-b", ready);
+    await world.waitFor(pods, "quick-b", ready);
     expect(startsOf("quick-a")).toHaveLength(2);
     expect(existsSync(join(volume("quick-a"), "two"))).toBe(false);
   });
@@ -182,30 +182,33 @@ describe("a pod", () => {
       "there is no bundle sha256:0000",
     ],
     ["two containers", { spec: { containers: [] } }, "CreateContainerConfigError", "must be exactly one"],
-  ])("says what is wrong with %s", async (_, how, reason, words) => {
+  ])("reports the problem with %s", async (_, how, reason, words) => {
     await world.start();
-    await world.member("quick-a", how);
-    const pod = await world.until(pods, "quick-a", waitingFor(reason));
+    await world.createMember("quick-a", how);
+    const pod = await world.waitFor(pods, "quick-a", waitingFor(reason));
     expect(messageOf(pod)).toContain(words);
   });
 
-  test("says in numbers why it has no node", async () => {
+  test("reports node counts when it is unschedulable", async () => {
     await world.start();
-    await world.member("quick-a", { spec: { nodeSelector: { "topology.kubernetes.io/region": "mars" } } });
-    const pod = await world.until(pods, "quick-a", (found) =>
+    await world.createMember("quick-a", { spec: { nodeSelector: { "topology.kubernetes.io/region": "mars" } } });
+    const pod = await world.waitFor(pods, "quick-a", (found) =>
       JSON.stringify(statusOf(found)).includes("0/1 nodes are available"),
     );
     expect(JSON.stringify(statusOf(pod))).toContain("1 have not the labels topology.kubernetes.io/region=mars");
     expect(statusOf(pod)["phase"]).toBe("Pending");
   });
 
-  test("that never ran says that it ended, when it is deleted", async () => {
+  test("that never ran reports termination when deleted", async () => {
     await world.start();
     const metadata = { finalizers: ["validatorswarm.io/identity"] };
-    await world.member("quick-a", { metadata, spec: { nodeSelector: { "topology.kubernetes.io/region": "mars" } } });
-    await world.until(pods, "quick-a", (pod) => statusOf(pod)["phase"] === "Pending");
+    await world.createMember("quick-a", {
+      metadata,
+      spec: { nodeSelector: { "topology.kubernetes.io/region": "mars" } },
+    });
+    await world.waitFor(pods, "quick-a", (pod) => statusOf(pod)["phase"] === "Pending");
     world.remove(pods, "quick-a");
-    const pod = await world.until(pods, "quick-a", (found) => statusOf(found)["phase"] === "Failed");
+    const pod = await world.waitFor(pods, "quick-a", (found) => statusOf(found)["phase"] === "Failed");
     expect(container(pod)?.state).toHaveProperty("terminated.message", "it never ran");
   });
 });
@@ -213,56 +216,56 @@ describe("a pod", () => {
 describe("a kubelet that starts again", () => {
   test("runs the pods of the API again, and counts that as a restart", async () => {
     const first = await world.start();
-    await world.member("quick-a");
-    await world.until(pods, "quick-a", ready);
+    await world.createMember("quick-a");
+    await world.waitFor(pods, "quick-a", ready);
     await first.close();
     expect(identifyProcess(startsOf("quick-a")[0]!)).toBeUndefined();
     await world.start();
-    const pod = await world.until(pods, "quick-a", (found) => ready(found) && container(found)?.restartCount === 1);
+    const pod = await world.waitFor(pods, "quick-a", (found) => ready(found) && container(found)?.restartCount === 1);
     expect(container(pod)?.lastState).toHaveProperty("terminated.reason", "ContainerStatusUnknown");
     expect(existsSync(join(volume("quick-a"), "two"))).toBe(false);
   });
 });
 
 describe("a kubelet that is killed", () => {
-  test("leaves nothing that runs, and the next one runs it all again", async () => {
+  test("leaves no process running, and the next one restarts all pods", async () => {
     const server = world.fixture.server.config.getCurrentCluster()?.server ?? "";
     const first = spawn(process.execPath, [operator, world.directory, server, String(world.ports.base)], {
       stdio: ["ignore", "inherit", "inherit"],
     });
-    await world.member("quick-a", { config: { stubborn: true } });
-    await world.until(pods, "quick-a", ready);
+    await world.createMember("quick-a", { config: { stubborn: true } });
+    await world.waitFor(pods, "quick-a", ready);
     const [pid] = startsOf("quick-a");
     first.kill("SIGKILL");
     await once(first, "exit");
     await world.start();
-    await world.until(pods, "quick-a", (pod) => ready(pod) && container(pod)?.restartCount === 1);
+    await world.waitFor(pods, "quick-a", (pod) => ready(pod) && container(pod)?.restartCount === 1);
     expect(identifyProcess(pid!)).toBeUndefined();
     expect(existsSync(join(volume("quick-a"), "two"))).toBe(false);
   });
 });
 
 describe("an API that fails", () => {
-  test("is told everything once it works again", async () => {
+  test("receives all status updates once it recovers", async () => {
     await world.start();
-    await world.member("quick-a");
-    await world.until(pods, "quick-a", ready);
+    await world.createMember("quick-a");
+    await world.waitFor(pods, "quick-a", ready);
     const { server } = world.fixture;
     server.inject("patch", { kind: "reset" });
     server.inject("patch", { kind: "status", status: 500 });
     server.inject("patch", { kind: "lost-answer" });
     server.dropWatches();
     process.kill(startsOf("quick-a")[0]!, "SIGKILL");
-    const pod = await world.until(pods, "quick-a", (found) => ready(found) && container(found)?.restartCount === 1);
+    const pod = await world.waitFor(pods, "quick-a", (found) => ready(found) && container(found)?.restartCount === 1);
     expect(container(pod)?.lastState).toHaveProperty("terminated.exitCode", 137);
   });
 });
 
 describe("logs", () => {
-  test("end with the last lines asked for", async () => {
+  test("return the requested number of tail lines", async () => {
     const kubelet = await world.start();
-    await world.member("quick-a");
-    await world.until(pods, "quick-a", ready);
+    await world.createMember("quick-a");
+    await world.waitFor(pods, "quick-a", ready);
     const { signal } = new AbortController();
     const pieces: Buffer[] = [];
     for await (const piece of kubelet.logs("default", "quick-a", { tailLines: 1, signal })!) pieces.push(piece);

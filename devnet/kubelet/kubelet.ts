@@ -1,11 +1,12 @@
 /**
- * The kubelet of the embedded world, with the controllers that a cluster has beside it. It turns regions into nodes,
- * schedules pods and runs them as processes, keeps claims as directories, and manages replicas, disruption budgets
- * and the links between members. It uses the API only. It is level-triggered: each key is reconciled from the current
- * state, one run at a time.
+ * The devnet's kubelet, with the controllers that a cluster has beside it. It turns regions into nodes, schedules pods
+ * and runs them as processes, keeps claims as directories, and manages replicas, disruption budgets and the links
+ * between members. It uses the API only. It is level-triggered: each key is reconciled from the current state, one run
+ * at a time.
  */
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import type { Clock } from "../../operator/kube/clock.ts";
+import { type ObjectCache, startInformers, type WatchedKind } from "../../operator/kube/informers.ts";
 import {
   configMaps,
   deployments,
@@ -19,14 +20,13 @@ import {
 } from "../../operator/kube/kinds.ts";
 import type { ListWatchTuning } from "../../operator/kube/list-watch.ts";
 import { keyOf, type ObjectKey, type StoredObject } from "../../operator/kube/objects.ts";
-import { type Objects, startWatched, type WatchedKind } from "../../operator/kube/watched.ts";
 import { createWorkQueue, type RunResult } from "../../operator/kube/work-queue.ts";
 import type { Addresses } from "../addresses.ts";
 import type { Backoff } from "../backoff.ts";
-import { forecastSuffix } from "../links/forecast.ts";
+import { linkRulesSuffix } from "../links/link-rules.ts";
 import type { Links } from "../links/links.ts";
 import { createProcessRuntime } from "../process-runtime.ts";
-import { createClaims } from "./claims.ts";
+import { createKubeletWriter } from "./api-writer.ts";
 import { type Controllers, createControllers } from "./controllers.ts";
 import { hostEnvironment } from "./environment.ts";
 import { createEvictions, type Evict } from "./evictions.ts";
@@ -37,22 +37,22 @@ import { type LogOptions, readLog } from "./logs.ts";
 import { sweepPods } from "./mounts.ts";
 import { referencesOf } from "./pod-spec.ts";
 import { createPods } from "./pods.ts";
-import { troubleOf } from "./trouble.ts";
-import { createWrites } from "./writes.ts";
+import { systemErrorMessage } from "./system-errors.ts";
+import { createClaims } from "./volume-claims.ts";
 
 export interface KubeletOptions {
   readonly api: ApiClient;
   readonly clock: Clock;
   /** Returns a number in [0, 1). */
   readonly random: () => number;
-  /** Path of `.swarm`, which only one kubelet may use at a time (`lock.ts`). */
+  /** Path of `.swarm`, which only one kubelet may use at a time (`lock-file.ts`). */
   readonly directory: string;
   readonly namespaces: readonly string[];
   /** Programs of the running sources, by container name; see `images.ts`. */
   readonly programs: Readonly<Record<string, string>>;
   readonly addresses: Addresses;
   readonly links: Links;
-  /** Called with a sentence about each problem that is reported nowhere else. */
+  /** Called with a message for each problem that is reported nowhere else. */
   readonly onProblem: (message: string) => void;
   readonly backoff?: Backoff;
   readonly logBytes?: number;
@@ -75,7 +75,7 @@ export interface Kubelet {
 }
 
 /** Keys of the queue, each with the kind of work and the object. */
-const about = {
+const queueKey = {
   pod: (key: ObjectKey) => `pod ${key}`,
   claim: (key: ObjectKey) => `claim ${key}`,
   deployment: (key: ObjectKey) => `deployment ${key}`,
@@ -86,26 +86,26 @@ const about = {
 
 /** Objects reconciled at once; most of the time goes into waiting for the API. */
 const concurrency = 16;
-const mostRemembered = 256;
+const maxDedupedMessages = 256;
 
-/** Lists all objects and starts. Processes of an earlier kubelet must have ended (`leftovers.ts`). */
+/** Lists all objects and starts. Processes of an earlier kubelet must have exited (`pid-files.ts`). */
 export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   const { api, clock, random, directory, namespaces, programs, addresses, links } = options;
-  const onProblem = sayOnce(options.onProblem);
+  const onProblem = dedupeMessages(options.onProblem);
   const layout = kubeletLayout(directory);
 
   const stop = new AbortController();
   const { signal } = stop;
-  const writes = createWrites(api, signal, onProblem);
+  const writes = createKubeletWriter(api, signal, onProblem);
   const runtime = createProcessRuntime(layout.run, hostEnvironment(layout.compiled));
   const podsIn = (namespace: string | undefined) => inNamespace(objects, podKind, namespace);
   const usersOf = (kind: "claims" | "configMaps" | "secrets", key: ObjectKey, namespace: string | undefined) =>
     podsIn(namespace)
       .filter((pod) => referencesOf(pod)[kind].includes(key))
-      .map((pod) => about.pod(keyOf(pod)));
-  const queue = createWorkQueue({ clock, concurrency, work: (key) => work(key) });
-  const settle = (key: ObjectKey) => {
-    queue.add(about.claim(key));
+      .map((pod) => queueKey.pod(keyOf(pod)));
+  const queue = createWorkQueue({ clock, concurrency, work: (key) => reconcileKey(key) });
+  const enqueueClaim = (key: ObjectKey) => {
+    queue.add(queueKey.claim(key));
     const [namespace] = key.split("/");
     for (const user of usersOf("claims", key, namespace)) queue.add(user);
   };
@@ -114,36 +114,36 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     { kind: podKind, keys: keysOfPod },
     {
       kind: persistentVolumeClaims,
-      keys: (claim) => [about.claim(keyOf(claim)), ...usersOf("claims", keyOf(claim), claim.metadata.namespace)],
+      keys: (claim) => [queueKey.claim(keyOf(claim)), ...usersOf("claims", keyOf(claim), claim.metadata.namespace)],
     },
     {
       kind: configMaps,
       keys: (map) => [
         ...usersOf("configMaps", keyOf(map), map.metadata.namespace),
-        ...(map.metadata.name.endsWith(forecastSuffix)
-          ? [about.links(map.metadata.namespace ?? "", map.metadata.name.slice(0, -forecastSuffix.length))]
+        ...(map.metadata.name.endsWith(linkRulesSuffix)
+          ? [queueKey.links(map.metadata.namespace ?? "", map.metadata.name.slice(0, -linkRulesSuffix.length))]
           : []),
       ],
     },
     { kind: secrets, keys: (secret) => usersOf("secrets", keyOf(secret), secret.metadata.namespace) },
     ...[deployments, statefulSets].map((kind) => ({
       kind,
-      keys: (object: StoredObject) => [about.deployment(keyOf(object))],
+      keys: (object: StoredObject) => [queueKey.deployment(keyOf(object))],
     })),
-    { kind: podDisruptionBudgets, keys: (budget) => [about.budgets(budget)] },
-    { kind: validatorSwarms, keys: () => [about.nodes] },
+    { kind: podDisruptionBudgets, keys: (budget) => [queueKey.budgets(budget)] },
+    { kind: validatorSwarms, keys: () => [queueKey.nodes] },
     {
       kind: nodes,
       keys: () => [
-        about.nodes,
+        queueKey.nodes,
         ...objects
           .list(podKind)
-          .filter((pod) => !isPlaced(pod))
-          .map((pod) => about.pod(keyOf(pod))),
+          .filter((pod) => !isScheduled(pod))
+          .map((pod) => queueKey.pod(keyOf(pod))),
       ],
     },
   ];
-  const watched = startWatched({
+  const watched = startInformers({
     api,
     clock,
     random,
@@ -158,7 +158,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   });
   const { objects } = watched;
 
-  const claims = createClaims({ layout, clock, onHint: settle });
+  const claims = createClaims({ layout, clock, onHint: enqueueClaim });
   const images = createImageStore({ bundles: layout.bundles, programs });
   const controllers: Controllers = createControllers({
     objects,
@@ -170,7 +170,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     links,
     onProblem,
     isHeld: (key) => pods.isHeld(key),
-    onLost: settle,
+    onLost: enqueueClaim,
     api,
     signal,
   });
@@ -180,15 +180,15 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
       configMap: (namespace, name) => objects.get(configMaps, keyOf({ metadata: { namespace, name } })),
       secret: (namespace, name) => objects.get(secrets, keyOf({ metadata: { namespace, name } })),
       claim: controllers.useClaim,
-      place: controllers.place,
+      schedulePod: controllers.schedulePod,
     },
     runtime,
     images,
     layout,
     writes,
     clock,
-    onDue: (key) => queue.add(about.pod(key)),
-    onReleased: settle,
+    onDue: (key) => queue.add(queueKey.pod(key)),
+    onReleased: enqueueClaim,
     ...(options.backoff ? { backoff: options.backoff } : {}),
     ...(options.logBytes === undefined ? {} : { logBytes: options.logBytes }),
   });
@@ -199,28 +199,28 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
       ({ controller, kind }) => controller === true && [deployments, statefulSets].some((each) => each.kind === kind),
     );
     return [
-      about.pod(keyOf(pod)),
-      ...referencesOf(pod).claims.map(about.claim),
-      ...(owner ? [about.deployment(`${namespace}/${owner.name}`)] : []),
-      about.budgets(pod),
-      about.links(namespace, swarmOf(pod)),
-      ...(pod.metadata.deletionTimestamp === undefined ? [] : [about.nodes]),
+      queueKey.pod(keyOf(pod)),
+      ...referencesOf(pod).claims.map(queueKey.claim),
+      ...(owner ? [queueKey.deployment(`${namespace}/${owner.name}`)] : []),
+      queueKey.budgets(pod),
+      queueKey.links(namespace, swarmOf(pod)),
+      ...(pod.metadata.deletionTimestamp === undefined ? [] : [queueKey.nodes]),
     ];
   }
 
-  /** Reconciles a key. Errors of the machine, such as a full disk, lead to a retry and do not end the kubelet. */
-  async function work(key: string): Promise<RunResult> {
+  /** Reconciles a key. System errors, such as a full disk, cause a retry and do not stop the kubelet. */
+  async function reconcileKey(key: string): Promise<RunResult> {
     try {
-      return await workOn(key);
+      return await dispatchKey(key);
     } catch (error) {
-      const trouble = troubleOf(error);
-      if (trouble === undefined) throw error;
-      onProblem(`${key}: ${trouble}`);
+      const systemError = systemErrorMessage(error);
+      if (systemError === undefined) throw error;
+      onProblem(`${key}: ${systemError}`);
       return { kind: "retry" };
     }
   }
 
-  async function workOn(key: string): Promise<RunResult> {
+  async function dispatchKey(key: string): Promise<RunResult> {
     const at = key.indexOf(" ");
     const what = at < 0 ? key : key.slice(0, at);
     const which = key.slice(at + 1);
@@ -228,15 +228,15 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
       case "pod":
         return pods.reconcile(which);
       case "claim":
-        return controllers.claim(which);
+        return controllers.reconcileClaim(which);
       case "deployment":
-        return controllers.deployment(which);
+        return controllers.reconcileDeployment(which);
       case "budgets":
-        return controllers.budgets(which);
+        return controllers.reconcileBudgets(which);
       case "links":
-        return controllers.links(which);
+        return controllers.reconcileLinks(which);
       default:
-        return controllers.nodes();
+        return controllers.reconcileNodes();
     }
   }
 
@@ -250,9 +250,9 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
       budgets: (namespace) => inNamespace(objects, podDisruptionBudgets, namespace),
       writes,
     }),
-    logs(namespace, name, how) {
+    logs(namespace, name, logOptions) {
       const pod = objects.get(podKind, keyOf({ metadata: { namespace, name } }));
-      return pod && readLog(layout.logOf(pod), how);
+      return pod && readLog(layout.logOf(pod), logOptions);
     },
     failed: queue.failed,
     async close(graceMs) {
@@ -265,21 +265,25 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   };
 }
 
-/** Drops repeated messages, since a retry fails with the same words. */
-function sayOnce(say: (message: string) => void): (message: string) => void {
-  const said = new Set<string>();
+/** Drops repeated messages, since each retry fails with the same one. */
+function dedupeMessages(report: (message: string) => void): (message: string) => void {
+  const reported = new Set<string>();
   return (message) => {
-    if (said.has(message)) return;
-    if (said.size >= mostRemembered) said.clear();
-    said.add(message);
-    say(message);
+    if (reported.has(message)) return;
+    if (reported.size >= maxDedupedMessages) reported.clear();
+    reported.add(message);
+    report(message);
   };
 }
 
-function isPlaced({ spec }: StoredObject): boolean {
+function isScheduled({ spec }: StoredObject): boolean {
   return typeof spec === "object" && spec !== null && "nodeName" in spec && spec.nodeName !== "";
 }
 
-function inNamespace(objects: Objects, kind: typeof podKind, namespace: string | undefined): readonly StoredObject[] {
+function inNamespace(
+  objects: ObjectCache,
+  kind: typeof podKind,
+  namespace: string | undefined,
+): readonly StoredObject[] {
   return objects.list(kind).filter(({ metadata }) => metadata.namespace === namespace);
 }

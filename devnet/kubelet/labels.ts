@@ -11,11 +11,11 @@ export const label = {
 
 export type Labels = Readonly<Record<string, string>>;
 
-const nameShape = /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/;
+const namePattern = /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/;
 
 /** True for a DNS subdomain, which is safe in a path. API servers check names too, but we do not rely on that. */
 export function isSafeName(name: string): boolean {
-  return nameShape.test(name);
+  return namePattern.test(name);
 }
 
 /** Returns the swarm that an object belongs to, or "". */
@@ -30,7 +30,7 @@ export function hasLabels(labels: Labels, wanted: Labels): boolean {
 }
 
 /** Evaluates `matchLabels` and `matchExpressions`. An empty selector matches everything, a missing one nothing. */
-export function selects(selector: unknown, labels: Labels): boolean {
+export function matchesSelector(selector: unknown, labels: Labels): boolean {
   if (!isRecord(selector)) return false;
   const { matchLabels } = selector;
   if (isRecord(matchLabels) && !Object.entries(matchLabels).every(([key, value]) => labels[key] === value))

@@ -6,13 +6,13 @@
  * - `podPath` returns the real path of a pod's path, for configurations with absolute paths.
  */
 import { join, resolve } from "node:path";
-import { swarmLayout } from "../../cli/client/volumes.ts";
+import { swarmLayout } from "../../cli/client/data-directory.ts";
 import type { StoredObject } from "../../operator/kube/objects.ts";
 import { swarmOf } from "./labels.ts";
 
 export interface KubeletLayout {
   readonly root: string;
-  /** Identity files of running processes: `leftovers.ts`. */
+  /** Pid files of running processes: `pid-files.ts`. */
   readonly run: string;
   /** Bundles by digest: `images.ts`. */
   readonly bundles: string;
@@ -36,11 +36,11 @@ export interface PodLayout {
 }
 
 /** Directory name for objects without a swarm's label. */
-const nobody = "default";
+const defaultSwarm = "default";
 
 export function kubeletLayout(base: string): KubeletLayout {
   const root = resolve(base);
-  const volumes = (swarm: string) => swarmLayout(swarm === "" ? nobody : swarm, root).volumes;
+  const volumes = (swarm: string) => swarmLayout(swarm === "" ? defaultSwarm : swarm, root).volumes;
   const pods = join(root, "pods");
   return {
     root,
@@ -50,7 +50,7 @@ export function kubeletLayout(base: string): KubeletLayout {
     compiled: join(root, "compiled"),
     volumes,
     volumeOf: (claim) => join(volumes(swarmOf(claim)), claim.metadata.name),
-    logOf: (pod) => join(swarmLayout(swarmOf(pod) || nobody, root).logs, `${pod.metadata.name}.log`),
+    logOf: (pod) => join(swarmLayout(swarmOf(pod) || defaultSwarm, root).logs, `${pod.metadata.name}.log`),
     podOf(namespace, pod) {
       const directory = join(pods, namespace, pod);
       return { directory, root: join(directory, "root"), volumes: join(directory, "volumes") };

@@ -3,11 +3,11 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { configMaps, persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
 import { createAddresses } from "../addresses.ts";
 import { isReady } from "./pod-status.ts";
-import { createTestWorld, type TestWorld } from "./testing/world.ts";
+import { createKubeletFixture, type KubeletFixture } from "./testing/kubelet-fixture.ts";
 
-let world: TestWorld;
+let world: KubeletFixture;
 beforeEach(async () => {
-  world = await createTestWorld();
+  world = await createKubeletFixture();
 });
 afterEach(() => world[Symbol.asyncDispose]());
 
@@ -22,7 +22,7 @@ async function dial(from: string, to: string): Promise<string> {
   return promise.finally(() => socket.destroy());
 }
 
-test("each pair of members has a link each way, with the weather that the API asks for", async () => {
+test("each pair of members has a link each way, with the conditions set through the API", async () => {
   await world.start();
   // The test program serves only its metrics port, so peers use that port here.
   const sharePort = (name: string) => {
@@ -35,8 +35,8 @@ test("each pair of members has a link each way, with the weather that the API as
     };
   };
   const names = ["quick-a", "quick-b"];
-  for (const name of names) await world.member(name, { container: sharePort(name) });
-  for (const name of names) await world.until(pods, name, (pod) => isReady(pod?.["status"]));
+  for (const name of names) await world.createMember(name, { container: sharePort(name) });
+  for (const name of names) await world.waitFor(pods, name, (pod) => isReady(pod?.["status"]));
   await expect.poll(() => dial("quick-a", "quick-b")).toBe("HTTP/1.1 200 OK");
   await expect.poll(() => dial("quick-b", "quick-a")).toBe("HTTP/1.1 200 OK");
 
@@ -44,8 +44,8 @@ test("each pair of members has a link each way, with the weather that the API as
     metadata: { name: "quick-links" },
     data: { "a.quick-b": "cut", "eu-west.any": "delay=1ms", b: "?" },
   });
-  await expect.poll(() => world.links.weather("quick-a", "quick-b").cut).toBe(true);
-  expect(world.links.weather("quick-b", "quick-a")).toEqual({ cut: false, delayMs: 1, bytesPerSecond: 0 });
+  await expect.poll(() => world.links.conditions("quick-a", "quick-b").cut).toBe(true);
+  expect(world.links.conditions("quick-b", "quick-a")).toEqual({ cut: false, delayMs: 1, bytesPerSecond: 0 });
   const before = world.links.sent("quick-a", "quick-b");
   expect(await dial("quick-a", "quick-b")).toMatch(/closed|ECONNRESET/);
   expect(world.links.sent("quick-a", "quick-b")).toBe(before);
@@ -55,12 +55,12 @@ test("each pair of members has a link each way, with the weather that the API as
   await expect.poll(() => dial("quick-a", "quick-b")).toBe("HTTP/1.1 200 OK");
 
   world.remove(pods, "quick-b");
-  await world.until(pods, "quick-b", (pod) => pod === undefined);
+  await world.waitFor(pods, "quick-b", (pod) => pod === undefined);
   await expect.poll(() => dial("quick-a", "quick-b")).toBe("ECONNREFUSED");
 
   // An identity ends with its volume; only then are its ports free for others.
   expect([...world.ports.uses().keys()]).toContain("link quick-a quick-b");
   world.remove(persistentVolumeClaims, "quick-b");
-  await world.until(persistentVolumeClaims, "quick-b", (claim) => claim === undefined);
+  await world.waitFor(persistentVolumeClaims, "quick-b", (claim) => claim === undefined);
   expect([...world.ports.uses().keys()].filter((use) => use.includes("quick-b"))).toEqual([]);
 });

@@ -21,12 +21,12 @@ async function read(tailLines?: number): Promise<string> {
   return Buffer.concat(pieces).toString();
 }
 
-test("a log that is not there is empty", async () => {
+test("a missing log is empty", async () => {
   expect(await read()).toBe("");
   expect(await read(3)).toBe("");
 });
 
-test("the last lines are counted over the older file too, and over pieces", async () => {
+test("tail lines are counted across the rotated file and across chunks", async () => {
   const older = Array.from({ length: 3_000 }, (_, at) => `older ${at} ${"x".repeat(40)}`);
   writeFileSync(`${file}.1`, `${older.join("\n")}\n`);
   writeFileSync(file, "one\ntwo\nthr");
@@ -40,7 +40,7 @@ test("the last lines are counted over the older file too, and over pieces", asyn
   expect((await read()).split("\n")).toHaveLength(3_003);
 });
 
-test("following goes on through a rotation until it is stopped", async () => {
+test("following continues through a rotation until it is stopped", async () => {
   writeFileSync(file, "one\n");
   const own = new AbortController();
   const items = readLog(file, { follow: true, tailLines: 1, signal: own.signal });

@@ -10,40 +10,40 @@ export interface LogOptions {
   readonly signal: AbortSignal;
 }
 
-const pieceBytes = 64 * 1024;
+const chunkBytes = 64 * 1024;
 /** Interval of extra checks, ms, since file watches can miss changes. */
 const pollMs = 1_000;
 
-/** Yields the log in pieces, which may end in the middle of a line. A missing log is empty. */
+/** Yields the log in chunks, which may end in the middle of a line. A missing log is empty. */
 export async function* readLog(file: string, options: LogOptions): AsyncGenerator<Buffer, void, void> {
   const { tailLines, follow = false, signal } = options;
   let position = 0;
   const older = await sizeOf(`${file}.1`);
   const size = await sizeOf(file);
   if (tailLines === undefined) {
-    yield* pieces(`${file}.1`, 0, older, signal);
+    yield* readChunks(`${file}.1`, 0, older, signal);
   } else {
     const start = await startOfTail(file, size, tailLines);
     position = start.offset;
     if (start.missing > 0 && older > 0) {
       const from = await startOfTail(`${file}.1`, older, start.missing);
-      yield* pieces(`${file}.1`, from.offset, older, signal);
+      yield* readChunks(`${file}.1`, from.offset, older, signal);
     }
   }
   while (!signal.aborted) {
     const now = await sizeOf(file);
     // The log was rotated: earlier output is in the older file.
     if (now < position) position = 0;
-    for await (const piece of pieces(file, position, now, signal)) {
+    for await (const piece of readChunks(file, position, now, signal)) {
       position += piece.length;
       yield piece;
     }
     if (!follow) return;
-    await change(file, position, signal);
+    await waitForChange(file, position, signal);
   }
 }
 
-async function* pieces(
+async function* readChunks(
   file: string,
   from: number,
   to: number,
@@ -54,7 +54,7 @@ async function* pieces(
   if (!handle) return;
   try {
     for (let at = from; at < to && !signal.aborted; ) {
-      const buffer = Buffer.allocUnsafe(Math.min(pieceBytes, to - at));
+      const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, to - at));
       const { bytesRead } = await handle.read(buffer, 0, buffer.length, at);
       if (bytesRead === 0) return;
       at += bytesRead;
@@ -77,7 +77,7 @@ async function startOfTail(
   try {
     let found = 0;
     for (let end = size; end > 0; ) {
-      const start = Math.max(0, end - pieceBytes);
+      const start = Math.max(0, end - chunkBytes);
       const buffer = Buffer.allocUnsafe(end - start);
       const { bytesRead } = await handle.read(buffer, 0, buffer.length, start);
       for (let at = bytesRead - 1; at >= 0; at--) {
@@ -99,7 +99,7 @@ async function sizeOf(file: string): Promise<number> {
 }
 
 /** Resolves when the file's size may have changed. */
-function change(file: string, size: number, signal: AbortSignal): Promise<void> {
+function waitForChange(file: string, size: number, signal: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   let watcher: FSWatcher | undefined;
   const timer = setTimeout(resolve, pollMs);

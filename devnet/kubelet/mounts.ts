@@ -16,7 +16,7 @@ import type { PodLayout } from "./layout.ts";
 import { type ContainerSpec, fileName, type PodPlan, type VolumeSpec } from "./pod-spec.ts";
 
 /** Objects that a pod's files come from. */
-export interface Sources {
+export interface VolumeSources {
   readonly configMap: (name: string) => StoredObject | undefined;
   readonly secret: (name: string) => StoredObject | undefined;
   /** Returns the directory of a claim, or why it cannot be used. */
@@ -30,7 +30,7 @@ export type ClaimResult =
 
 export type MountResult =
   | { readonly kind: "mounted" }
-  /** A sentence about an object that does not exist yet, or not any more. */
+  /** `message` names an object that does not exist yet, or no longer exists. */
   | { readonly kind: "missing"; readonly message: string; readonly lost: boolean };
 
 /** Prepares the pod's directory, empty at first: files of an earlier pod of the same name are removed. */
@@ -60,24 +60,26 @@ export function sweepPods(pods: string, exists: (key: ObjectKey) => boolean): vo
 }
 
 /** Updates the pod's files. It may be called while the pod runs, because each file is replaced atomically. */
-export function mount(plan: PodPlan, layout: PodLayout, sources: Sources): MountResult {
-  const places = new Map<string, string>();
+export function mountVolumes(plan: PodPlan, layout: PodLayout, sources: VolumeSources): MountResult {
+  const directories = new Map<string, string>();
   for (const volume of plan.volumes) {
-    const place = fill(volume, layout, sources);
-    if (place.kind === "missing") return place;
-    places.set(volume.name, place.directory);
+    const populated = populateVolume(volume, layout, sources);
+    if (populated.kind === "missing") return populated;
+    directories.set(volume.name, populated.directory);
   }
   for (const { name, mountPath } of plan.container.volumeMounts) {
-    const place = places.get(name);
-    if (place === undefined) return missing(`no volume is named ${name}`);
-    link(place, join(layout.root, mountPath));
+    const directory = directories.get(name);
+    if (directory === undefined) return missing(`no volume is named ${name}`);
+    ensureSymlink(directory, join(layout.root, mountPath));
   }
   return { kind: "mounted" };
 }
 
-type Filled = { readonly kind: "filled"; readonly directory: string } | Extract<MountResult, { kind: "missing" }>;
+type PopulateResult =
+  | { readonly kind: "filled"; readonly directory: string }
+  | Extract<MountResult, { kind: "missing" }>;
 
-function fill(volume: VolumeSpec, layout: PodLayout, sources: Sources): Filled {
+function populateVolume(volume: VolumeSpec, layout: PodLayout, sources: VolumeSources): PopulateResult {
   const directory = join(layout.volumes, volume.name);
   const { persistentVolumeClaim, configMap, secret } = volume;
   if (persistentVolumeClaim) {
@@ -85,7 +87,7 @@ function fill(volume: VolumeSpec, layout: PodLayout, sources: Sources): Filled {
     return claim.kind === "bound" ? { kind: "filled", directory: claim.directory } : missing(claim.message, claim.lost);
   }
   mkdirSync(directory, { recursive: true, mode: 0o700 });
-  const filled: Filled = { kind: "filled", directory };
+  const filled: PopulateResult = { kind: "filled", directory };
   if (configMap) {
     const found = sources.configMap(configMap.name);
     if (!found && !configMap.optional) return missing(`configmap "${configMap.name}" not found`);
@@ -144,19 +146,19 @@ function replaceFile(file: string, bytes: Buffer): void {
   renameSync(`${file}~`, file);
 }
 
-/** Longest termination message in bytes, as in Kubernetes. */
-const longestMessage = 4_096;
+/** As in Kubernetes. */
+const maxTerminationMessageBytes = 4_096;
 
 /** Returns the termination message that a process left; "" when there is none, or it cannot be read. */
-export function lastMessage(file: string): string {
+export function readTerminationMessage(file: string): string {
   try {
-    return readFileSync(file).subarray(0, longestMessage).toString("utf8");
+    return readFileSync(file).subarray(0, maxTerminationMessageBytes).toString("utf8");
   } catch {
     return "";
   }
 }
 
-function link(target: string, at: string): void {
+function ensureSymlink(target: string, at: string): void {
   if (lstatSync(at, { throwIfNoEntry: false })) return;
   mkdirSync(dirname(at), { recursive: true, mode: 0o700 });
   symlinkSync(target, at);

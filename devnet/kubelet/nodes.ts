@@ -1,4 +1,4 @@
-/** Nodes of a world that is one machine: one for each region of a swarm. Pure. */
+/** The devnet's nodes: one for each region of a swarm. Pure. */
 import { arrayAt, isRecord, type JsonRecord, type StoredObject, textAt } from "../../operator/kube/objects.ts";
 import { isSafeName, type Labels, label } from "./labels.ts";
 

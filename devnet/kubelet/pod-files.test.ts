@@ -4,10 +4,10 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { StoredObject } from "../../operator/kube/objects.ts";
-import { commandOf } from "./environment.ts";
+import { resolveCommand } from "./environment.ts";
 import { createImageStore, digestOfBundle, sourcesImage } from "./images.ts";
 import { kubeletLayout, podPath } from "./layout.ts";
-import { mount, preparePod, type Sources } from "./mounts.ts";
+import { mountVolumes, preparePod, type VolumeSources } from "./mounts.ts";
 import { type PodPlan, readPod } from "./pod-spec.ts";
 
 let directory: string;
@@ -37,7 +37,7 @@ const object = (kind: string, fields: object): StoredObject => ({
   metadata: { name: "x", uid: "uid-x", resourceVersion: "1" },
   ...fields,
 });
-const sources: Sources = {
+const sources: VolumeSources = {
   configMap: (name) =>
     name === "config"
       ? object("ConfigMap", { data: { "config.json": "{}", level: "debug" }, binaryData: { bytes: "AQI=" } })
@@ -61,13 +61,13 @@ describe("the files of a pod", () => {
     { name: "data", persistentVolumeClaim: { claimName: "data" } },
   ];
 
-  test("are where its mounts say, readable by the owner alone", () => {
+  test("appear at their mount paths, readable only by the owner", () => {
     mkdirSync(join(directory, "volume"));
     const layout = kubeletLayout(directory);
     const pod = podOf({ volumeMounts: mounts }, volumes);
     const files = layout.podOf("default", "pod");
     preparePod(files, "uid-1");
-    expect(mount(planOf(pod), files, sources)).toEqual({ kind: "mounted" });
+    expect(mountVolumes(planOf(pod), files, sources)).toEqual({ kind: "mounted" });
     const real = (path: string) => podPath(layout, "default", "pod", path);
     expect(readdirSync(real("/etc/validator")).sort()).toEqual(["bytes", "config.json", "level"]);
     expect([...readFileSync(real("/etc/validator/bytes"))]).toEqual([1, 2]);
@@ -82,7 +82,7 @@ describe("the files of a pod", () => {
     expect(readdirSync(join(directory, "volume"))).toEqual(["kept"]);
   });
 
-  test("have paths in arguments and variables, also behind an option's name", () => {
+  test("have their paths rewritten in arguments, option values and variables", () => {
     const pod = podOf({
       volumeMounts: mounts,
       ports: [{ name: "https-api", containerPort: 8443 }],
@@ -96,7 +96,7 @@ describe("the files of a pod", () => {
       ],
       args: ["--config=/etc/validator/config.json", "/etc/validatorless", "--port", "$(PORT_HTTPS_API)", "/etc/key"],
     });
-    expect(commandOf(pod, planOf(pod), "/root", sources)).toEqual({
+    expect(resolveCommand(pod, planOf(pod), "/root", sources)).toEqual({
       kind: "command",
       command: {
         env: {
@@ -112,7 +112,7 @@ describe("the files of a pod", () => {
       },
     });
     const missing = podOf({ env: [{ name: "X", valueFrom: { secretKeyRef: { name: "key", key: "none" } } }] });
-    expect(commandOf(missing, planOf(missing), "/root", sources)).toMatchObject({ kind: "missing" });
+    expect(resolveCommand(missing, planOf(missing), "/root", sources)).toMatchObject({ kind: "missing" });
   });
 
   test.each(["/etc/../../up", "/..", "relative", "/a//b", "/a/./b"])("are never mounted at %s", (mountPath) => {
@@ -126,7 +126,7 @@ describe("the files of a pod", () => {
     });
   });
 
-  test("a spec of any shape is read or refused with a sentence", () => {
+  test("an arbitrary spec is parsed or rejected with a message", () => {
     fc.assert(
       fc.property(fc.object({ key: fc.constantFrom("containers", "volumes", "name", "args", "env", "x") }), (spec) => {
         const reading = readPod({ ...podOf({}), spec });
@@ -160,7 +160,7 @@ describe("images", () => {
     expect(store().find(sourcesImage, "toString")).toMatchObject({ kind: "absent", reason: "InvalidImageName" });
   });
 
-  test("whose content is not what the name says are refused", () => {
+  test("whose content does not match their digest are rejected", () => {
     const digest = bundle({ "validator.mjs": "1" });
     writeFileSync(join(directory, `sha256-${digest}`, "validator.mjs"), "2");
     expect(store().find(`sha256:${digest}`, "validator")).toMatchObject({
@@ -170,7 +170,7 @@ describe("images", () => {
     });
   });
 
-  test("have the digest that sha256sum tells", () => {
+  test("have the digest that sha256sum computes", () => {
     // sha256sum of "1", then of the line "<that> validator.mjs\n".
     expect(bundle({ "validator.mjs": "1" })).toBe("bcd46cc4ec7f4033a5ce04756cc76b140ce3080f36969a7012c7ca443649154e");
   });

@@ -87,22 +87,22 @@ export interface PodPlan extends Omit<SpecFields, "containers" | "initContainers
   readonly graceMs: number;
 }
 
-export type PodReading =
+export type PodParseResult =
   | { readonly kind: "pod"; readonly plan: PodPlan }
-  /** A sentence that names the field. */
+  /** `message` names the field. */
   | { readonly kind: "invalid"; readonly message: string };
 
-const readings = new WeakMap<StoredObject, PodReading>();
+const parseCache = new WeakMap<StoredObject, PodParseResult>();
 
-export function readPod(pod: StoredObject): PodReading {
-  const known = readings.get(pod);
+export function readPod(pod: StoredObject): PodParseResult {
+  const known = parseCache.get(pod);
   if (known) return known;
-  const reading = parse(pod);
-  readings.set(pod, reading);
+  const reading = parsePod(pod);
+  parseCache.set(pod, reading);
   return reading;
 }
 
-function parse(pod: StoredObject): PodReading {
+function parsePod(pod: StoredObject): PodParseResult {
   const unsafe = [pod.metadata.name, pod.metadata.namespace ?? ""].find((part) => !isSafeName(part));
   if (unsafe !== undefined) return { kind: "invalid", message: `"${unsafe}" cannot be part of a path` };
   const parsed = schema.safeParse(pod["spec"]);

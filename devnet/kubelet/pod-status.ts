@@ -1,6 +1,6 @@
 /** Writes a pod's status in the form of the Kubernetes API. Pure. */
 import { arrayAt, isRecord, type JsonRecord, textAt } from "../../operator/kube/objects.ts";
-import { type Terminated, timestamp } from "./exit.ts";
+import { formatTimestamp, type Terminated } from "./terminated-state.ts";
 
 /** State of a container. Times are in milliseconds since 1970. */
 export type ContainerState =
@@ -28,8 +28,8 @@ export interface PodFacts {
 }
 
 /** Returns the complete `status`. Conditions that are unchanged from `previous` keep their time. */
-export function podStatus(facts: PodFacts, previous: unknown, nowMs: number): JsonRecord {
-  const now = timestamp(nowMs);
+export function buildPodStatus(facts: PodFacts, previous: unknown, nowMs: number): JsonRecord {
+  const now = formatTimestamp(nowMs);
   const { state } = facts;
   const ready = facts.ready && state.kind === "running";
   const ran = state.kind !== "waiting" || facts.lastEnd !== undefined;
@@ -56,7 +56,7 @@ export function podStatus(facts: PodFacts, previous: unknown, nowMs: number): Js
     { type: "Initialized", status: facts.unscheduled === "" ? "True" : "False" },
     { type: "ContainersReady", ...(ready ? { status: "True" } : unready) },
     { type: "Ready", ...(ready ? { status: "True" } : unready) },
-  ].map((condition) => ({ ...condition, lastTransitionTime: since(condition, previous) ?? now }));
+  ].map((condition) => ({ ...condition, lastTransitionTime: lastTransitionTimeOf(condition, previous) ?? now }));
   const address = facts.unscheduled === "" ? "127.0.0.1" : null;
   return {
     phase,
@@ -90,14 +90,17 @@ function stateOf(state: ContainerState): JsonRecord {
     case "waiting":
       return { waiting: { reason: state.reason, message: state.message } };
     case "running":
-      return { running: { startedAt: timestamp(state.since) } };
+      return { running: { startedAt: formatTimestamp(state.since) } };
     case "terminated":
       return { terminated: state.end };
   }
 }
 
 /** Returns since when the condition has this status; undefined when `previous` has another one. */
-function since(condition: { readonly type: string; readonly status: string }, previous: unknown): string | undefined {
+function lastTransitionTimeOf(
+  condition: { readonly type: string; readonly status: string },
+  previous: unknown,
+): string | undefined {
   const before = arrayAt(previous, "conditions").find((one) => textAt(one, "type") === condition.type);
   return isRecord(before) && before["status"] === condition.status
     ? textAt(before, "lastTransitionTime") || undefined
@@ -111,7 +114,7 @@ export function isReady(status: unknown): boolean {
   );
 }
 
-/** True when the pod has ended for good. */
-export function isOver(status: unknown): boolean {
+/** True when the pod is in a terminal phase. */
+export function isTerminal(status: unknown): boolean {
   return ["Succeeded", "Failed"].includes(textAt(status, "phase"));
 }

@@ -1,7 +1,7 @@
 /**
- * Runs pods as processes. `reconcile` takes one pod a step closer to its spec and writes its status. It never waits for
- * a process: when a process ends, a probe changes or a timer fires, the pod's key is due again. Only one pod at a time
- * has a volume, from before its process starts until after it has ended.
+ * Runs pods as processes. `reconcile` moves one pod a step closer to its spec and writes its status. It never waits for
+ * a process: an exit, a probe change or a timer requeues the pod's key. Only one pod at a time holds a volume, from
+ * before its process starts until after it exits.
  */
 import type { Clock } from "../../operator/kube/clock.ts";
 import { pods as podKind } from "../../operator/kube/kinds.ts";
@@ -9,17 +9,17 @@ import type { ObjectKey, StoredObject } from "../../operator/kube/objects.ts";
 import type { RunResult } from "../../operator/kube/work-queue.ts";
 import { type Backoff, defaultBackoff } from "../backoff.ts";
 import type { ProcessRuntime } from "../process-runtime.ts";
-import { createHolders } from "./holders.ts";
+import type { KubeletWriter } from "./api-writer.ts";
 import type { ImageStore } from "./images.ts";
 import { isSafeName } from "./labels.ts";
 import type { KubeletLayout } from "./layout.ts";
 import { type ClaimResult, clearPod } from "./mounts.ts";
+import { createPodLauncher } from "./pod-launcher.ts";
 import { deletionGraceMs, type PodPlan, readPod } from "./pod-spec.ts";
-import { podStatus } from "./pod-status.ts";
+import { adoptPod, type PodState } from "./pod-state.ts";
+import { buildPodStatus } from "./pod-status.ts";
 import { createProcesses } from "./processes.ts";
-import { adoptRun, type Run } from "./run.ts";
-import { createStarting } from "./starting.ts";
-import type { Writes } from "./writes.ts";
+import { createVolumeLocks } from "./volume-locks.ts";
 
 /** Current objects from the API. */
 export interface CurrentObjects {
@@ -28,7 +28,7 @@ export interface CurrentObjects {
   readonly secret: (namespace: string, name: string) => StoredObject | undefined;
   readonly claim: (namespace: string, name: string) => ClaimResult;
   /** Finds a node for the pod unless it has one. */
-  readonly place: (pod: StoredObject, plan: PodPlan) => Promise<Placement>;
+  readonly schedulePod: (pod: StoredObject, plan: PodPlan) => Promise<Placement>;
 }
 
 export type Placement =
@@ -44,7 +44,7 @@ export interface PodsOptions {
   readonly runtime: ProcessRuntime;
   readonly images: ImageStore;
   readonly layout: KubeletLayout;
-  readonly writes: Writes;
+  readonly writes: KubeletWriter;
   readonly clock: Clock;
   /** Called when the pod must be reconciled. */
   readonly onDue: (key: ObjectKey) => void;
@@ -61,52 +61,52 @@ export interface Pods {
   readonly close: (graceMs?: number) => Promise<void>;
 }
 
-/** Grace period of a pod whose object disappeared without a normal deletion: somebody forced it. */
+/** Grace period of a force-deleted pod, whose object disappeared without a graceful deletion. */
 const orphanGraceMs = 2_000;
 
 export function createPods(options: PodsOptions): Pods {
   const { current, layout, writes, clock, backoff = defaultBackoff } = options;
-  const holders = createHolders(options.onReleased);
+  const holders = createVolumeLocks(options.onReleased);
   const processes = createProcesses({ ...options, backoff, holders });
   const { runs, end } = processes;
   let closing = false;
-  const starting = createStarting({ ...options, backoff, holders, processes, isClosing: () => closing });
+  const launcher = createPodLauncher({ ...options, backoff, holders, processes, isClosing: () => closing });
 
-  /** Ends processes of other pods that had this key; true when none is left. */
-  function endStrangers(key: ObjectKey, uid: string | undefined): boolean {
-    const strangers = [...runs.values()].filter((run) => run.key === key && run.uid !== uid);
-    for (const run of strangers) {
-      end(run, run.ending?.graceMs ?? orphanGraceMs);
-      if (run.ending?.over) runs.delete(run.uid);
+  /** Terminates processes of earlier pods with this key; true when none is left. */
+  function terminatePredecessors(key: ObjectKey, uid: string | undefined): boolean {
+    const predecessors = [...runs.values()].filter((run) => run.key === key && run.uid !== uid);
+    for (const run of predecessors) {
+      end(run, run.termination?.graceMs ?? orphanGraceMs);
+      if (run.termination?.complete) runs.delete(run.uid);
     }
-    return strangers.every((run) => run.ending?.over);
+    return predecessors.every((run) => run.termination?.complete);
   }
 
   async function reconcile(key: ObjectKey): Promise<RunResult> {
     if (closing) return { kind: "done" };
     const pod = current.pod(key);
-    const alone = endStrangers(key, pod?.metadata.uid);
+    const alone = terminatePredecessors(key, pod?.metadata.uid);
     if (!pod) {
       const [namespace = "", name = ""] = key.split("/");
       if (alone && isSafeName(name)) clearPod(layout.podOf(namespace, name));
       return { kind: "done" };
     }
     const deleting = pod.metadata.deletionTimestamp !== undefined;
-    const run = runs.get(pod.metadata.uid) ?? adoptRun(pod, layout.logOf(pod));
+    const run = runs.get(pod.metadata.uid) ?? adoptPod(pod, layout.logOf(pod));
     runs.set(run.uid, run);
 
-    const afterMs = deleting || starting.isFinal(run) ? 0 : await starting.advance(pod, run, alone);
-    if (deleting) end(run, graceOf(pod));
+    const afterMs = deleting || launcher.isFinal(run) ? 0 : await launcher.advance(pod, run, alone);
+    if (deleting) end(run, gracePeriodMsOf(pod));
     // A closing kubelet leaves the status at "running", so that the next one runs the pod again.
     if (closing) return { kind: "done" };
-    const told = await tell(pod, run);
-    if (told !== "told") return { kind: told === "gone" ? "done" : "retry" };
-    if (deleting && run.ending?.over && !run.removed) return farewell(pod, run);
+    const statusResult = await updateStatus(pod, run);
+    if (statusResult !== "told") return { kind: statusResult === "gone" ? "done" : "retry" };
+    if (deleting && run.termination?.complete && !run.removed) return finishDeletion(pod, run);
     return afterMs > 0 ? { kind: "again", afterMs } : { kind: "done" };
   }
 
-  /** Finishes the deletion: the API knows how the pod ended, and now that nothing of it is left. */
-  async function farewell(pod: StoredObject, run: Run): Promise<RunResult> {
+  /** Completes the deletion once the pod's exit is in its status: removes its files and its object. */
+  async function finishDeletion(pod: StoredObject, run: PodState): Promise<RunResult> {
     clearPod(layout.podOf(pod.metadata.namespace ?? "", pod.metadata.name));
     const removed = await writes.remove(podKind, pod, 0);
     if (removed.kind === "unavailable") return { kind: "retry" };
@@ -114,7 +114,7 @@ export function createPods(options: PodsOptions): Pods {
     return { kind: "done" };
   }
 
-  async function tell(pod: StoredObject, run: Run): Promise<"told" | "gone" | "later"> {
+  async function updateStatus(pod: StoredObject, run: PodState): Promise<"told" | "gone" | "later"> {
     const reading = readPod(pod);
     const { name, image } = reading.kind === "pod" ? reading.plan.container : { name: "", image: "" };
     const facts = {
@@ -123,11 +123,11 @@ export function createPods(options: PodsOptions): Pods {
       image,
       lastEnd: run.state.kind === "terminated" ? undefined : run.lastEnd,
     };
-    const status = podStatus(facts, run.told ?? pod["status"], clock.wall());
-    if (run.told && JSON.stringify(run.told) === JSON.stringify(status)) return "told";
+    const status = buildPodStatus(facts, run.lastStatus ?? pod["status"], clock.wall());
+    if (run.lastStatus && JSON.stringify(run.lastStatus) === JSON.stringify(status)) return "told";
     const written = await writes.status(podKind, pod, status);
     if (written.kind === "unavailable") return "later";
-    if (written.kind === "written") run.told = status;
+    if (written.kind === "written") run.lastStatus = status;
     return written.kind === "gone" ? "gone" : "told";
   }
 
@@ -141,7 +141,7 @@ export function createPods(options: PodsOptions): Pods {
   };
 }
 
-function graceOf(pod: StoredObject): number {
+function gracePeriodMsOf(pod: StoredObject): number {
   const reading = readPod(pod);
   return reading.kind === "pod" ? deletionGraceMs(pod, reading.plan) : orphanGraceMs;
 }

@@ -11,8 +11,8 @@ export interface ProbeOptions {
   readonly eagerMs?: number;
   readonly initially: boolean;
   /**
-   * Called when the verdict changes, with the last answer as `why`, for people. While the probe fails it is called
-   * again when the answer changes, but seldom, since answers may contain growing numbers.
+   * Called when the verdict changes, with the last response as `why`. While the probe fails it is also called when the
+   * response changes, but rate-limited, since responses may contain growing numbers.
    */
   readonly onVerdict: (passes: boolean, why: string) => void;
 }
@@ -21,15 +21,15 @@ export interface Probe {
   readonly stop: () => void;
 }
 
-interface Reply {
+interface ProbeResult {
   readonly passes: boolean;
   /** False when nothing listens, as while a process is starting. */
   readonly answered: boolean;
   readonly why: string;
 }
 
-const mostWords = 200;
-const newWordsMs = 5_000;
+const maxBodyChars = 200;
+const minReportIntervalMs = 5_000;
 
 /** Starts a probe. The verdict changes after `successThreshold` or `failureThreshold` equal answers in a row. */
 export function startProbe(options: ProbeOptions): Probe {
@@ -37,43 +37,43 @@ export function startProbe(options: ProbeOptions): Probe {
   // One connection is kept open, since one for each probe would flood 127.0.0.1.
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   let verdict = initially;
-  let row = 0;
+  let streak = 0;
   let last: boolean | undefined;
   // Only a process that is still starting is probed more often than its period.
   let settled = initially;
-  let told = "";
-  let toldAt = Number.NEGATIVE_INFINITY;
+  let lastReported = "";
+  let lastReportedAt = Number.NEGATIVE_INFINITY;
   let stopped = false;
   // A process that has just started is not ready, but not dead either.
-  const patience = probe.initialDelaySeconds + (initially ? probe.periodSeconds : 0);
-  let cancel = clock.after(patience * 1_000, ask);
+  const firstDelaySeconds = probe.initialDelaySeconds + (initially ? probe.periodSeconds : 0);
+  let cancel = clock.after(firstDelaySeconds * 1_000, runProbe);
 
-  function ask(): void {
-    void askOnce(probe, port, agent).then(({ passes, answered, why }) => {
+  function runProbe(): void {
+    void probeOnce(probe, port, agent).then(({ passes, answered, why }) => {
       if (stopped) return;
-      row = passes === last ? row + 1 : 1;
+      streak = passes === last ? streak + 1 : 1;
       last = passes;
-      if (passes !== verdict && row >= (passes ? probe.successThreshold : probe.failureThreshold)) {
+      if (passes !== verdict && streak >= (passes ? probe.successThreshold : probe.failureThreshold)) {
         verdict = passes;
         settled = true;
-        tell(why);
+        report(why);
       } else if (
         !passes &&
         !verdict &&
         (answered || settled) &&
-        why !== told &&
-        clock.monotonic() - toldAt >= newWordsMs
+        why !== lastReported &&
+        clock.monotonic() - lastReportedAt >= minReportIntervalMs
       )
-        tell(why);
+        report(why);
       if (stopped) return;
       const period = probe.periodSeconds * 1_000;
-      cancel = clock.after(settled ? period : Math.min(eagerMs, period), ask);
+      cancel = clock.after(settled ? period : Math.min(eagerMs, period), runProbe);
     });
   }
 
-  function tell(why: string): void {
-    told = why;
-    toldAt = clock.monotonic();
+  function report(why: string): void {
+    lastReported = why;
+    lastReportedAt = clock.monotonic();
     onVerdict(verdict, why);
   }
 
@@ -86,31 +86,31 @@ export function startProbe(options: ProbeOptions): Probe {
   };
 }
 
-function askOnce({ httpGet, timeoutSeconds }: ProbeSpec, port: number, agent: Agent): Promise<Reply> {
-  const { promise, resolve } = Promise.withResolvers<Reply>();
+function probeOnce({ httpGet, timeoutSeconds }: ProbeSpec, port: number, agent: Agent): Promise<ProbeResult> {
+  const { promise, resolve } = Promise.withResolvers<ProbeResult>();
   const request = get({ host: "127.0.0.1", port, path: httpGet.path, agent, timeout: timeoutSeconds * 1_000 });
-  const patience = setTimeout(
+  const timeout = setTimeout(
     () => request.destroy(new Error(`no answer in ${timeoutSeconds} s`)),
     timeoutSeconds * 1_000,
   );
-  const settle = (reply: Reply) => {
-    clearTimeout(patience);
+  const settle = (reply: ProbeResult) => {
+    clearTimeout(timeout);
     resolve(reply);
   };
   request.once("error", ({ message }) => settle({ passes: false, answered: false, why: message }));
   request.once("response", (response) => {
     const status = response.statusCode ?? 0;
-    let words = "";
+    let body = "";
     response.setEncoding("utf8");
     response.on("data", (text: string) => {
-      words = (words + text).slice(0, mostWords);
+      body = (body + text).slice(0, maxBodyChars);
     });
     response.once("error", ({ message }) => settle({ passes: false, answered: false, why: message }));
     response.once("end", () =>
       settle({
         passes: status >= 200 && status < 400,
         answered: true,
-        why: `status ${status}${words === "" ? "" : `: ${words.trim()}`}`,
+        why: `status ${status}${body === "" ? "" : `: ${body.trim()}`}`,
       }),
     );
   });

@@ -1,43 +1,45 @@
 /**
- * Starts and ends the processes of pods. It updates a pod's run when its process or probes change, and then reports the
- * pod's key as due.
+ * Starts and terminates the processes of pods. When a process or its probes change, it updates the pod's state and
+ * requeues its key.
  */
-import { millionths } from "../../operator/api/rules/quantities.ts";
+import { toMillionths } from "../../operator/api/rules/quantities.ts";
 import type { Backoff } from "../backoff.ts";
-import { logTail } from "../log-tail.ts";
+import { readLogTail } from "../log-tail.ts";
 import type { Command } from "./environment.ts";
-import { terminated, unknownEnd } from "./exit.ts";
 import { watchHealth } from "./health.ts";
-import type { Holders } from "./holders.ts";
-import { lastMessage, rewritePath } from "./mounts.ts";
+import { readTerminationMessage, rewritePath } from "./mounts.ts";
 import type { PodPlan } from "./pod-spec.ts";
+import type { PodState } from "./pod-state.ts";
 import type { PodsOptions } from "./pods.ts";
-import type { Run } from "./run.ts";
+import { toTerminatedState, unknownTerminatedState } from "./terminated-state.ts";
+import type { VolumeLocks } from "./volume-locks.ts";
 
 export interface ProcessesOptions extends Pick<PodsOptions, "runtime" | "clock" | "onDue" | "logBytes"> {
   readonly backoff: Backoff;
-  readonly holders: Pick<Holders, "release">;
+  readonly holders: Pick<VolumeLocks, "release">;
 }
 
 export type Processes = ReturnType<typeof createProcesses>;
 
 /** Log lines that explain why a process failed. */
-const lastWords = 4;
+const logTailLines = 4;
 
 export function createProcesses(options: ProcessesOptions) {
   const { runtime, clock, backoff, holders, onDue } = options;
   /** By the pod's uid. */
-  const runs = new Map<string, Run>();
+  const runs = new Map<string, PodState>();
 
   const stopWatching = runtime.watch((process, state) => {
     if (state.kind !== "ended") return;
     for (const run of runs.values())
       if (run.process === process && run.state.kind === "running") {
         const now = clock.wall();
-        const ranFor = now - run.state.since;
-        const said = run.messageFile === undefined ? "" : lastMessage(run.messageFile);
-        run.lastEnd = terminated(state.exit, run.state.since, now, said, () => logTail(run.log, lastWords));
-        run.failures = ranFor >= backoff.healthyMs ? 0 : run.failures + 1;
+        const uptimeMs = now - run.state.since;
+        const terminationMessage = run.messageFile === undefined ? "" : readTerminationMessage(run.messageFile);
+        run.lastEnd = toTerminatedState(state.exit, run.state.since, now, terminationMessage, () =>
+          readLogTail(run.log, logTailLines),
+        );
+        run.failures = uptimeMs >= backoff.healthyMs ? 0 : run.failures + 1;
         run.state = { kind: "terminated", end: run.lastEnd };
         run.crashedAt = now;
         stopProbes(run);
@@ -45,39 +47,39 @@ export function createProcesses(options: ProcessesOptions) {
       }
   });
 
-  /** Ends the pod's process for good; the key is due once it has ended. */
-  function end(run: Run, graceMs: number): void {
-    if (run.ending?.over || (run.ending && run.ending.graceMs <= graceMs)) return;
-    const hurried = run.ending !== undefined;
-    run.ending = { graceMs, over: false };
+  /** Terminates the pod's process permanently, and requeues the key once it has exited. */
+  function terminate(run: PodState, graceMs: number): void {
+    if (run.termination?.complete || (run.termination && run.termination.graceMs <= graceMs)) return;
+    const wasTerminating = run.termination !== undefined;
+    run.termination = { graceMs, complete: false };
     stopProbes(run);
-    if (hurried) return hurry(run, graceMs);
-    const over = () => {
+    if (wasTerminating) return shortenGracePeriod(run, graceMs);
+    const onTerminated = () => {
       if (run.state.kind !== "terminated")
-        run.state = { kind: "terminated", end: run.lastEnd ?? unknownEnd("it never ran") };
-      run.ending = { graceMs, over: true };
+        run.state = { kind: "terminated", end: run.lastEnd ?? unknownTerminatedState("it never ran") };
+      run.termination = { graceMs, complete: true };
       run.final = true;
       holders.release(run.uid);
       onDue(run.key);
     };
-    if (runtime.observe(run.process) === undefined) over();
-    else void runtime.remove(run.process, graceMs).then(over);
+    if (runtime.observe(run.process) === undefined) onTerminated();
+    else void runtime.remove(run.process, graceMs).then(onTerminated);
   }
 
   /** Shortens the grace period of a process that is ending already. */
-  function hurry(run: Run, graceMs: number): void {
+  function shortenGracePeriod(run: PodState, graceMs: number): void {
     clock.after(graceMs, () => {
-      if (run.ending?.over === false) runtime.signal(run.process, "SIGKILL");
+      if (run.termination?.complete === false) runtime.signal(run.process, "SIGKILL");
     });
   }
 
-  function start(run: Run, { container }: PodPlan, program: string, directory: string, command: Command): void {
+  function start(run: PodState, { container }: PodPlan, program: string, directory: string, command: Command): void {
     if (run.crashedAt !== undefined) run.restarts++;
     run.crashedAt = undefined;
     run.state = { kind: "running", pid: 0, since: clock.wall() };
-    const said = container.terminationMessagePath;
-    const memory = millionths(container.resources?.limits?.memory ?? "");
-    run.messageFile = said === undefined ? undefined : rewritePath(said, container, directory);
+    const messagePath = container.terminationMessagePath;
+    const memory = toMillionths(container.resources?.limits?.memory ?? "");
+    run.messageFile = messagePath === undefined ? undefined : rewritePath(messagePath, container, directory);
     runtime.create({
       name: run.process,
       program,
@@ -105,11 +107,11 @@ export function createProcesses(options: ProcessesOptions) {
   }
 
   /** Kills the process; the restart policy still applies. */
-  function kill(run: Run): void {
+  function kill(run: PodState): void {
     if (run.state.kind === "running") runtime.signal(run.process, "SIGKILL");
   }
 
-  function stopProbes(run: Run): void {
+  function stopProbes(run: PodState): void {
     for (const { stop } of run.probes) stop();
     run.probes = [];
     run.ready = false;
@@ -120,7 +122,7 @@ export function createProcesses(options: ProcessesOptions) {
     runs,
     start,
     kill,
-    end,
+    end: terminate,
     async close(graceMs?: number) {
       stopWatching();
       for (const run of runs.values()) stopProbes(run);

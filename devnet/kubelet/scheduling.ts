@@ -3,17 +3,17 @@ import { isRecord, type StoredObject } from "../../operator/kube/objects.ts";
 import { hasLabels } from "./labels.ts";
 import type { PodPlan } from "./pod-spec.ts";
 
-export type Scheduling =
+export type SchedulingResult =
   | { readonly kind: "node"; readonly name: string }
-  /** A sentence with the number of nodes and why they do not match. */
+  /** `message` gives the number of nodes and why they do not match. */
   | { readonly kind: "unschedulable"; readonly message: string };
 
 /** Returns the matching node with the fewest pods, the first by name among equals. */
-export function schedule(
+export function selectNode(
   plan: Pick<PodPlan, "nodeSelector">,
   nodes: readonly StoredObject[],
   podsOn: (node: string) => number,
-): Scheduling {
+): SchedulingResult {
   const matching = nodes.filter(({ metadata }) => hasLabels(metadata.labels ?? {}, plan.nodeSelector));
   const open = matching.filter((node) => !isCordoned(node));
   const [best] = open

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { createLinks, type Links } from "./links.ts";
-import { reset } from "./proxy.ts";
+import { resetSocket } from "./proxy.ts";
 
 /** A member with the bytes that it has received and its open connections. */
 interface Member {
@@ -28,7 +28,7 @@ beforeEach(async () => {
   const [ab, ba] = await Promise.all([freePort(), freePort()]);
   ports = { ab, ba };
   expect(
-    await links.have("swarm", [
+    await links.sync("swarm", [
       { from: "a", to: "b", port: ab, target: b.port },
       { from: "b", to: "a", port: ba, target: a.port },
     ]),
@@ -82,7 +82,7 @@ async function dial(port: number): Promise<Socket> {
 }
 
 /** Connects and also returns the socket of the other side. */
-async function joined(port: number, to: Member): Promise<{ readonly near: Socket; readonly far: Socket }> {
+async function connectPair(port: number, to: Member): Promise<{ readonly near: Socket; readonly far: Socket }> {
   const arrival = once(to.server, "connection");
   const near = await dial(port);
   const [far] = (await arrival) as [Socket];
@@ -105,9 +105,9 @@ function closed(socket: Socket): Promise<void> {
   return promise;
 }
 
-describe("a fair link", () => {
-  test("carries bytes both ways, and the end of each side by itself", async () => {
-    const { near, far } = await joined(ports.ab, b);
+describe("a healthy link", () => {
+  test("carries bytes both ways and supports half-close", async () => {
+    const { near, far } = await connectPair(ports.ab, b);
     near.write("ping");
     expect((await receive(far, 4)).toString()).toBe("ping");
     near.end();
@@ -120,8 +120,8 @@ describe("a fair link", () => {
     await expect.poll(() => links.connections("a", "b")).toBe(0);
   });
 
-  test("keeps every byte in its order, whatever the weather does meanwhile", async () => {
-    const { near, far } = await joined(ports.ab, b);
+  test("preserves byte order while its conditions change", async () => {
+    const { near, far } = await connectPair(ports.ab, b);
     const sent = Buffer.from(Array.from({ length: 600_000 }, (_, at) => (at * 31 + (at >> 8)) & 255));
     const arrival = receive(far, sent.length);
     const changes = [
@@ -139,10 +139,10 @@ describe("a fair link", () => {
     expect((await arrival).equals(sent)).toBe(true);
   });
 
-  test("does not read faster than the other side does", async () => {
+  test("propagates back-pressure", async () => {
     const stalled = await member((socket) => void socket.pause());
     const port = await freePort();
-    await links.have("other", [{ from: "c", to: "d", port, target: stalled.port }]);
+    await links.sync("other", [{ from: "c", to: "d", port, target: stalled.port }]);
     const near = await dial(port);
     const chunk = Buffer.alloc(1 << 20);
     let written = 0;
@@ -155,15 +155,15 @@ describe("a fair link", () => {
     expect(links.sent("c", "d")).toBeLessThan(64 << 20);
   });
 
-  test("says in a sentence that its port is taken", async () => {
-    const [problem] = await links.have("third", [{ from: "x", to: "y", port: a.port, target: b.port }]);
+  test("reports a port conflict", async () => {
+    const [problem] = await links.sync("third", [{ from: "x", to: "y", port: a.port, target: b.port }]);
     expect(problem?.message).toBe(`Port ${a.port} for the link from x to y: another program listens there.`);
   });
 
-  test("follows its target, and goes with its group", async () => {
+  test("follows its target, and closes with its group", async () => {
     const moved = await member();
-    await links.have("swarm", [{ from: "a", to: "b", port: ports.ab, target: moved.port }]);
-    await joined(ports.ab, moved);
+    await links.sync("swarm", [{ from: "a", to: "b", port: ports.ab, target: moved.port }]);
+    await connectPair(ports.ab, moved);
     const gone = connect({ host: "127.0.0.1", port: ports.ba });
     const [error] = await once(gone, "error");
     expect(error.code).toBe("ECONNREFUSED");
@@ -182,9 +182,9 @@ async function drained(socket: Socket): Promise<boolean> {
 }
 
 describe("a cut", () => {
-  test("ends connections of both callers that send this way, and not one byte passes", async () => {
-    const mine = await joined(ports.ab, b);
-    const theirs = await joined(ports.ba, a);
+  test("closes connections of either dialler that use this direction, and passes no byte", async () => {
+    const mine = await connectPair(ports.ab, b);
+    const theirs = await connectPair(ports.ba, a);
     mine.near.write("before");
     await receive(mine.far, 6);
     const before = links.sent("a", "b");
@@ -195,7 +195,7 @@ describe("a cut", () => {
     // Connections that the cut side opens fail at once.
     await dial(ports.ab).then(closed, () => {});
     // Connections from the other side open, but get no answer.
-    const oneWay = await joined(ports.ba, a);
+    const oneWay = await connectPair(ports.ba, a);
     oneWay.near.write("hello?");
     await receive(oneWay.far, 6);
     oneWay.far.write("nobody hears this");
@@ -207,22 +207,22 @@ describe("a cut", () => {
 
     links.heal();
     expect((await receive(oneWay.near, 17)).toString()).toBe("nobody hears this");
-    const again = await joined(ports.ab, b);
+    const again = await connectPair(ports.ab, b);
     again.near.write("after");
     await receive(again.far, 5);
   });
 
-  test("ends a connection in the middle of its farewell, too", async () => {
+  test("also closes a connection that is shutting down", async () => {
     const near = await dial(b.port);
     near.end("farewell");
     // After this tick the shutdown has been requested from the kernel, but not confirmed.
     await new Promise<void>(process.nextTick);
     const gone = once(near, "close");
-    reset(near);
+    resetSocket(near);
     await gone;
   });
 
-  test("in both directions leaves nothing", async () => {
+  test("in both directions leaves no connection", async () => {
     links.cut("a", "b");
     links.cut("b", "a");
     for (const port of [ports.ab, ports.ba]) {
@@ -235,9 +235,9 @@ describe("a cut", () => {
   });
 });
 
-describe("weather", () => {
+describe("traffic shaping", () => {
   test("delays one direction and not the other", async () => {
-    const { near, far } = await joined(ports.ab, b);
+    const { near, far } = await connectPair(ports.ab, b);
     links.delay("a", "b", 80);
     const start = performance.now();
     near.write("slow");
@@ -249,31 +249,31 @@ describe("weather", () => {
     await receive(near, 4);
   });
 
-  test("a new connection pays for its handshake", async () => {
+  test("the delay applies to the handshake of a new connection", async () => {
     links.delay("a", "b", 30);
     links.delay("b", "a", 20);
     const start = performance.now();
-    const { near, far } = await joined(ports.ab, b);
+    const { near, far } = await connectPair(ports.ab, b);
     near.write("x");
     await receive(far, 1);
     expect(performance.now() - start).toBeGreaterThanOrEqual(79);
   });
 
-  test("a throttle holds over all connections together", async () => {
+  test("a rate limit is shared by all connections", async () => {
     links.throttle("a", "b", 1_000_000);
-    const pairs = [await joined(ports.ab, b), await joined(ports.ab, b)];
+    const pairs = [await connectPair(ports.ab, b), await connectPair(ports.ab, b)];
     const start = performance.now();
     const arrivals = pairs.map(({ far }) => receive(far, 200_000));
     for (const { near } of pairs) near.write(Buffer.alloc(200_000));
     await Promise.all(arrivals);
     const seconds = (performance.now() - start) / 1_000;
-    // 400 kB take 0.4 s, less 0.05 s of saved budget and the last piece, which may exceed the budget.
+    // 400 kB take 0.4 s, less 0.05 s of burst and the last chunk, which may exceed the budget.
     expect(seconds).toBeGreaterThan(0.3);
     expect(links.sent("a", "b")).toBe(400_000);
   });
 
-  test("a shorter delay also hastens what is on its way", async () => {
-    const { near, far } = await joined(ports.ab, b);
+  test("a shorter delay also applies to queued bytes", async () => {
+    const { near, far } = await connectPair(ports.ab, b);
     links.delay("a", "b", 3_600_000);
     near.write("stuck");
     await expect.poll(() => near.writableLength).toBe(0);

@@ -3,8 +3,9 @@
  * and each direction has a lane that can be cut, delayed and throttled. Members dial only their configured addresses,
  * so nothing bypasses the lanes.
  */
-import { createLane, fair, type Lane, type Weather } from "./lane.ts";
+
 import { type LinkProxy, openProxy } from "./proxy.ts";
+import { createLane, healthyLink, type Lane, type LinkConditions } from "./traffic-shaper.ts";
 
 /** An ordered pair of pod names: `from` dials, or sends. */
 export interface Pair {
@@ -19,22 +20,22 @@ export interface LinkSpec extends Pair {
 }
 
 export type LinkProblem = LinkSpec & {
-  /** A sentence with the port and its purpose. */
+  /** Names the port and its purpose. */
   readonly message: string;
 };
 
 export interface Links {
   /** Opens exactly these links for a group (a swarm) and returns those that failed. Calls for a group run in order. */
-  readonly have: (group: string, specs: readonly LinkSpec[]) => Promise<readonly LinkProblem[]>;
+  readonly sync: (group: string, specs: readonly LinkSpec[]) => Promise<readonly LinkProblem[]>;
   /** Stops all bytes from one to the other and ends connections that used this direction; the opposite is not cut. */
   readonly cut: (from: string, to: string) => void;
   readonly delay: (from: string, to: string, milliseconds: number) => void;
   /** Limits the rate; 0: no limit. */
   readonly throttle: (from: string, to: string, bytesPerSecond: number) => void;
   /** Sets cut, delay and rate at once. */
-  readonly set: (from: string, to: string, weather: Weather) => void;
-  readonly weather: (from: string, to: string) => Weather;
-  /** Ends all disturbances of this direction, or of every direction without names. */
+  readonly set: (from: string, to: string, conditions: LinkConditions) => void;
+  readonly conditions: (from: string, to: string) => LinkConditions;
+  /** Clears all faults of this direction, or of every direction if no names are given. */
   readonly heal: (from?: string, to?: string) => void;
   /** Returns the bytes that `to` received from `from`, on connections of either. */
   readonly sent: (from: string, to: string) => number;
@@ -51,7 +52,7 @@ export function createLinks(): Links {
   const queues = new Map<string, Promise<unknown>>();
   let closed = false;
 
-  /** Lanes are never removed: their weather and counters outlive the pods. */
+  /** Lanes are never removed: their conditions and counters outlive the pods. */
   function laneOf(from: string, to: string): Lane {
     const key = keyOf(from, to);
     const lane = lanes.get(key) ?? createLane();
@@ -59,14 +60,14 @@ export function createLinks(): Links {
     return lane;
   }
 
-  function set(from: string, to: string, weather: Weather): void {
+  function set(from: string, to: string, conditions: LinkConditions): void {
     const lane = laneOf(from, to);
-    const { cut, delayMs, bytesPerSecond } = lane.weather();
-    if (cut !== weather.cut || delayMs !== weather.delayMs || bytesPerSecond !== weather.bytesPerSecond)
-      lane.change(weather);
+    const { cut, delayMs, bytesPerSecond } = lane.conditions();
+    if (cut !== conditions.cut || delayMs !== conditions.delayMs || bytesPerSecond !== conditions.bytesPerSecond)
+      lane.setConditions(conditions);
   }
 
-  async function have(group: string, specs: readonly LinkSpec[]): Promise<readonly LinkProblem[]> {
+  async function syncGroup(group: string, specs: readonly LinkSpec[]): Promise<readonly LinkProblem[]> {
     if (closed) return [];
     const wanted = new Map(specs.map((spec) => [keyOf(spec.from, spec.to), spec]));
     const stale = [...proxies].filter(([key, { group: owner, spec }]) => {
@@ -83,7 +84,7 @@ export function createLinks(): Links {
 
   async function openOne(group: string, key: string, spec: LinkSpec): Promise<readonly LinkProblem[]> {
     const { from, to, port, target } = spec;
-    const result = await openProxy({ port, target, there: laneOf(from, to), back: laneOf(to, from) });
+    const result = await openProxy({ port, target, outbound: laneOf(from, to), inbound: laneOf(to, from) });
     if (result.kind === "conflict")
       return [{ ...spec, message: `Port ${port} for the link from ${from} to ${to}: ${result.message}.` }];
     proxies.set(key, { group, spec, proxy: result.proxy });
@@ -91,19 +92,19 @@ export function createLinks(): Links {
   }
 
   return {
-    have(group, specs) {
-      const turn = (queues.get(group) ?? Promise.resolve()).then(() => have(group, specs));
-      queues.set(group, turn);
-      return turn;
+    sync(group, specs) {
+      const pending = (queues.get(group) ?? Promise.resolve()).then(() => syncGroup(group, specs));
+      queues.set(group, pending);
+      return pending;
     },
     set,
-    cut: (from, to) => set(from, to, { ...laneOf(from, to).weather(), cut: true }),
-    delay: (from, to, delayMs) => set(from, to, { ...laneOf(from, to).weather(), delayMs }),
-    throttle: (from, to, bytesPerSecond) => set(from, to, { ...laneOf(from, to).weather(), bytesPerSecond }),
-    weather: (from, to) => lanes.get(keyOf(from, to))?.weather() ?? fair,
+    cut: (from, to) => set(from, to, { ...laneOf(from, to).conditions(), cut: true }),
+    delay: (from, to, delayMs) => set(from, to, { ...laneOf(from, to).conditions(), delayMs }),
+    throttle: (from, to, bytesPerSecond) => set(from, to, { ...laneOf(from, to).conditions(), bytesPerSecond }),
+    conditions: (from, to) => lanes.get(keyOf(from, to))?.conditions() ?? healthyLink,
     heal(from, to) {
-      if (from !== undefined && to !== undefined) return set(from, to, fair);
-      for (const lane of lanes.values()) lane.change(fair);
+      if (from !== undefined && to !== undefined) return set(from, to, healthyLink);
+      for (const lane of lanes.values()) lane.setConditions(healthyLink);
     },
     sent: (from, to) => lanes.get(keyOf(from, to))?.sent() ?? 0,
     connections: (from, to) => proxies.get(keyOf(from, to))?.proxy.connections() ?? 0,

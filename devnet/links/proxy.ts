@@ -1,7 +1,7 @@
 /** The link from one member to another: a local port that forwards connections to the other member's port. */
 import { createServer, type Server, Socket } from "node:net";
-import type { Lane } from "./lane.ts";
-import { pump } from "./pump.ts";
+import { pumpSocket } from "./socket-pump.ts";
+import type { Lane } from "./traffic-shaper.ts";
 
 export interface ProxyOptions {
   /** Port on 127.0.0.1 that the dialling side connects to. */
@@ -9,9 +9,9 @@ export interface ProxyOptions {
   /** Port on 127.0.0.1 that connections are forwarded to. */
   readonly target: number;
   /** Lane for the bytes of the dialling side. */
-  readonly there: Lane;
+  readonly outbound: Lane;
   /** Lane for the answers. */
-  readonly back: Lane;
+  readonly inbound: Lane;
 }
 
 export interface LinkProxy {
@@ -23,67 +23,67 @@ export interface LinkProxy {
 
 export type ProxyResult =
   | { readonly kind: "listening"; readonly proxy: LinkProxy }
-  /** A sentence: another program has taken the port. */
+  /** Another program uses the port. */
   | { readonly kind: "conflict"; readonly message: string };
 
-/** Most connections of one link. Two members keep one, and briefly two; more are a fault that costs memory. */
-const mostConnections = 64;
+/** Per link. Two members keep one connection, and briefly two; more are a fault that costs memory. */
+const maxConnections = 64;
 const host = "127.0.0.1";
 
 /**
  * Resets a connection: the kernel drops what it still holds, and both sides notice at once. A socket that is already
  * shutting down is only destroyed, because a reset then would leave it open for good, and the process with it.
  */
-export function reset(socket: Socket): void {
+export function resetSocket(socket: Socket): void {
   if (socket.writableEnded) socket.destroy();
   else socket.resetAndDestroy();
 }
 
 /** Resolves when the port is open, or cannot be opened. */
-export async function openProxy({ port, target, there, back }: ProxyOptions): Promise<ProxyResult> {
+export async function openProxy({ port, target, outbound, inbound }: ProxyOptions): Promise<ProxyResult> {
   /** The forwarded sockets, by the socket that dialled. */
   const pairs = new Map<Socket, Socket>();
 
-  function end(dialler: Socket): void {
-    const reached = pairs.get(dialler);
-    if (reached) reset(reached);
-    reset(dialler);
+  function resetPair(dialler: Socket): void {
+    const upstream = pairs.get(dialler);
+    if (upstream) resetSocket(upstream);
+    resetSocket(dialler);
     pairs.delete(dialler);
   }
 
   const server = createServer({ allowHalfOpen: true, pauseOnConnect: true, noDelay: true }, (dialler) => {
     dialler.on("error", () => {});
     // A cut lane could not carry the connection's first byte.
-    if (there.weather().cut || pairs.size >= mostConnections) return reset(dialler);
-    const reached = new Socket({ allowHalfOpen: true });
-    pairs.set(dialler, reached);
-    reached.on("error", () => end(dialler));
-    dialler.once("close", (failed) => (failed ? end(dialler) : undefined));
-    reached.once("close", (failed) => {
-      if (failed) end(dialler);
+    if (outbound.conditions().cut || pairs.size >= maxConnections) return resetSocket(dialler);
+    const upstream = new Socket({ allowHalfOpen: true });
+    pairs.set(dialler, upstream);
+    upstream.on("error", () => resetPair(dialler));
+    dialler.once("close", (failed) => (failed ? resetPair(dialler) : undefined));
+    upstream.once("close", (failed) => {
+      if (failed) resetPair(dialler);
       if (dialler.destroyed) pairs.delete(dialler);
     });
     dialler.once("close", () => {
-      if (reached.destroyed) pairs.delete(dialler);
+      if (upstream.destroyed) pairs.delete(dialler);
     });
-    reached.setNoDelay(true);
-    reached.connect({ host, port: target }, () => {
+    upstream.setNoDelay(true);
+    upstream.connect({ host, port: target }, () => {
       // A real handshake would take one trip in each direction before the first byte.
-      const handshake = there.weather().delayMs + back.weather().delayMs;
+      const handshakeMs = outbound.conditions().delayMs + inbound.conditions().delayMs;
       const begin = () => {
-        if (dialler.destroyed || reached.destroyed) return;
-        pump({ source: dialler, sink: reached, lane: there });
-        pump({ source: reached, sink: dialler, lane: back });
+        if (dialler.destroyed || upstream.destroyed) return;
+        pumpSocket({ source: dialler, sink: upstream, lane: outbound });
+        pumpSocket({ source: upstream, sink: dialler, lane: inbound });
       };
-      reached.pause();
-      if (handshake > 0) setTimeout(begin, handshake);
+      upstream.pause();
+      if (handshakeMs > 0) setTimeout(begin, handshakeMs);
       else begin();
     });
   });
 
-  const stopListening = [there, back].map((lane) =>
+  const stopListening = [outbound, inbound].map((lane) =>
     lane.onChange(({ cut }) => {
-      if (cut) for (const dialler of [...pairs.keys()]) end(dialler);
+      if (cut) for (const dialler of [...pairs.keys()]) resetPair(dialler);
     }),
   );
 
@@ -101,7 +101,7 @@ export async function openProxy({ port, target, there, back }: ProxyOptions): Pr
         for (const stop of stopListening) stop();
         const closed = Promise.withResolvers<void>();
         server.close(() => closed.resolve());
-        for (const dialler of [...pairs.keys()]) end(dialler);
+        for (const dialler of [...pairs.keys()]) resetPair(dialler);
         await closed.promise;
       },
     },

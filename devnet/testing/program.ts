@@ -1,8 +1,8 @@
-/** Prints its first argument's text, then behaves as told; for tests. */
-const [what, value = ""] = process.argv.slice(2);
+/** Test program: prints its pid, then behaves as its first argument selects. */
+const [mode, value = ""] = process.argv.slice(2);
 
 console.log(`started ${process.pid}`);
-switch (what) {
+switch (mode) {
   case "exit":
     process.exitCode = Number(value);
     break;

@@ -1,16 +1,16 @@
 import { expect, test } from "vitest";
 import { describeAudit } from "./audit-view.ts";
 
-const metrics = (records: number, unfiled = 0, signedUntil = 0) =>
+const metrics = (records: number, unarchived = 0, signedUntil = 0) =>
   [
     `audit_trail_records ${records}`,
-    `audit_trail_unfiled_bytes ${unfiled}`,
+    `audit_trail_unarchived_bytes ${unarchived}`,
     ...(signedUntil > 0 ? [`audit_signed_until_timestamp_seconds ${signedUntil}`] : []),
     "consensus_view 7",
   ].join("\n");
 const nothing = { trails: [], signedUntil: null };
 
-test("a trail is as old as its newest records, and stays as it was seen while its validator is away", () => {
+test("a trail's age is that of its newest records, and its last state is kept while its validator is down", () => {
   const first = describeAudit([{ seat: "a", text: metrics(10) }], nothing, 1_000);
   expect(first).toEqual({ trails: [{ seat: "a", records: 10, signedAt: 1_000, unfiledBytes: 0 }], signedUntil: null });
   expect(describeAudit([{ seat: "a", text: metrics(10, 5) }], first, 2_000).trails).toEqual([
@@ -21,7 +21,7 @@ test("a trail is as old as its newest records, and stays as it was seen while it
   expect(describeAudit([{ seat: "b", text: "" }], first, 2_000).trails).toEqual([]);
 });
 
-test("the last signed day is the newest that any validator heard of", () => {
+test("the last signed day is the newest that any validator reports", () => {
   const answers = [86_400, 172_800, 0].map((until, i) => ({ seat: `${i}`, text: metrics(1, 0, until) }));
   expect(describeAudit(answers, nothing, 0).signedUntil).toBe(172_800_000);
 });

@@ -2,25 +2,25 @@
 
 import { parseExposition } from "../../operator/observe/samples/exposition.ts";
 import { fetchText } from "../../operator/observe/samples/source.ts";
-import type { ConsoleAudit, ConsoleTrail } from "../console/source.ts";
+import type { ConsoleAudit, ConsoleTrail } from "../console/data-source.ts";
 import type { SwarmView } from "../swarm-view.ts";
 
-const [records, unfiled, signedUntil] = [
+const [recordsMetric, unarchivedMetric, signedUntilMetric] = [
   "audit_trail_records",
-  "audit_trail_unfiled_bytes",
+  "audit_trail_unarchived_bytes",
   "audit_signed_until_timestamp_seconds",
 ];
-const wanted = new Set([records, unfiled, signedUntil]);
+const wanted = new Set([recordsMetric, unarchivedMetric, signedUntilMetric]);
 
 /** Half of the interval at which trails are signed. */
-const everyMs = 2_500;
+const pollIntervalMs = 2_500;
 
 export interface AuditFeed {
   readonly audit: () => ConsoleAudit;
   readonly close: () => void;
 }
 
-/** Asks the validators while somebody watches, and calls `changed` after each round. */
+/** Polls the validators while a console is open, and calls `changed` after each round. */
 export function followAudit(
   view: Pick<SwarmView, "endpoints">,
   isWatched: () => boolean,
@@ -28,24 +28,24 @@ export function followAudit(
 ): AuditFeed {
   const closing = new AbortController();
   let audit: ConsoleAudit = { trails: [], signedUntil: null };
-  let asking = false;
+  let polling = false;
 
-  const ask = async () => {
-    if (asking || !isWatched()) return;
-    asking = true;
+  const poll = async () => {
+    if (polling || !isWatched()) return;
+    polling = true;
     const answers = await Promise.all(
       view.endpoints.seats.map(async ({ seat, metrics }) => {
         const answer = await fetchText(`${metrics}/metrics`, {}, closing.signal);
         return { seat, text: answer.kind === "body" ? answer.text : "" };
       }),
     );
-    asking = false;
+    polling = false;
     audit = describeAudit(answers, audit, Date.now());
     if (!closing.signal.aborted) changed();
   };
 
-  void ask();
-  const timer = setInterval(ask, everyMs);
+  void poll();
+  const timer = setInterval(poll, pollIntervalMs);
   timer.unref();
   return {
     audit: () => audit,
@@ -67,11 +67,11 @@ export function describeAudit(
     const known = before.trails.find((trail) => trail.seat === seat);
     const parsed = parseExposition(text, wanted);
     const values = new Map(parsed.kind === "samples" ? parsed.samples.map(({ name, value }) => [name, value]) : []);
-    const size = values.get(records);
+    const size = values.get(recordsMetric);
     if (size === undefined) return known ? [known] : [];
-    until = Math.max(until, 1_000 * (values.get(signedUntil) ?? 0));
+    until = Math.max(until, 1_000 * (values.get(signedUntilMetric) ?? 0));
     const signedAt = known?.records === size ? known.signedAt : now;
-    return [{ seat, records: size, signedAt, unfiledBytes: values.get(unfiled) ?? 0 }];
+    return [{ seat, records: size, signedAt, unfiledBytes: values.get(unarchivedMetric) ?? 0 }];
   });
   return { trails, signedUntil: until === 0 ? null : until };
 }

@@ -1,77 +1,77 @@
-/** The web page's data about a swarm. */
+/** The console's data source for a devnet swarm. */
 
 import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type {
   ConsoleBlock,
   ConsoleEvent,
-  ConsoleFigures,
   ConsolePayment,
   ConsoleRollout,
   ConsoleSeat,
   ConsoleSnapshot,
   ConsoleSource,
+  ConsoleStats,
   ConsoleSwarm,
-} from "../console/source.ts";
-import type { SeatView } from "../fleet-state.ts";
-import type { Live } from "../live.ts";
+} from "../console/data-source.ts";
+import type { LiveStats } from "../live-stats.ts";
 import { hex } from "../seat-status.ts";
-import type { OpenedView, SwarmView } from "../swarm-view.ts";
+import type { SeatView } from "../seat-tracker.ts";
+import type { SwarmObserver, SwarmView } from "../swarm-view.ts";
 import { followAudit } from "./audit-view.ts";
 import { readPayments } from "./payments.ts";
-import { explainProof, proofBytes } from "./proof-view.ts";
+import { explainProof, fetchProofBytes } from "./proof-view.ts";
 import { describeRollout, followShadows } from "./rollout-view.ts";
 
 /** Past events that a newly opened page still gets. */
-const kept = { blocks: 48, figures: 600, payments: 12 };
-const figuresEveryMs = 500;
-const seatsEveryMs = 100;
+const historyLimits = { blocks: 48, figures: 600, payments: 12 };
+const statsIntervalMs = 500;
+const seatsIntervalMs = 100;
 
 export interface ClosableSource extends ConsoleSource {
   readonly close: () => void;
 }
 
-export function consoleSource(opened: OpenedView, live: Live): ClosableSource {
-  const fleet = opened.view;
+export function createConsoleSource(opened: SwarmObserver, live: LiveStats): ClosableSource {
+  const swarmView = opened.view;
   const listeners = new Set<(event: ConsoleEvent) => void>();
   const blocks: ConsoleBlock[] = [];
-  const figures: ConsoleFigures[] = [];
+  const figures: ConsoleStats[] = [];
   const payments: ConsolePayment[] = [];
   const changed = new Set<string>();
 
-  const tell = (event: ConsoleEvent) => {
+  const emit = (event: ConsoleEvent) => {
     for (const listener of listeners) listener(event);
   };
-  const keep = <Item>(list: Item[], item: Item, most: number) => {
+  const pushBounded = <Item>(list: Item[], item: Item, max: number) => {
     list.push(item);
-    if (list.length > most) list.shift();
+    if (list.length > max) list.shift();
   };
   const addBlock = (block: Omit<ConsoleBlock, "interval">) => {
     if (blocks.some(({ height }) => height === block.height)) return;
     const before = blocks.find(({ height }) => height === block.height - 1);
-    const whole = { ...block, interval: before === undefined ? 0 : block.time - before.time };
-    keep(blocks, whole, kept.blocks);
+    const withInterval = { ...block, interval: before === undefined ? 0 : block.time - before.time };
+    pushBounded(blocks, withInterval, historyLimits.blocks);
     blocks.sort((a, b) => a.height - b.height);
-    tell({ kind: "block", block: whole });
+    emit({ kind: "block", block: withInterval });
   };
 
   let rollout: ConsoleRollout | null = null;
-  const lookAtRollout = () => {
+  const refreshRollout = () => {
     const before = JSON.stringify(rollout);
-    rollout = describeRollout(fleet.swarm, opened.status(), shadows.shadows());
-    if (JSON.stringify(rollout) !== before) tell({ kind: "rollout", rollout });
+    rollout = describeRollout(swarmView.swarm, opened.status(), shadows.shadows());
+    if (JSON.stringify(rollout) !== before) emit({ kind: "rollout", rollout });
   };
   const isWatched = () => listeners.size > 0;
-  const shadows = followShadows(opened, isWatched, lookAtRollout);
-  lookAtRollout();
-  const trails = followAudit(fleet, isWatched, () => tell({ kind: "audit", audit: trails.audit() }));
+  const shadows = followShadows(opened, isWatched, refreshRollout);
+  refreshRollout();
+  const trails = followAudit(swarmView, isWatched, () => emit({ kind: "audit", audit: trails.audit() }));
 
   const stops = [
     shadows.close,
     trails.close,
-    opened.watch(lookAtRollout),
-    fleet.state.watch((event) => {
+    opened.watch(refreshRollout),
+    swarmView.state.watch((event) => {
       if (event.kind === "seat") changed.add(event.view.seat.name);
-      else if (event.kind === "seats") tell({ kind: "snapshot", snapshot: snapshot() });
+      else if (event.kind === "seats") emit({ kind: "snapshot", snapshot: snapshot() });
     }),
     live.onFinal(addBlock),
     live.onSettled((block, link) => {
@@ -79,8 +79,8 @@ export function consoleSource(opened: OpenedView, live: Live): ClosableSource {
       readPayments(block, link).then(
         (read) => {
           for (const payment of read) {
-            keep(payments, payment, kept.payments);
-            tell({ kind: "payment", payment });
+            pushBounded(payments, payment, historyLimits.payments);
+            emit({ kind: "payment", payment });
           }
         },
         // The list of payments may be incomplete; the chain has all of them.
@@ -90,23 +90,23 @@ export function consoleSource(opened: OpenedView, live: Live): ClosableSource {
   ];
   // Seats may change a hundred times a second under load; the page gets their newest state ten times a second.
   const seatsTimer = setInterval(() => {
-    for (const view of fleet.state.seats())
-      if (changed.delete(view.seat.name)) tell({ kind: "seat", seat: describeSeat(view) });
-  }, seatsEveryMs);
+    for (const view of swarmView.state.seats())
+      if (changed.delete(view.seat.name)) emit({ kind: "seat", seat: describeSeat(view) });
+  }, seatsIntervalMs);
   seatsTimer.unref();
   const timer = setInterval(() => {
-    const current = describeFigures(fleet, live);
-    keep(figures, current, kept.figures);
-    tell({ kind: "figures", figures: current });
-  }, figuresEveryMs);
+    const current = describeStats(swarmView, live);
+    pushBounded(figures, current, historyLimits.figures);
+    emit({ kind: "figures", figures: current });
+  }, statsIntervalMs);
   timer.unref();
 
   function snapshot(): ConsoleSnapshot {
     return {
-      swarm: describeSwarm(fleet, live),
-      seats: fleet.state.seats().map(describeSeat),
+      swarm: describeSwarm(swarmView, live),
+      seats: swarmView.state.seats().map(describeSeat),
       blocks,
-      figures: figures.length === 0 ? [describeFigures(fleet, live)] : figures,
+      figures: figures.length === 0 ? [describeStats(swarmView, live)] : figures,
       payments,
       audit: trails.audit(),
       rollout,
@@ -119,8 +119,8 @@ export function consoleSource(opened: OpenedView, live: Live): ClosableSource {
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
-    proof: (uetr) => explainProof(fleet, uetr),
-    proofBytes: (uetr) => proofBytes(fleet, uetr),
+    proof: (uetr) => explainProof(swarmView, uetr),
+    proofBytes: (uetr) => fetchProofBytes(swarmView, uetr),
     close: () => {
       clearInterval(timer);
       clearInterval(seatsTimer);
@@ -139,18 +139,18 @@ function describeBlock({ height, view, time, block, messages }: SettledBlock): O
   };
 }
 
-function describeSwarm(fleet: SwarmView, live: Live): ConsoleSwarm {
-  const { spec, metadata } = fleet.swarm;
-  const { totalPower, faultPower, quorum } = live.figures();
+function describeSwarm(swarmView: SwarmView, live: LiveStats): ConsoleSwarm {
+  const { spec, metadata } = swarmView.swarm;
+  const { totalPower, faultPower, quorum } = live.stats();
   return {
     name: metadata.name,
-    chainId: fleet.endpoints.chainId,
+    chainId: swarmView.endpoints.chainId,
     faultModel: spec.faultModel,
     totalPower,
     faultPower,
     quorum,
     regions: spec.regions.map(({ name, weight }) => ({ name, power: weight })),
-    gateway: fleet.endpoints.gateway,
+    gateway: swarmView.endpoints.gateway,
   };
 }
 
@@ -180,19 +180,19 @@ function stateOf(status: SeatView["status"], reachable: boolean): ConsoleSeat["s
   return status.voting ? "voting" : "catching-up";
 }
 
-function describeFigures(fleet: SwarmView, live: Live): ConsoleFigures {
-  const figures = live.figures();
+function describeStats(swarmView: SwarmView, live: LiveStats): ConsoleStats {
+  const stats = live.stats();
   return {
-    time: figures.time,
-    height: figures.height,
-    settledHeight: figures.settledHeight,
-    paymentsPerSecond: figures.paymentsPerSecond,
-    p50: figures.p50 ?? null,
-    p99: figures.p99 ?? null,
-    settledPayments: figures.settledPayments,
-    votingPower: figures.votingPower,
-    degradedRegions: figures.degradedRegions,
-    agreedHeight: fleet.state.agreedHeight(),
-    divergedAt: fleet.state.divergedAt() ?? null,
+    time: stats.time,
+    height: stats.height,
+    settledHeight: stats.settledHeight,
+    paymentsPerSecond: stats.paymentsPerSecond,
+    p50: stats.p50 ?? null,
+    p99: stats.p99 ?? null,
+    settledPayments: stats.settledPayments,
+    votingPower: stats.votingPower,
+    degradedRegions: stats.degradedRegions,
+    agreedHeight: swarmView.state.agreedHeight(),
+    divergedAt: swarmView.state.divergedAt() ?? null,
   };
 }

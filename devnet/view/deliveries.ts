@@ -1,6 +1,6 @@
 /** Reads from their feeds what the gateway delivered to the creditors' institutions. */
 import { z } from "zod";
-import type { SampleResult } from "./sample.ts";
+import type { SampleResult } from "./sample-payments.ts";
 
 /** Number of settled payments to one institution, and how many of them its feed has. */
 export interface Delivery {

@@ -1,13 +1,13 @@
 import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { testDirectory } from "../../gateway/testing/swarm.ts";
-import { rowLength, writeRecord } from "../../protocol/codec/payment-message.ts";
+import { testDirectory } from "../../gateway/testing/fake-swarm.ts";
+import { entryLength, writeRecord } from "../../protocol/codec/payment-message.ts";
 import { SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { ValidatorLink } from "../validator-link.ts";
 import { readPayments } from "./payments.ts";
 
-test("a payment that came in a sheet is listed as any other", async () => {
-  const row = new Uint8Array(rowLength);
+test("a payment from a bundle is listed like any other", async () => {
+  const row = new Uint8Array(entryLength);
   const accounts = { debtor: 0, creditor: 2, amount: 12_345, currency: 978, purpose: 0, valueDate: 0 };
   writeRecord(row, 0, { uetr: new Uint8Array(16).fill(1), ...accounts, commitment: new Uint8Array(24) });
   const settlement = { getDirectory: async () => testDirectory(), getPrivate: async () => ({ signed: [row] }) };

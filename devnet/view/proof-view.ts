@@ -1,42 +1,42 @@
-/** Explains a payment's proof after checking it against this chain's genesis, as anyone could offline. */
+/** Explains a payment's proof after verifying it offline against this chain's genesis. */
 import { readFileSync } from "node:fs";
 import { fetchProof } from "../../cli/client/proofs.ts";
-import { thousands } from "../../cli/client/terminal.ts";
+import { groupThousands } from "../../cli/client/terminal.ts";
 import { formatMinorUnits } from "../../gateway/iso20022/money.ts";
-import { type TrustedGenesis, trustGenesis, verifyOffline } from "../../operator/verification.ts";
+import { type TrustedGenesis, trustGenesis, verifyOffline } from "../../operator/proof-verification.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
 import { decodeProof, type Proof } from "../../protocol/ledger/proof.ts";
-import type { ConsoleProof, ConsoleProofStep } from "../console/source.ts";
+import type { ConsoleProof, ConsoleProofStep } from "../console/data-source.ts";
 import { hex } from "../seat-status.ts";
 import type { SwarmView } from "../swarm-view.ts";
 
-const ask = ({ links }: SwarmView, uetr: string) =>
+const requestProof = ({ links }: SwarmView, uetr: string) =>
   fetchProof(
     links.map(({ settlement }) => settlement),
     uetr,
   );
 
 /** Returns the proof's canonical bytes; `undefined` when there is none. */
-export async function proofBytes(fleet: SwarmView, uetr: string): Promise<Uint8Array | undefined> {
-  const proof = await ask(fleet, uetr);
+export async function fetchProofBytes(swarmView: SwarmView, uetr: string): Promise<Uint8Array | undefined> {
+  const proof = await requestProof(swarmView, uetr);
   return proof.kind === "proof" ? proof.bytes : undefined;
 }
 
 /** Returns the explanation that the page shows. */
-export async function explainProof(fleet: SwarmView, uetr: string): Promise<ConsoleProof> {
-  const proof = await ask(fleet, uetr);
+export async function explainProof(swarmView: SwarmView, uetr: string): Promise<ConsoleProof> {
+  const proof = await requestProof(swarmView, uetr);
   switch (proof.kind) {
     case "unreachable":
       return { kind: "none", reason: "No validator answers. Try again." };
     case "none":
       return { kind: "none", reason: `There is no proof: ${proof.reason}` };
     case "proof": {
-      const trusted = trustGenesis(readFileSync(fleet.layout.genesis, "utf8"));
+      const trusted = trustGenesis(readFileSync(swarmView.layout.genesis, "utf8"));
       if (trusted.kind === "invalid")
         return { kind: "none", reason: `The genesis document is damaged: ${trusted.reason}.` };
       const decoded = decodeProof(proof.bytes);
-      if (decoded.kind === "refused") return { kind: "none", reason: "The proof that came is not one." };
+      if (decoded.kind === "refused") return { kind: "none", reason: "The validator returned a malformed proof." };
       const verdict = verifyOffline(proof.bytes, trusted.genesis);
       const verified = verdict.kind === "settled";
       return {
@@ -58,7 +58,7 @@ function stepsOf(proof: Proof, genesis: TrustedGenesis): readonly ConsoleProofSt
   const { header } = proof;
   const payment = readRecord(proof.record, 0);
   const currency = currencyByNumber(payment.currency);
-  const amount = thousands(formatMinorUnits(BigInt(payment.amount), currency?.digits ?? 0));
+  const amount = groupThousands(formatMinorUnits(BigInt(payment.amount), currency?.digits ?? 0));
   const bic = (account: number) => genesis.institutions[genesis.accounts[account] ?? -1] ?? `account ${account}`;
   return [
     {

@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { serveBehaviour } from "../../e2e/operator/testing/simulated.ts";
+import { serveBehaviour } from "../../e2e/operator/testing/simulated-validators.ts";
 import { status as statusSchema, type ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
-import type { ConsoleShadow } from "../console/source.ts";
+import type { ConsoleShadow } from "../console/data-source.ts";
 import { describeRollout, followShadows } from "./rollout-view.ts";
 
 const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
@@ -30,7 +30,7 @@ const statusWith = (rollout: object): ValidatorSwarmStatus =>
   });
 const shadow: ConsoleShadow = { height: 9, root: "ab", blocks: 4, payments: 70, differsAt: null };
 
-test("both identities of a seat stand side by side, with what they say of themselves", () => {
+test("both identities of a seat are shown with their own reports", () => {
   const rollout = { stage: "Promoted", previous: "old", until: "2030-01-01T00:00:00Z", seats: [pair] };
   expect(describeRollout(swarm, statusWith(rollout), new Map([["s-eu-0-g2", shadow]]))).toMatchObject({
     stage: "Promoted",
@@ -48,16 +48,16 @@ test("both identities of a seat stand side by side, with what they say of themse
   });
 });
 
-test("what a step waits for is not said twice", () => {
+test("a waiting reason that repeats the analysis is omitted", () => {
   const finding = { metric: "ViewTimeouts", verdict: "Unclear", windows: 3, changedSamples: 9, othersSamples: 27 };
-  const figures = { changedFigure: 0.1, othersFigure: 0.1, excess: 0, t: 0, p: 1, message: "Too few." };
+  const figures = { changedValue: 0.1, othersValue: 0.1, excess: 0, t: 0, p: 1, message: "Too few." };
   const stage = { stage: "Promoting", waitingFor: "Too few.", analysis: [{ ...finding, ...figures }] };
   const shown = describeRollout(swarm, statusWith(stage), new Map());
   expect(shown?.waitingFor).toBe("The next seat moves when the comparison below is clear.");
-  expect(shown?.analysis).toEqual([{ ...finding, changedFigure: 0.1, othersFigure: 0.1, p: 1 }]);
+  expect(shown?.analysis).toEqual([{ ...finding, changedValue: 0.1, othersValue: 0.1, p: 1 }]);
 });
 
-test("there is something to see while a green fleet runs, and after one went back", () => {
+test("a rollout is shown while a green fleet runs, and after a rollback", () => {
   const stageOf = (rollout: object) => describeRollout(swarm, statusWith(rollout), new Map())?.stage;
   expect(describeRollout(swarm, undefined, new Map())).toBeNull();
   expect(stageOf({ stage: "Idle" })).toBeUndefined();
@@ -65,7 +65,7 @@ test("there is something to see while a green fleet runs, and after one went bac
   expect(stageOf({ stage: "Idle", message: "It crashed." })).toBe("Failed");
 });
 
-test("identities are asked for their shadow execution; who does not answer is left out", async () => {
+test("identities are polled for shadow execution; unresponsive ones are omitted", async () => {
   const mismatch = { height: 5n, expected: Uint8Array.of(1), computed: Uint8Array.of(2) };
   const epochs: bigint[] = [];
   const served = await serveBehaviour({

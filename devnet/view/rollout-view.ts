@@ -1,14 +1,14 @@
 /** The page's data about a blue-green rollout: its status, and the reports of both identities of every seat. */
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
-import { patientTransport } from "../../lib/net/patient-transport.ts";
-import { createSession, type Session } from "../../lib/net/session.ts";
+import { withReadDeadline } from "../../lib/net/deadline-transport.ts";
+import { createSession, type Session } from "../../lib/net/http2-session.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import type { ValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { AdminService, type ShadowReport } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { ConsoleIdentity, ConsoleRollout, ConsoleShadow } from "../console/source.ts";
+import type { ConsoleIdentity, ConsoleRollout, ConsoleShadow } from "../console/data-source.ts";
 import { hex } from "../seat-status.ts";
-import type { OpenedView } from "../swarm-view.ts";
+import type { SwarmObserver } from "../swarm-view.ts";
 
 type Status = NonNullable<ValidatorSwarmStatus["rollout"]>;
 
@@ -51,8 +51,8 @@ function stageOf({ stage, message }: Status): ConsoleRollout["stage"] | undefine
   return message === "" ? undefined : "Failed";
 }
 
-const everyMs = 1_000;
-const patienceMs = 2_000;
+const pollIntervalMs = 1_000;
+const rpcTimeoutMs = 2_000;
 
 export interface ShadowFeed {
   /** Returns the reports by identity, of those that answered last time. */
@@ -60,47 +60,49 @@ export interface ShadowFeed {
   readonly close: () => void;
 }
 
-/** Asks both identities of every seat while a green fleet runs and a page is open. */
+/** Polls both identities of every seat while a green fleet runs and a console is open. */
 export function followShadows(
-  { status, rpcOf }: Pick<OpenedView, "status" | "rpcOf">,
+  { status, rpcOf }: Pick<SwarmObserver, "status" | "rpcOf">,
   isWatched: () => boolean,
   changed: () => void,
 ): ShadowFeed {
   const sessions = new Map<string, Session>();
   let shadows: ReadonlyMap<string, ConsoleShadow> = new Map();
-  let asking = false;
+  let polling = false;
 
-  const ask = async () => {
+  const poll = async () => {
     const { rollout, epoch = 0 } = status() ?? {};
     const identities = rollout?.seats.flatMap(({ blue, green }) => [blue, green]) ?? [];
     const urls = identities.map(rpcOf);
     for (const [url, session] of sessions) if (!urls.includes(url) && sessions.delete(url)) session.end();
-    if (asking || identities.length === 0 || !isWatched()) return;
-    asking = true;
-    const answers = await Promise.all(urls.map((url) => url && shadowAt(url, epoch)));
-    asking = false;
+    if (polling || identities.length === 0 || !isWatched()) return;
+    polling = true;
+    const answers = await Promise.all(urls.map((url) => url && fetchShadow(url, epoch)));
+    polling = false;
     shadows = new Map(identities.flatMap((name, i) => (answers[i] ? [[name, answers[i]]] : [])));
     changed();
   };
 
   /** Returns undefined without an answer in time. Asks for no handovers up to the epoch. */
-  async function shadowAt(url: string, epoch: number): Promise<ConsoleShadow | undefined> {
+  async function fetchShadow(url: string, epoch: number): Promise<ConsoleShadow | undefined> {
     const session = sessions.get(url) ?? createSession(url, () => ({}));
     sessions.set(url, session);
-    const transport = patientTransport(
+    const transport = withReadDeadline(
       createConnectTransport({ httpVersion: "2", baseUrl: url, sessionManager: session }),
     );
     try {
-      const asked = { trustedEpoch: BigInt(epoch) };
-      const { shadow } = await createClient(AdminService, transport).getChainReport(asked, { timeoutMs: patienceMs });
+      const request = { trustedEpoch: BigInt(epoch) };
+      const { shadow } = await createClient(AdminService, transport).getChainReport(request, {
+        timeoutMs: rpcTimeoutMs,
+      });
       return shadow && consoleShadow(shadow);
     } catch {
       return undefined;
     }
   }
 
-  void ask();
-  const timer = setInterval(ask, everyMs);
+  void poll();
+  const timer = setInterval(poll, pollIntervalMs);
   timer.unref();
   return {
     shadows: () => shadows,

@@ -1,35 +1,32 @@
-/** The definitions in a real API server: which objects it admits and refuses, and with which messages. */
+/** Tests the CRDs on a real API server: which objects it admits or rejects, and with which messages. */
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { edited, type InvalidSpec, invalidSpecs } from "../../operator/api/testing/invalid-specs.ts";
+import { type InvalidSpec, invalidSpecs, withEdits } from "../../operator/api/testing/invalid-specs.ts";
 import type { ApiFailure } from "../../operator/kube/api-client.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, numberAt, pathOf, textAt } from "../../operator/kube/objects.ts";
-import { bodyOf, define, must, namespace, type Suite } from "./suite.ts";
+import { assertThat, bodyOf, installCrds, namespace, type Suite } from "./suite.ts";
 
 const root = join(import.meta.dirname, "../..");
 const definitions = ["validatorswarms", "swarmcheckpoints"];
-const largestBytes = 256 * 1024;
+const maxCrdBytes = 256 * 1024;
 const quickstart: unknown = parse(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
 
-export async function admission(suite: Suite): Promise<void> {
+export async function runAdmissionScenarios(suite: Suite): Promise<void> {
   await suite.scenario("kubectl apply -f crds/: accepted with every rule, within the cost limits", () =>
-    install(suite),
+    testCrdInstall(suite),
   );
-  await suite.scenario("kubectl apply of every manifest, again and unchanged", () => applyTwice(suite));
-  await suite.scenario("every invalid spec is refused in its own words", () => refuse(suite));
-  await suite.scenario("what only the planner can refuse is admitted", () => admitForPlanner(suite));
-  await suite.scenario("short name, category, columns and the scale subresource", () => surface(suite));
+  await suite.scenario("kubectl apply of every manifest, again and unchanged", () => testIdempotentApply(suite));
+  await suite.scenario("every invalid spec is rejected with its expected message", () => testInvalidSpecs(suite));
+  await suite.scenario("specs that only the planner can reject are admitted", () => testPlannerSpecsAdmitted(suite));
+  await suite.scenario("short name, category, columns and the scale subresource", () => testKubectlIntegration(suite));
 }
 
-/**
- * Installs the definitions and creates the namespace of this part. The server refuses a rule whose cost it cannot
- * bound.
- */
-async function install(suite: Suite): Promise<string> {
+/** Installs the CRDs and creates the test namespace. The server rejects a rule whose cost it cannot bound. */
+async function testCrdInstall(suite: Suite): Promise<string> {
   await suite.kubectl(["create", "namespace", namespace]);
-  await define(suite);
+  await installCrds(suite);
   const sizes: string[] = [];
   for (const plural of definitions) {
     const path = `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.validatorswarm.io`;
@@ -37,124 +34,127 @@ async function install(suite: Suite): Promise<string> {
     const wrong = arrayAt(found["status"], "conditions").filter(
       (each) => textAt(each, "type") === "NonStructuralSchema" && textAt(each, "status") === "True",
     );
-    must(wrong.length === 0, `${plural} is not structural: ${JSON.stringify(wrong)}`);
+    assertThat(wrong.length === 0, `${plural} is not structural: ${JSON.stringify(wrong)}`);
     const bytes = statSync(join(root, `crds/${plural}.yaml`)).size;
     // Client-side apply copies the whole object into an annotation, whose size is limited.
-    must(bytes < largestBytes, `${plural} has ${bytes} bytes`);
+    assertThat(bytes < maxCrdBytes, `${plural} has ${bytes} bytes`);
     sizes.push(`${plural} ${(bytes / 1024).toFixed(0)} KiB`);
   }
   await suite.kubectl(["apply", "--dry-run=server", "-f", join(root, "crds")]);
   return sizes.join(", ");
 }
 
-async function applyTwice(suite: Suite): Promise<string> {
+async function testIdempotentApply(suite: Suite): Promise<string> {
   const manifests = join(root, "manifests");
   const files = readdirSync(manifests).filter((name) => name.endsWith(".yaml"));
   const all = files.flatMap((name) => ["-f", join(manifests, name)]);
   await suite.kubectl(["apply", "-n", namespace, ...all]);
   const again = (await suite.kubectl(["apply", "-n", namespace, ...all])).trim().split("\n");
   const changed = again.filter((line) => !line.endsWith(" unchanged"));
-  must(changed.length === 0, changed.join("; "));
+  assertThat(changed.length === 0, changed.join("; "));
   const { metadata, spec } = bodyOf(await suite.send("GET", pathOf(validatorSwarms, namespace, "quickstart")));
-  must(generationOf({ metadata }) === 1, `generation ${generationOf({ metadata })}`);
-  must(isRecord(spec) && isRecord(spec["storage"]), "the server filled in no defaults");
+  assertThat(generationOf({ metadata }) === 1, `generation ${generationOf({ metadata })}`);
+  assertThat(isRecord(spec) && isRecord(spec["storage"]), "the server filled in no defaults");
   await suite.kubectl(["delete", "-n", namespace, ...all]);
   return `${again.length} objects of ${files.join(", ")}`;
 }
 
-async function refuse(suite: Suite): Promise<string> {
+async function testInvalidSpecs(suite: Suite): Promise<string> {
   const schema = invalidSpecs.filter(({ layer }) => layer === "schema");
   const wrong: string[] = [];
   for (const each of schema) {
-    const problem = await refusedAs(suite, each);
+    const problem = await checkRejection(suite, each);
     if (problem !== "") wrong.push(`${each.name}: ${problem}`);
   }
-  must(wrong.length === 0, `${wrong.length} of ${schema.length}:\n${wrong.join("\n")}`);
+  assertThat(wrong.length === 0, `${wrong.length} of ${schema.length}:\n${wrong.join("\n")}`);
   const changes = schema.filter(({ before }) => before !== undefined).length;
   return `${schema.length} refused, ${changes} of them changes; ${schema.filter(({ server }) => server === undefined).length} by rules of ours, word for word`;
 }
 
 /** Returns "" when the server refuses the object with the message in the table. */
-async function refusedAs(suite: Suite, each: InvalidSpec): Promise<string> {
+async function checkRejection(suite: Suite, each: InvalidSpec): Promise<string> {
   const path = pathOf(validatorSwarms, namespace);
   const strict = { fieldValidation: "Strict" };
-  const object = edited(quickstart, each.set);
+  const object = withEdits(quickstart, each.set);
   if (each.before === undefined) {
     const answer = await suite.send("POST", path, object, { ...strict, dryRun: "All" });
-    return answer.kind === "ok" ? "admitted" : differs(each, answer.failure);
+    return answer.kind === "ok" ? "admitted" : describeMismatch(each, answer.failure);
   }
-  const before = edited(quickstart, each.before);
+  const before = withEdits(quickstart, each.before);
   bodyOf(await suite.send("POST", path, before, strict));
   const one = pathOf(validatorSwarms, namespace, "quickstart");
   try {
     if (isRecord(before) && isRecord(before["status"]))
       bodyOf(await suite.send("PATCH", `${one}/status`, { status: before["status"] }));
-    const answer = await suite.send("PUT", one, await asNext(suite, one, object), strict);
-    return answer.kind === "ok" ? "admitted" : differs(each, answer.failure);
+    const answer = await suite.send("PUT", one, await withStoredMetadata(suite, one, object), strict);
+    return answer.kind === "ok" ? "admitted" : describeMismatch(each, answer.failure);
   } finally {
     bodyOf(await suite.send("DELETE", one));
   }
 }
 
 /** The new spec with the metadata of the stored object. */
-async function asNext(suite: Suite, path: string, object: unknown): Promise<unknown> {
+async function withStoredMetadata(suite: Suite, path: string, object: unknown): Promise<unknown> {
   const { metadata } = bodyOf(await suite.send("GET", path));
   return { ...(isRecord(object) ? object : {}), metadata };
 }
 
-function differs({ field, message, server }: InvalidSpec, failure: ApiFailure): string {
-  const said = JSON.stringify({ message: failure.message, causes: failure.causes });
-  if (server !== undefined) return failure.message.includes(server) ? "" : said;
+function describeMismatch({ field, message, server }: InvalidSpec, failure: ApiFailure): string {
+  const actual = JSON.stringify({ message: failure.message, causes: failure.causes });
+  if (server !== undefined) return failure.message.includes(server) ? "" : actual;
   const [cause, ...more] = failure.causes;
-  if (!cause || more.length > 0) return said;
+  if (!cause || more.length > 0) return actual;
   const at = cause.field.replaceAll(/\[([^\]]+)\]/g, ".$1").replace(/^<nil>$/, "");
-  return at === field && cause.message.endsWith(`: ${message}`) ? "" : said;
+  return at === field && cause.message.endsWith(`: ${message}`) ? "" : actual;
 }
 
-async function admitForPlanner(suite: Suite): Promise<string> {
+async function testPlannerSpecsAdmitted(suite: Suite): Promise<string> {
   const planner = invalidSpecs.filter(({ layer }) => layer === "planner");
   for (const each of planner) {
     const query = { fieldValidation: "Strict", dryRun: "All" };
-    const answer = await suite.send("POST", pathOf(validatorSwarms, namespace), edited(quickstart, each.set), query);
-    must(answer.kind === "ok", `${each.name} is refused: ${JSON.stringify(answer)}`);
+    const answer = await suite.send("POST", pathOf(validatorSwarms, namespace), withEdits(quickstart, each.set), query);
+    assertThat(answer.kind === "ok", `${each.name} is refused: ${JSON.stringify(answer)}`);
   }
   return `${planner.length} admitted`;
 }
 
-async function surface(suite: Suite): Promise<string> {
+async function testKubectlIntegration(suite: Suite): Promise<string> {
   await suite.kubectl(["apply", "-n", namespace, "-f", join(root, "manifests/quickstart.yaml")]);
   const one = pathOf(validatorSwarms, namespace, "quickstart");
-  const patched = await report(suite, 4);
+  const patched = await writeStatus(suite, 4);
   const scale = bodyOf(await suite.send("GET", `${one}/scale`));
-  must(isRecord(scale["spec"]) && scale["spec"]["replicas"] === 4, JSON.stringify(scale));
-  must(textAt(scale["status"], "selector") === "app.kubernetes.io/instance=quickstart", JSON.stringify(scale));
+  assertThat(isRecord(scale["spec"]) && scale["spec"]["replicas"] === 4, JSON.stringify(scale));
+  assertThat(textAt(scale["status"], "selector") === "app.kubernetes.io/instance=quickstart", JSON.stringify(scale));
 
   const columns = (await suite.kubectl(["get", "-n", namespace, "vsw"])).split("\n")[0]?.trim().split(/\s+/) ?? [];
   const wanted = ["NAME", "READY", "DOING", "SEATS", "WANTED", "POWER", "OF", "MAY-FAIL", "EPOCH", "AGE"];
-  must(JSON.stringify(columns) === JSON.stringify(wanted), `columns ${columns.join(" ")}`);
-  must(/quickstart/.test(await suite.kubectl(["get", "-n", namespace, "swarms"])), "not in its category");
+  assertThat(JSON.stringify(columns) === JSON.stringify(wanted), `columns ${columns.join(" ")}`);
+  assertThat(/quickstart/.test(await suite.kubectl(["get", "-n", namespace, "swarms"])), "not in its category");
 
   // Weight 1 cannot be split among two seats: the rule also applies to the scale subresource.
-  bodyOf(await suite.send("PATCH", one, { spec: { regions: weighing(patched, 1) } }));
+  bodyOf(await suite.send("PATCH", one, { spec: { regions: regionsWithWeight(patched, 1) } }));
   const refused = await suite.plane.kubectl(["scale", "-n", namespace, "vsw/quickstart", "--replicas=7"]);
-  must(refused.code !== 0 && /cannot be split/.test(refused.stderr), `scale to 7: ${refused.stdout}${refused.stderr}`);
-  const patch = { spec: { replicas: 8, regions: weighing(patched, 12) } };
+  assertThat(
+    refused.code !== 0 && /cannot be split/.test(refused.stderr),
+    `scale to 7: ${refused.stdout}${refused.stderr}`,
+  );
+  const patch = { spec: { replicas: 8, regions: regionsWithWeight(patched, 12) } };
   bodyOf(await suite.send("PATCH", one, patch));
   await suite.kubectl(["scale", "-n", namespace, "vsw/quickstart", "--replicas=7"]);
-  await report(suite, 7);
+  await writeStatus(suite, 7);
   await suite.kubectl(["wait", "-n", namespace, "--for=condition=Ready", "vsw/quickstart", "--timeout=10s"]);
   await suite.kubectl(["delete", "-n", namespace, "vsw/quickstart"]);
   return "columns as documented; scale to 7 refused with weights of 1 and done with weights of 12";
 }
 
 /** Writes a status for the current generation, as the operator does. */
-async function report(suite: Suite, replicas: number): Promise<Readonly<Record<string, unknown>>> {
+async function writeStatus(suite: Suite, replicas: number): Promise<Readonly<Record<string, unknown>>> {
   const one = pathOf(validatorSwarms, namespace, "quickstart");
   const generation = generationOf(bodyOf(await suite.send("GET", one)));
   const ready = {
     type: "Ready",
     status: "True",
-    reason: "AllSeatsVote",
+    reason: "AllSeatsVoting",
     message: `${replicas} of ${replicas} seats vote.`,
     lastTransitionTime: "2026-01-01T00:00:00Z",
     observedGeneration: generation,
@@ -165,6 +165,6 @@ async function report(suite: Suite, replicas: number): Promise<Readonly<Record<s
 
 const generationOf = (object: Readonly<Record<string, unknown>>) => numberAt(object["metadata"], "generation") ?? 0;
 
-function weighing(swarm: Readonly<Record<string, unknown>>, weight: number): readonly unknown[] {
+function regionsWithWeight(swarm: Readonly<Record<string, unknown>>, weight: number): readonly unknown[] {
   return arrayAt(swarm["spec"], "regions").map((region) => (isRecord(region) ? { ...region, weight } : region));
 }

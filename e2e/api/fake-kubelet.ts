@@ -1,26 +1,26 @@
 /**
- * Does the work of nodes for a control plane without any: creates nodes, places pods, provides disks for claims and
- * writes a kubelet's statuses. No container runs; a `PodRunner` may put a process behind a pod's address.
+ * Simulates nodes for a control plane that has none: registers nodes, schedules pods, provisions volumes for claims and
+ * writes pod statuses. No container runs; a `PodRunner` may serve a pod's address with a process.
  */
 import type { ApiClient, ApiRequest } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
+import { type Informers, startInformers } from "../../operator/kube/informers.ts";
 import { configMaps, nodes, persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, type Kind, keyOf, pathOf, type StoredObject, textAt } from "../../operator/kube/objects.ts";
-import { startWatched, type Watched } from "../../operator/kube/watched.ts";
 import { createWorkQueue, type RunResult } from "../../operator/kube/work-queue.ts";
 
-/** Runs something behind a pod's address instead of its containers. */
+/** Serves a pod's address in place of its containers. */
 export interface PodRunner {
   /** `address` is the pod's own, in the loopback range. `disk` is the uid of its volume, "" without one. */
   readonly start: (pod: StoredObject, address: string, disk: string) => Promise<void>;
   readonly stop: (pod: StoredObject) => Promise<void>;
-  /** How the pod's process ended, for a process that does; undefined while it runs. */
-  readonly ended: (pod: StoredObject) => RunEnd | undefined;
+  /** The exit status of the pod's process; undefined while it runs. */
+  readonly exitOf: (pod: StoredObject) => PodExit | undefined;
   /** Result of the readiness probe. */
   readonly ready: (pod: StoredObject, address: string) => Promise<boolean>;
 }
 
-export interface RunEnd {
+export interface PodExit {
   readonly exitCode: number;
   /** Termination message. */
   readonly message: string;
@@ -33,7 +33,7 @@ export interface FakeKubelet {
 }
 
 /** Assigns an address of 127.64.0.0/16 to each name; such addresses never leave this machine. */
-export function createAddresses(): (pod: string) => string {
+export function createAddressAllocator(): (pod: string) => string {
   const addresses = new Map<string, string>();
   return (pod) => {
     const next = addresses.size + 1;
@@ -61,8 +61,8 @@ const persistentVolumes: Kind = {
   kind: "PersistentVolume",
   namespaced: false,
 };
-const region = "topology.kubernetes.io/region";
-/** Well below the 40 s after which the node controller gives up a silent node. */
+const regionLabel = "topology.kubernetes.io/region";
+/** Well below the 40 s after which the node controller marks a node unreachable. */
 const heartbeatMs = 10_000;
 
 /** Starts at once. `done` resolves after the signal, and rejects on a bug. */
@@ -81,32 +81,32 @@ export async function startFakeKubelet(options: FakeKubeletOptions): Promise<Fak
         ? {}
         : { body: { type: method === "PATCH" ? "application/merge-patch+json" : "application/json", value } }),
     });
-  const outcome = async (...sent: Parameters<typeof send>): Promise<RunResult> => {
+  const sendOrRetry = async (...sent: Parameters<typeof send>): Promise<RunResult> => {
     const answer = await send(...sent);
     // After a conflict the next run sees the new version; a missing object needs nothing.
     return answer.kind === "ok" || answer.failure.status === 404 ? done : { kind: "retry" };
   };
 
-  for (const name of options.regions) await makeNode(name);
-  const beat = setInterval(() => {
-    for (const name of options.regions) void heartbeat(name);
+  for (const name of options.regions) await registerNode(name);
+  const heartbeatTimer = setInterval(() => {
+    for (const name of options.regions) void sendHeartbeat(name);
   }, heartbeatMs);
-  signal.addEventListener("abort", () => clearInterval(beat), { once: true });
+  signal.addEventListener("abort", () => clearInterval(heartbeatTimer), { once: true });
 
   /** Known pods by key, to find those that wait for a claim or a config map. */
   const known = new Map<string, StoredObject>();
-  const noted = (pod: StoredObject) => {
+  const trackPod = (pod: StoredObject) => {
     known.set(keyOf(pod), pod);
     return [`pod ${keyOf(pod)}`];
   };
   const queue = createWorkQueue({ clock: systemClock, concurrency: 4, work: reconcile });
-  const watched: Watched = startWatched({
+  const watched: Informers = startInformers({
     api,
     clock: systemClock,
     random: Math.random,
     scope: { kind: "namespaces", namespaces: [namespace] },
     kinds: [
-      { kind: pods, keys: noted },
+      { kind: pods, keys: trackPod },
       { kind: persistentVolumeClaims, keys: (claim) => [`claim ${keyOf(claim)}`, ...usersOf(claim.metadata.name)] },
       { kind: configMaps, keys: (map) => usersOf(map.metadata.name) },
     ],
@@ -120,7 +120,7 @@ export async function startFakeKubelet(options: FakeKubeletOptions): Promise<Fak
 
   /** Pods that mount a claim or a config map of that name, and so may wait for it. */
   function usersOf(name: string): readonly string[] {
-    const waiting = [...known.values()].filter((pod) => mounts(pod).some((mount) => mount.name === name));
+    const waiting = [...known.values()].filter((pod) => mountsOf(pod).some((mount) => mount.name === name));
     return waiting.map((pod) => `pod ${keyOf(pod)}`);
   }
 
@@ -128,17 +128,17 @@ export async function startFakeKubelet(options: FakeKubeletOptions): Promise<Fak
     const [what, name = ""] = key.split(" ");
     if (what === "claim") {
       const claim = watched.objects.get(persistentVolumeClaims, name);
-      return claim ? bringDisk(claim) : done;
+      return claim ? provisionVolume(claim) : done;
     }
     const pod = watched.objects.get(pods, name);
-    return pod ? keepPod(pod) : done;
+    return pod ? syncPod(pod) : done;
   }
 
   /**
    * Creates the claim's volume. The volume controller binds the two, and marks the claim `Lost` when the volume is
    * gone.
    */
-  async function bringDisk(claim: StoredObject): Promise<RunResult> {
+  async function provisionVolume(claim: StoredObject): Promise<RunResult> {
     const { uid, name } = claim.metadata;
     if (claim.metadata.deletionTimestamp !== undefined || textAt(claim["spec"], "volumeName") !== "") return done;
     const spec = isRecord(claim["spec"]) ? claim["spec"] : {};
@@ -161,13 +161,13 @@ export async function startFakeKubelet(options: FakeKubeletOptions): Promise<Fak
     return answer.kind === "ok" || answer.failure.status === 409 ? done : { kind: "retry" };
   }
 
-  async function keepPod(pod: StoredObject): Promise<RunResult> {
+  async function syncPod(pod: StoredObject): Promise<RunResult> {
     const { name, uid, deletionTimestamp } = pod.metadata;
     const node = textAt(pod["spec"], "nodeName");
-    if (deletionTimestamp !== undefined) return endPod(pod);
-    if (node === "") return place(pod);
-    const wants = mounts(pod);
-    const missing = wants.some(({ kind, name: mounted }) => {
+    if (deletionTimestamp !== undefined) return terminatePod(pod);
+    if (node === "") return schedulePod(pod);
+    const required = mountsOf(pod);
+    const missing = required.some(({ kind, name: mounted }) => {
       const found = watched.objects.get(kind, `${namespace}/${mounted}`);
       if (!found) return true;
       return kind === persistentVolumeClaims && textAt(found["status"], "phase") !== "Bound";
@@ -176,37 +176,40 @@ export async function startFakeKubelet(options: FakeKubeletOptions): Promise<Fak
     const address = addressOf(name);
     if (!running.has(uid)) {
       running.add(uid);
-      const claim = wants.find(({ kind }) => kind === persistentVolumeClaims);
+      const claim = required.find(({ kind }) => kind === persistentVolumeClaims);
       const disk = claim ? watched.objects.get(persistentVolumeClaims, `${namespace}/${claim.name}`) : undefined;
       await runner.start(pod, address, disk?.metadata.uid ?? "");
     }
-    const end = runner.ended(pod);
+    const end = runner.exitOf(pod);
     if (end) {
       if (/Succeeded|Failed/.test(textAt(pod["status"], "phase"))) return done;
-      return outcome("PATCH", pathOf(pods, namespace, name, "status"), { metadata: { uid }, status: over(pod, end) });
+      return sendOrRetry("PATCH", pathOf(pods, namespace, name, "status"), {
+        metadata: { uid },
+        status: buildExitedStatus(pod, end),
+      });
     }
     const ready = await runner.ready(pod, address);
-    if (textAt(pod["status"], "phase") === "Running" && isReady(pod) === ready) return again;
-    const status = runs(pod, address, ready);
-    const written = await outcome("PATCH", pathOf(pods, namespace, name, "status"), { metadata: { uid }, status });
-    return written.kind === "done" ? again : written;
+    if (textAt(pod["status"], "phase") === "Running" && isReady(pod) === ready) return requeue;
+    const status = buildRunningStatus(pod, address, ready);
+    const written = await sendOrRetry("PATCH", pathOf(pods, namespace, name, "status"), { metadata: { uid }, status });
+    return written.kind === "done" ? requeue : written;
   }
 
-  /** Ends a pod in a kubelet's order: first the containers, then their end in the status, then the object. */
-  async function endPod(pod: StoredObject): Promise<RunResult> {
+  /** Terminates a pod in the kubelet's order: stop the containers, update the status, delete the object. */
+  async function terminatePod(pod: StoredObject): Promise<RunResult> {
     const { name, uid } = pod.metadata;
     if (running.has(uid)) await runner.stop(pod);
     running.delete(uid);
     if (textAt(pod["status"], "phase") !== "Failed" && textAt(pod["spec"], "nodeName") !== "") {
-      const written = await outcome("PATCH", pathOf(pods, namespace, name, "status"), {
+      const written = await sendOrRetry("PATCH", pathOf(pods, namespace, name, "status"), {
         metadata: { uid },
-        status: ended(pod),
+        status: buildTerminatedStatus(pod),
       });
       if (written.kind === "retry") return written;
     }
     // A finalizer keeps the object; the kubelet's work is done.
     if (isRecord(pod.metadata) && pod.metadata["deletionGracePeriodSeconds"] === 0) return done;
-    return outcome("DELETE", pathOf(pods, namespace, name), {
+    return sendOrRetry("DELETE", pathOf(pods, namespace, name), {
       apiVersion: "v1",
       kind: "DeleteOptions",
       gracePeriodSeconds: 0,
@@ -214,13 +217,13 @@ export async function startFakeKubelet(options: FakeKubeletOptions): Promise<Fak
     });
   }
 
-  /** Does the scheduler's work: chooses the node of the region that the pod selects, or any. */
-  async function place(pod: StoredObject): Promise<RunResult> {
+  /** Binds the pod to the node of the region it selects, or to any node. */
+  async function schedulePod(pod: StoredObject): Promise<RunResult> {
     const { name, uid } = pod.metadata;
     const selector = isRecord(pod["spec"]) ? pod["spec"]["nodeSelector"] : undefined;
-    const wanted = textAt(selector, region) || options.regions[0];
+    const wanted = textAt(selector, regionLabel) || options.regions[0];
     if (wanted === undefined || !options.regions.includes(wanted)) return done;
-    return outcome("POST", `${pathOf(pods, namespace, name)}/binding`, {
+    return sendOrRetry("POST", `${pathOf(pods, namespace, name)}/binding`, {
       apiVersion: "v1",
       kind: "Binding",
       metadata: { name, namespace, uid },
@@ -228,13 +231,16 @@ export async function startFakeKubelet(options: FakeKubeletOptions): Promise<Fak
     });
   }
 
-  async function makeNode(name: string): Promise<void> {
-    const metadata = { name: nodeOf(name), labels: { [region]: name, "topology.kubernetes.io/zone": `${name}-a` } };
+  async function registerNode(name: string): Promise<void> {
+    const metadata = {
+      name: nodeOf(name),
+      labels: { [regionLabel]: name, "topology.kubernetes.io/zone": `${name}-a` },
+    };
     await send("POST", pathOf(nodes), { apiVersion: "v1", kind: "Node", metadata });
-    await heartbeat(name);
+    await sendHeartbeat(name);
   }
 
-  async function heartbeat(name: string): Promise<void> {
+  async function sendHeartbeat(name: string): Promise<void> {
     const now = new Date().toISOString().replace(/\.\d+/, "");
     const ready = { type: "Ready", status: "True", reason: "KubeletReady", lastHeartbeatTime: now };
     // From Kubernetes 1.37 on the API server refuses to resize pods beyond what their node can allocate.
@@ -257,7 +263,7 @@ export async function startFakeKubelet(options: FakeKubeletOptions): Promise<Fak
 
 const done: RunResult = { kind: "done" };
 /** The period of a readiness probe. */
-const again: RunResult = { kind: "again", afterMs: 500 };
+const requeue: RunResult = { kind: "again", afterMs: 500 };
 const nodeOf = (name: string) => `node-${name}`;
 const diskOf = (claimUid: string) => `disk-${claimUid}`;
 
@@ -266,7 +272,7 @@ interface Mount {
   readonly name: string;
 }
 
-function mounts(pod: StoredObject): readonly Mount[] {
+function mountsOf(pod: StoredObject): readonly Mount[] {
   return arrayAt(pod["spec"], "volumes").flatMap((volume): Mount[] => {
     if (!isRecord(volume)) return [];
     const claim = textAt(volume["persistentVolumeClaim"], "claimName");
@@ -285,7 +291,7 @@ const isReady = (pod: StoredObject) =>
 
 const containersOf = (pod: StoredObject) => arrayAt(pod["spec"], "containers").map((each) => textAt(each, "name"));
 
-function runs(pod: StoredObject, address: string, ready: boolean) {
+function buildRunningStatus(pod: StoredObject, address: string, ready: boolean) {
   const now = new Date().toISOString().replace(/\.\d+/, "");
   const conditions = ["PodScheduled", "Initialized", "ContainersReady", "Ready"];
   return {
@@ -314,8 +320,8 @@ function runs(pod: StoredObject, address: string, ready: boolean) {
 }
 
 /** Status of a pod whose process ended by itself and is not restarted. */
-function over(pod: StoredObject, { exitCode, message }: RunEnd) {
-  const status = ended(pod);
+function buildExitedStatus(pod: StoredObject, { exitCode, message }: PodExit) {
+  const status = buildTerminatedStatus(pod);
   const terminated = { ...status.containerStatuses[0]?.state.terminated, exitCode, message };
   return {
     ...status,
@@ -324,7 +330,7 @@ function over(pod: StoredObject, { exitCode, message }: RunEnd) {
   };
 }
 
-function ended(pod: StoredObject) {
+function buildTerminatedStatus(pod: StoredObject) {
   const now = new Date().toISOString().replace(/\.\d+/, "");
   return {
     phase: "Failed",

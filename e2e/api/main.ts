@@ -4,16 +4,16 @@
  */
 import { buildBinary } from "../control-plane/build.ts";
 import { startControlPlane } from "../control-plane/control-plane.ts";
-import { admission } from "./admission.ts";
-import { contract } from "./contract.ts";
-import { election } from "./election.ts";
-import { embedded } from "./embedded.ts";
-import { nodesAndDisks } from "./nodes.ts";
-import { orders } from "./orders.ts";
-import { reconcile } from "./reconcile.ts";
+import { runAdmissionScenarios } from "./admission.ts";
+import { runContractScenarios } from "./contract.ts";
+import { runDevnetScenarios } from "./devnet-kubectl.ts";
+import { runElectionScenarios } from "./leader-election.ts";
+import { runListWatchScenarios } from "./list-watch.ts";
+import { runOrderAttributionScenarios } from "./order-attribution.ts";
+import { runPodLifecycleScenarios } from "./pod-lifecycle.ts";
+import { runReconcileScenarios } from "./reconcile.ts";
 import { createSuite, namespace } from "./suite.ts";
-import { watching } from "./watching.ts";
-import { writing } from "./writing.ts";
+import { runWriteScenarios } from "./write-semantics.ts";
 
 const binary = await buildBinary(console.log);
 const started = performance.now();
@@ -22,15 +22,15 @@ console.log(`a control plane in ${((performance.now() - started) / 1_000).toFixe
 const suite = createSuite(plane);
 // The parts that kill the API server come last, because the controllers need a minute to recover.
 const parts = {
-  admission,
-  orders,
-  embedded: () => embedded(suite, binary.kubectl),
-  writing,
-  nodes: nodesAndDisks,
-  reconcile,
-  contract,
-  watching,
-  election,
+  admission: runAdmissionScenarios,
+  orders: runOrderAttributionScenarios,
+  embedded: () => runDevnetScenarios(suite, binary.kubectl),
+  writing: runWriteScenarios,
+  nodes: runPodLifecycleScenarios,
+  reconcile: runReconcileScenarios,
+  contract: runContractScenarios,
+  watching: runListWatchScenarios,
+  election: runElectionScenarios,
 };
 const wanted = process.argv.slice(2);
 // The first part creates the namespace for all others.

@@ -1,4 +1,4 @@
-/** Runs `operator/main.ts` as a cluster does: as a separate process with its service account's token and rights. */
+/** Runs `operator/main.ts` as in a cluster: a separate process with its service account's token and permissions. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createWriteStream, readFileSync, writeFileSync } from "node:fs";
@@ -12,16 +12,16 @@ const root = join(import.meta.dirname, "../..");
 export interface OperatorProcess {
   readonly name: string;
   /** Whether the operator's last log line about the election says that it leads. */
-  readonly leads: () => boolean;
+  readonly isLeader: () => boolean;
   readonly lines: () => readonly JsonRecord[];
   /** Port of its probes and metrics; 0 until it listens. */
   readonly port: () => number;
   /** Sends the signal; resolves with the exit code, or the signal's name. */
-  readonly end: (signal: NodeJS.Signals) => Promise<number | string>;
+  readonly kill: (signal: NodeJS.Signals) => Promise<number | string>;
 }
 
 /** A kubeconfig with the account's token, like that of a pod with this account. */
-export async function accountConfig(suite: Suite, namespace: string, account: string): Promise<string> {
+export async function writeAccountKubeconfig(suite: Suite, namespace: string, account: string): Promise<string> {
   const token = (await suite.kubectl(["create", "token", account, "-n", namespace, "--duration=1h"])).trim();
   const admin: unknown = JSON.parse(readFileSync(suite.plane.kubeconfig, "utf8"));
   const file = join(suite.plane.directory, `${account}.kubeconfig`);
@@ -62,10 +62,10 @@ export function startOperatorProcess(
   process.once("exit", onExit);
   return {
     name,
-    leads: () => leads && child.exitCode === null && child.signalCode === null,
+    isLeader: () => leads && child.exitCode === null && child.signalCode === null,
     lines: () => lines,
     port: () => port,
-    async end(signal) {
+    async kill(signal) {
       child.kill(signal);
       const [code, killedBy] = await closed;
       process.off("exit", onExit);

@@ -1,20 +1,20 @@
-/** The basis of every scenario here: a name, a result, and an API server. */
+/** Shared fixture of the API scenarios: a scenario runner and API server clients. */
 import { join } from "node:path";
-import type { Completed } from "../../lib/testing/completed.ts";
-import { machineTime } from "../../lib/testing/machine-speed.ts";
-import { type Answer, type ApiClient, type ApiRequest, createApiClient } from "../../operator/kube/api-client.ts";
+import type { ProcessResult } from "../../lib/testing/run-process.ts";
+import { scaledNow } from "../../lib/testing/scaled-clock.ts";
+import { type ApiClient, type ApiRequest, type ApiResponse, createApiClient } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { KubeConfig } from "../../operator/kube/kube-config.ts";
 import type { Kind, KubeObject } from "../../operator/kube/objects.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
-import type { Plane } from "../control-plane/control-plane.ts";
-import { createScenarios, type Scenarios } from "../scenarios.ts";
+import type { ApiServerAccess } from "../control-plane/control-plane.ts";
+import { createScenarios, type Scenarios } from "../scenario-runner.ts";
 
 export const namespace = "e2e";
 
 /** `P` is the part of the server that the scenarios need. */
-export interface Suite<P extends Plane = Plane> extends Scenarios {
+export interface Suite<P extends ApiServerAccess = ApiServerAccess> extends Scenarios {
   readonly plane: P;
   readonly api: ApiClient;
   /** Creates another client, with its own connections. */
@@ -24,21 +24,21 @@ export interface Suite<P extends Plane = Plane> extends Scenarios {
     path: string,
     body?: unknown,
     query?: ApiRequest["query"],
-  ) => Promise<Answer>;
-  readonly create: (kind: Kind, object: KubeObject) => Promise<Answer>;
+  ) => Promise<ApiResponse>;
+  readonly create: (kind: Kind, object: KubeObject) => Promise<ApiResponse>;
   /** Runs kubectl; throws its message when it fails. */
   readonly kubectl: (args: readonly string[], input?: string) => Promise<string>;
   readonly close: () => void;
 }
 
-export function createSuite<P extends Plane>(plane: P): Suite<P> {
+export function createSuite<P extends ApiServerAccess>(plane: P): Suite<P> {
   const config = new KubeConfig();
   config.loadFromFile(plane.kubeconfig);
   const clients: ApiClient[] = [];
   const client = (userAgent: string) => {
-    const made = createApiClient({ config, clock: systemClock, userAgent });
-    clients.push(made);
-    return made;
+    const created = createApiClient({ config, clock: systemClock, userAgent });
+    clients.push(created);
+    return created;
   };
   const api = client("e2e");
   const signal = new AbortController().signal;
@@ -62,7 +62,7 @@ export function createSuite<P extends Plane>(plane: P): Suite<P> {
     send,
     create: (kind, object) => send("POST", pathOf(kind, object.metadata.namespace), object),
     async kubectl(args, input) {
-      const { code, stdout, stderr }: Completed = await plane.kubectl(args, input);
+      const { code, stdout, stderr }: ProcessResult = await plane.kubectl(args, input);
       if (code !== 0) throw new Error(`kubectl ${args.join(" ")}: ${stderr || stdout}`);
       return stdout;
     },
@@ -73,37 +73,41 @@ export function createSuite<P extends Plane>(plane: P): Suite<P> {
 }
 
 /** Installs crds/, also over those of the chart, and resolves when the server serves both kinds. */
-export async function define({ kubectl, send }: Suite): Promise<void> {
+export async function installCrds({ kubectl, send }: Suite): Promise<void> {
   await kubectl(["apply", "--server-side", "--force-conflicts", "-f", join(import.meta.dirname, "../../crds")]);
   // `kubectl wait` fails for a definition that has no conditions yet.
   for (const kind of [validatorSwarms, swarmCheckpoints])
-    await reached(
+    await pollUntil(
       `${kind.plural} are served`,
       30_000,
       async () => (await send("GET", pathOf(kind, "default"))).kind !== "failed",
     );
 }
 
-export function must(holds: boolean, what: string): void {
-  if (!holds) throw new Error(what);
+export function assertThat(condition: boolean, message: string): void {
+  if (!condition) throw new Error(message);
 }
 
-/** The body of a successful answer; throws for any other. */
-export function bodyOf(answer: Answer): Readonly<Record<string, unknown>> {
+/** Returns the body of a successful response; throws otherwise. */
+export function bodyOf(answer: ApiResponse): Readonly<Record<string, unknown>> {
   if (answer.kind === "failed")
     throw new Error(`${answer.failure.kind} ${answer.failure.status}: ${answer.failure.message}`);
   return answer.body;
 }
 
 /**
- * Resolves when the condition holds; throws after `ms` of `machineTime`. Polls, because events in another process
+ * Resolves when the condition holds; throws after `timeoutMs` of scaled time. Polls, because events in another process
  * cannot be awaited.
  */
-export async function reached(what: string, ms: number, holds: () => boolean | Promise<boolean>): Promise<number> {
+export async function pollUntil(
+  what: string,
+  timeoutMs: number,
+  condition: () => boolean | Promise<boolean>,
+): Promise<number> {
   const started = performance.now();
-  const until = machineTime() + ms;
-  while (!(await holds())) {
-    if (machineTime() > until) throw new Error(`not within ${ms} ms: ${what}`);
+  const until = scaledNow() + timeoutMs;
+  while (!(await condition())) {
+    if (scaledNow() > until) throw new Error(`not within ${timeoutMs} ms: ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
   return Math.round(performance.now() - started);

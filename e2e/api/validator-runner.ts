@@ -21,7 +21,7 @@ import type { ApiClient } from "../../operator/kube/api-client.ts";
 import { configMaps, secrets } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, type Kind, pathOf, type StoredObject, textAt } from "../../operator/kube/objects.ts";
 import { relativePath } from "../../operator/objects/mounts.ts";
-import type { PodRunner, RunEnd } from "./fake-kubelet.ts";
+import type { PodExit, PodRunner } from "./fake-kubelet.ts";
 import { bodyOf } from "./suite.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -51,10 +51,10 @@ export function createValidatorRunner({ api, directory, addressOf }: ValidatorRu
   const running = new Set<string>();
   const started = new Map<string, number>();
   /** Runs of the checkpoint program, by the pod's uid. */
-  const runs = new Map<string, RunEnd | undefined>();
+  const runs = new Map<string, PodExit | undefined>();
 
   /** Runs the checkpoint program as its pod would, with names resolved like in the cluster's DNS. */
-  function startRun(pod: StoredObject, home: string, disk: string): void {
+  function startCheckpointProcess(pod: StoredObject, home: string, disk: string): void {
     const [container] = arrayAt(pod["spec"], "containers");
     const [command] = arrayAt(container, "args");
     const { uid, name } = pod.metadata;
@@ -66,7 +66,7 @@ export function createValidatorRunner({ api, directory, addressOf }: ValidatorRu
     }
     const config = join(home, relativePath("config"), "config.json");
     const hosts = join(home, "hosts.mjs");
-    writeFileSync(hosts, resolver(readFileSync(config, "utf8"), addressOf));
+    writeFileSync(hosts, generateDnsShim(readFileSync(config, "utf8"), addressOf));
     const args = ["--import", hosts, join(root, "validator/checkpoint/main.ts"), String(command)];
     runs.set(uid, undefined);
     const child = spawn(process.execPath, [...args, "--config", config], {
@@ -84,7 +84,7 @@ export function createValidatorRunner({ api, directory, addressOf }: ValidatorRu
   const children = new Set<ChildProcess>();
 
   return {
-    ended: (pod) => runs.get(pod.metadata.uid),
+    exitOf: (pod) => runs.get(pod.metadata.uid),
     async start(pod, address, disk) {
       const { name, namespace = "default" } = pod.metadata;
       const program = textAt(arrayAt(pod["spec"], "containers")[0], "name");
@@ -93,17 +93,18 @@ export function createValidatorRunner({ api, directory, addressOf }: ValidatorRu
       const home = join(directory, program === "validator" ? name : `${name}-${pod.metadata.uid}`);
       mkdirSync(join(home, relativePath("data"), ".."), { recursive: true });
       for (const { kind, from, mount } of sourcesOf(pod)) {
-        const source = bodyOf(await read(api, pathOf(kind, namespace, from)));
+        const source = bodyOf(await getObject(api, pathOf(kind, namespace, from)));
         const at = join(home, mount);
         mkdirSync(at, { recursive: true, mode: 0o700 });
         for (const [file, value] of Object.entries(isRecord(source["data"]) ? source["data"] : {})) {
-          const text = kind === secrets ? Buffer.from(String(value), "base64") : translate(String(value), address);
+          const text =
+            kind === secrets ? Buffer.from(String(value), "base64") : rewriteAddresses(String(value), address);
           writeFileSync(join(at, file), text, { mode: 0o600 });
         }
       }
       if (program === "checkpoint") {
         mkdirSync(join(home, relativePath("data")), { recursive: true });
-        return startRun(pod, home, disk);
+        return startCheckpointProcess(pod, home, disk);
       }
       const data = join(directory, `disk-${disk}`);
       mkdirSync(data, { recursive: true, mode: 0o700 });
@@ -122,7 +123,7 @@ export function createValidatorRunner({ api, directory, addressOf }: ValidatorRu
     async stop({ metadata: { name } }) {
       if (running.delete(name)) await runtime.remove(name, graceMs);
     },
-    ready: ({ metadata: { name } }, address) => (running.has(name) ? probe(address) : Promise.resolve(true)),
+    ready: ({ metadata: { name } }, address) => (running.has(name) ? probeReadiness(address) : Promise.resolve(true)),
     starts: () => {
       const restarts = (name: string) => runtime.observe(name)?.restarts ?? 0;
       return new Map([...started].map(([name, count]) => [name, count + restarts(name)]));
@@ -137,7 +138,7 @@ export function createValidatorRunner({ api, directory, addressOf }: ValidatorRu
     },
   };
 
-  function translate(text: string, address: string): string {
+  function rewriteAddresses(text: string, address: string): string {
     return text
       .replaceAll("0.0.0.0", address)
       .replaceAll(/\/dns[46]?\/([a-z0-9-]+)\.[a-z0-9.-]+\/tcp/g, (_, pod: string) => `/ip4/${addressOf(pod)}/tcp`);
@@ -145,7 +146,7 @@ export function createValidatorRunner({ api, directory, addressOf }: ValidatorRu
 }
 
 /** Code that resolves the pods' names in a program's configuration, as the cluster's DNS would. */
-function resolver(config: string, addressOf: (pod: string) => string): string {
+function generateDnsShim(config: string, addressOf: (pod: string) => string): string {
   const hosts = [...config.matchAll(/https:\/\/([a-z0-9.-]+):/g)].map(([, host = ""]) => host);
   const known = Object.fromEntries(hosts.map((host) => [host, addressOf(host.split(".")[0] ?? "")]));
   return `import dns from "node:dns";
@@ -159,7 +160,7 @@ dns.lookup = (host, options, done) => {
 `;
 }
 
-interface Source {
+interface VolumeSource {
   readonly kind: Kind;
   readonly from: string;
   /** Path relative to the root. */
@@ -167,12 +168,12 @@ interface Source {
 }
 
 /** Config maps and Secrets that a pod mounts. */
-function sourcesOf(pod: StoredObject): readonly Source[] {
+function sourcesOf(pod: StoredObject): readonly VolumeSource[] {
   const [container] = arrayAt(pod["spec"], "containers");
   const mounts = new Map(
     arrayAt(container, "volumeMounts").map((each) => [textAt(each, "name"), textAt(each, "mountPath")]),
   );
-  return arrayAt(pod["spec"], "volumes").flatMap((volume): Source[] => {
+  return arrayAt(pod["spec"], "volumes").flatMap((volume): VolumeSource[] => {
     if (!isRecord(volume)) return [];
     const mount = (mounts.get(textAt(volume, "name")) ?? relativePath("config")).replace(/^\//, "");
     const map = textAt(volume["configMap"], "name");
@@ -184,12 +185,12 @@ function sourcesOf(pod: StoredObject): readonly Source[] {
   });
 }
 
-function read(api: ApiClient, path: string) {
+function getObject(api: ApiClient, path: string) {
   return api.request({ method: "GET", path, signal: new AbortController().signal, deadlineMs: 10_000 });
 }
 
 /** Sends the pod's readiness probe. */
-function probe(address: string): Promise<boolean> {
+function probeReadiness(address: string): Promise<boolean> {
   return new Promise((resolve) => {
     const call = request({ host: address, port: metricsPort, path: "/readyz", agent: false, timeout: 2_000 });
     call.on("error", () => resolve(false));

@@ -1,11 +1,12 @@
 /**
- * Runs one attack in a separate process. The parent names the attack, is told when it is in full effect, and ends it.
+ * Runs one attack in a child process. The parent selects the attack, is notified when it is in full effect, and stops
+ * it.
  */
 import { constants, setPriority } from "node:os";
 import { attacks } from "./attacks.ts";
 import type { Target } from "./swarm.ts";
 
-// Attackers have machines of their own, so on this one they get only what the swarm leaves.
+// Real attackers use their own hosts, so this one must not take CPU from the swarm.
 setPriority(constants.priority.PRIORITY_LOW);
 process.once("message", async ({ name, target }: { readonly name: string; readonly target: Target }) => {
   await attacks[name]?.(target);

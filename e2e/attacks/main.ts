@@ -1,7 +1,7 @@
 /**
- * `npm run e2e:attacks`: a bank sends ten payments a second while strangers and another bank attack a swarm of real
- * processes. No payment may be refused, 99 % have to settle within twice the time of a quiet swarm, and health probes
- * have to succeed. While another bank's largest files settle, 50 % have to. Ends with `N passed, N failed`.
+ * `npm run e2e:attacks`: a bank sends ten payments a second while unauthorized clients and another bank attack a swarm
+ * of real processes. No payment may be rejected, p99 latency must stay within twice the baseline, and health probes
+ * must succeed. While another bank's largest files settle, the bound applies to p50. Ends with `N passed, N failed`.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
@@ -10,11 +10,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { type Percentiles, percentiles } from "../../bench/statistics.ts";
-import { elapse, within } from "../../lib/testing/machine-speed.ts";
-import { createScenarios } from "../scenarios.ts";
+import { sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { createScenarios } from "../scenario-runner.ts";
 import { attacks, LARGEST_FILES } from "./attacks.ts";
-import { openPayments } from "./payments.ts";
-import { endProcess, type Swarm, startSwarm, type Target } from "./swarm.ts";
+import { openPayments } from "./payment-load.ts";
+import { type Swarm, startSwarm, stopProcess, type Target } from "./swarm.ts";
 
 const help = `npm run e2e:attacks -- [NAME]…
 
@@ -35,42 +35,44 @@ if (values.help || unknown !== undefined) {
 
 const portBase = 24_400;
 /**
- * Durations, ms of `machineTime`. The 99th percentile of the first 150 payments is the second slowest, so if one exceeds the
- * bound, 300 more are measured.
+ * Durations in scaled time. The p99 of the first 150 payments is the second slowest, so if one exceeds the bound, 300
+ * more are measured.
  */
-const firstMs = 15_000;
-const secondMs = 30_000;
-const inPlaceMs = 60_000;
-/** Highest allowed ratio of the 99th percentiles, attacked to quiet. */
-const slowerBy = 2;
+const firstSampleMs = 15_000;
+const secondSampleMs = 30_000;
+const attackStartTimeoutMs = 60_000;
+/** Maximum ratio of p99 under attack to the baseline. */
+const maxSlowdown = 2;
 /** Interval, timeout and allowed failures in a row of a kubelet's probes. */
-const probeEveryMs = 1_000;
-const probeMs = 1_000;
-const probeFailures = 3;
+const probeIntervalMs = 1_000;
+const probeTimeoutMs = 1_000;
+const probeFailureThreshold = 3;
 
 /** Probes every process until it is stopped; rejects with the first that fails. */
 async function watchProbes({ validators, gateway }: Target, stopped: AbortSignal): Promise<void> {
   const ports = [gateway.metrics, ...validators.map(({ metrics }) => metrics)];
   const urls = ports.flatMap((port) => ["healthz", "readyz"].map((path) => `http://127.0.0.1:${port}/${path}`));
   const watch = async (url: string) => {
-    for (let failures = 0; !stopped.aborted; await elapse(probeEveryMs)) {
-      const answer = await within(probeMs, () => "no answer", fetch(url)).catch((error: Error) => error.message);
-      const said = typeof answer === "string" ? answer : `${answer.status} ${await answer.text()}`;
-      failures = said.startsWith("200 ") ? 0 : failures + 1;
-      if (failures >= probeFailures) throw new Error(`${url}: ${said}`);
+    for (let failures = 0; !stopped.aborted; await sleepScaled(probeIntervalMs)) {
+      const answer = await withScaledTimeout(probeTimeoutMs, () => "no answer", fetch(url)).catch(
+        (error: Error) => error.message,
+      );
+      const result = typeof answer === "string" ? answer : `${answer.status} ${await answer.text()}`;
+      failures = result.startsWith("200 ") ? 0 : failures + 1;
+      if (failures >= probeFailureThreshold) throw new Error(`${url}: ${result}`);
     }
   };
   await Promise.all(urls.map(watch));
 }
 
 /** Starts an attack; the returned function ends it. */
-async function attack(name: string, target: Target): Promise<() => Promise<void>> {
+async function startAttack(name: string, target: Target): Promise<() => Promise<void>> {
   const attacker = fork(join(import.meta.dirname, "attacker.ts"));
   const inPlace = once(attacker, "message");
   attacker.send({ name, target });
-  const end = () => endProcess(attacker, "SIGKILL");
+  const end = () => stopProcess(attacker, "SIGKILL");
   try {
-    await within(inPlaceMs, () => `the attack is not in place: ${name}`, inPlace);
+    await withScaledTimeout(attackStartTimeoutMs, () => `the attack is not in place: ${name}`, inPlace);
   } catch (error) {
     await end();
     throw error;
@@ -79,18 +81,18 @@ async function attack(name: string, target: Target): Promise<() => Promise<void>
 }
 
 /** Times from POST to the report of settlement, ms; if one exceeds `boundMs`, more payments are sent. */
-async function measure(swarm: Swarm, boundMs = Number.POSITIVE_INFINITY, name?: string): Promise<Percentiles> {
+async function measureLatency(swarm: Swarm, boundMs = Number.POSITIVE_INFINITY, name?: string): Promise<Percentiles> {
   const payments = await openPayments(swarm.target);
-  const end = name === undefined ? async () => {} : await attack(name, swarm.target);
+  const end = name === undefined ? async () => {} : await startAttack(name, swarm.target);
   const stop = new AbortController();
   const send = async () => {
-    const first = await payments.send(firstMs);
-    return first.some((ms) => ms > boundMs) ? [...first, ...(await payments.send(secondMs))] : first;
+    const first = await payments.send(firstSampleMs);
+    return first.some((ms) => ms > boundMs) ? [...first, ...(await payments.send(secondSampleMs))] : first;
   };
   try {
     const sent = send().finally(() => stop.abort());
-    const [taken] = await Promise.all([sent, watchProbes(swarm.target, stop.signal)]);
-    return percentiles(taken);
+    const [latenciesMs] = await Promise.all([sent, watchProbes(swarm.target, stop.signal)]);
+    return percentiles(latenciesMs);
   } finally {
     stop.abort();
     payments.close();
@@ -98,24 +100,25 @@ async function measure(swarm: Swarm, boundMs = Number.POSITIVE_INFINITY, name?: 
   }
 }
 
-const told = ({ count, p50, p99, max }: Percentiles) =>
+const formatPercentiles = ({ count, p50, p99, max }: Percentiles) =>
   `${count} payments, p50 ${p50.toFixed(0)} ms, p99 ${p99.toFixed(0)} ms, longest ${max.toFixed(0)} ms`;
 
 const directory = mkdtempSync(join(tmpdir(), "attacks-"));
 const swarm = await startSwarm(directory, portBase);
 const { scenario, end } = createScenarios();
 try {
-  // A disk that is busy for a second would loosen every bound, so the middle one of three counts.
-  const calm = [await measure(swarm), await measure(swarm), await measure(swarm)];
-  const quiet = calm.sort((a, b) => a.p99 - b.p99)[1]!;
-  console.log(`quiet: ${told(quiet)}`);
+  // A one-second disk stall would loosen every bound, so the baseline is the median of three runs.
+  const baselines = [await measureLatency(swarm), await measureLatency(swarm), await measureLatency(swarm)];
+  const baseline = baselines.sort((a, b) => a.p99 - b.p99)[1]!;
+  console.log(`quiet: ${formatPercentiles(baseline)}`);
   for (const name of wanted.length > 0 ? wanted : Object.keys(attacks))
     await scenario(name, async () => {
-      const part = name === LARGEST_FILES ? "p50" : "p99";
-      const boundMs = slowerBy * quiet[part];
-      const under = await measure(swarm, boundMs, name);
-      if (under[part] > boundMs) throw new Error(`slower than twice as in a quiet swarm: ${told(under)}`);
-      return told(under);
+      const percentile = name === LARGEST_FILES ? "p50" : "p99";
+      const boundMs = maxSlowdown * baseline[percentile];
+      const underAttack = await measureLatency(swarm, boundMs, name);
+      if (underAttack[percentile] > boundMs)
+        throw new Error(`latency exceeds twice the baseline: ${formatPercentiles(underAttack)}`);
+      return formatPercentiles(underAttack);
     });
 } finally {
   await swarm.close();

@@ -1,7 +1,4 @@
-/**
- * Four validators and gateways configured as in images, with mutual TLS on every port that strangers and banks can
- * reach.
- */
+/** Four validators and gateways configured as in images, with mutual TLS on every externally reachable port. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
@@ -11,8 +8,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { seedSigner } from "../../lib/keys/signer.ts";
-import { type Authority, type Issued, issue, makeAuthority } from "../../lib/testing/certificates.ts";
-import { within } from "../../lib/testing/machine-speed.ts";
+import { type Authority, type Issued, issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
+import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import { canonicalJson } from "../../protocol/ledger/genesis.ts";
 import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { bundleInto } from "../../tools/image/bundle.ts";
@@ -48,12 +45,12 @@ export interface Swarm {
 }
 
 const seats = ["eu-west-0", "us-east-0", "ap-south-0", "eu-north-0"];
-const startMs = 60_000;
+const startTimeoutMs = 60_000;
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 const seedOf = (bic: string) => createHash("sha256").update(bic).digest();
 
 /** Resolves when the process is gone: at once, if an attack has already ended it. */
-export async function endProcess(process: ChildProcess, signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
+export async function stopProcess(process: ChildProcess, signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
   if (process.exitCode !== null || process.signalCode !== null) return;
   const ended = once(process, "exit");
   process.kill(signal);
@@ -71,10 +68,10 @@ export async function startSwarm(
 ): Promise<Swarm> {
   const processes: ChildProcess[] = [];
   const close = async () => {
-    await Promise.all(processes.map((process) => endProcess(process)));
+    await Promise.all(processes.map((process) => stopProcess(process)));
   };
   try {
-    return { ...(await launch(processes, directory, portBase, signing)), close };
+    return { ...(await launchProcesses(processes, directory, portBase, signing)), close };
   } catch (error) {
     await close();
     throw error;
@@ -82,7 +79,7 @@ export async function startSwarm(
 }
 
 /** Adds every process that it starts to `processes` at once. */
-async function launch(
+async function launchProcesses(
   processes: ChildProcess[],
   directory: string,
   portBase: number,
@@ -99,15 +96,15 @@ async function launch(
     const clients = portBase + 3 * seats.length + 2 * i;
     return { clients, metrics: clients + 1 };
   });
-  const own = await issue(authority, "CN=swarm");
+  const own = await issueCertificate(authority, "CN=swarm");
   const tls = writeTls(directory, authority, own);
 
-  processes.push(...seats.map((seat, i) => run(directory, "validator", seat, validatorConfig(seat, i))));
+  processes.push(...seats.map((seat, i) => spawnProgram(directory, "validator", seat, validatorConfig(seat, i))));
   const admins = validators.map(({ rpc }) => adminOf(rpc));
-  const identities = await within(
-    startMs,
+  const identities = await withScaledTimeout(
+    startTimeoutMs,
     () => `the validators do not answer: ${directory}`,
-    Promise.all(admins.map((admin) => untilDone(() => admin.getIdentity({})))),
+    Promise.all(admins.map((admin) => retryUntilSuccess(() => admin.getIdentity({})))),
   );
   const accounts = Object.values(banks).map((institution) => ({
     institution,
@@ -143,10 +140,10 @@ async function launch(
   await Promise.all(admins.map((admin) => admin.provideGenesis({ genesis: Buffer.from(canonicalJson(genesis)) })));
 
   const gateways = gatewayPorts.map(gatewayOf);
-  await Promise.all([...validators.map(ready), ...gateways.map(({ start }) => start())]);
+  await Promise.all([...validators.map(waitUntilReady), ...gateways.map(({ start }) => start())]);
 
   const [payer, payee, attacker, stranger] = await Promise.all(
-    [...Object.values(banks), "stranger"].map((name) => issue(authority, `CN=${name}`)),
+    [...Object.values(banks), "stranger"].map((name) => issueCertificate(authority, `CN=${name}`)),
   );
   return {
     target: {
@@ -158,11 +155,15 @@ async function launch(
     gateways,
   };
 
-  function ready({ metrics }: { readonly metrics: number }): Promise<void> {
-    const look = async () => {
+  function waitUntilReady({ metrics }: { readonly metrics: number }): Promise<void> {
+    const probe = async () => {
       if (!(await fetch(`http://127.0.0.1:${metrics}/readyz`)).ok) throw new Error("not yet");
     };
-    return within(startMs, () => `not every process is ready: ${directory}`, untilDone(look));
+    return withScaledTimeout(
+      startTimeoutMs,
+      () => `not every process is ready: ${directory}`,
+      retryUntilSuccess(probe),
+    );
   }
 
   function gatewayOf(ports: Target["gateway"], i: number): GatewayProcess {
@@ -171,12 +172,12 @@ async function launch(
     return {
       clients: ports.clients,
       async kill() {
-        if (process !== undefined) await endProcess(process, "SIGKILL");
+        if (process !== undefined) await stopProcess(process, "SIGKILL");
       },
       start() {
-        process = run(directory, "gateway", name, gatewayConfig(name, ports, signing[i]!));
+        process = spawnProgram(directory, "gateway", name, gatewayConfig(name, ports, signing[i]!));
         processes.push(process);
-        return ready(ports);
+        return waitUntilReady(ports);
       },
     };
   }
@@ -184,7 +185,7 @@ async function launch(
   function validatorConfig(seat: string, i: number): object {
     const addressOf = ({ p2p }: { p2p: number }) => `/ip4/127.0.0.1/tcp/${p2p}`;
     const { rpc, metrics } = validators[i]!;
-    const { ca: clientCa, ...shown } = tls;
+    const { ca: clientCa, ...serverTls } = tls;
     return {
       seat,
       dataDir: join(directory, seat),
@@ -193,7 +194,7 @@ async function launch(
       rpc: {
         host: "127.0.0.1",
         port: rpc,
-        tls: { ...shown, clientCa, operators: ["CN=swarm"], gateways: ["CN=swarm"] },
+        tls: { ...serverTls, clientCa, operators: ["CN=swarm"], gateways: ["CN=swarm"] },
       },
       metrics: { host: "127.0.0.1", port: metrics },
     };
@@ -235,7 +236,7 @@ function writeTls(directory: string, authority: Authority, own: Issued) {
   return files;
 }
 
-function run(directory: string, program: string, name: string, config: object): ChildProcess {
+function spawnProgram(directory: string, program: string, name: string, config: object): ChildProcess {
   const file = join(directory, `${name}.json`);
   writeFileSync(file, JSON.stringify(config));
   const log = openSync(join(directory, `${name}.log`), "a");
@@ -244,7 +245,7 @@ function run(directory: string, program: string, name: string, config: object): 
   });
 }
 
-async function untilDone<Value>(attempt: () => Promise<Value>): Promise<Value> {
+async function retryUntilSuccess<Value>(attempt: () => Promise<Value>): Promise<Value> {
   for (;;) {
     try {
       return await attempt();

@@ -5,18 +5,18 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { stopwatch } from "../../lib/testing/machine-speed.ts";
-import { copyExperiments, tooLong } from "../experiments.ts";
-import { createScenarios } from "../scenarios.ts";
+import { startStopwatch } from "../../lib/testing/scaled-clock.ts";
+import { copyExperiments, findExceededBounds } from "../chaos-bounds.ts";
+import { createScenarios } from "../scenario-runner.ts";
 import { checkSchemas } from "./schemas.ts";
 
 const root = join(import.meta.dirname, "../..");
-/** One experiment of each kind that works on one machine; `e2e:fleet` kills processes, `e2e:rollouts` delays links. */
+/** One experiment of each kind that works on one machine; `e2e:crashes` kills processes, `e2e:rollouts` delays links. */
 const experiments = ["region-partition", "io-fault", "clock-skew", "pod-kill"];
 const { scenario, end } = createScenarios();
 
 if (process.argv.includes("--write-schemas")) process.exit(checkSchemas(true) ? 0 : 1);
-await scenario("experiments are checked by what Chaos Mesh defines", async () => {
+await scenario("chaos/schemas.json matches the Chaos Mesh CRDs", async () => {
   if (!checkSchemas(false))
     throw new Error("chaos/schemas.json is not what Chaos Mesh defines: npm run e2e:chaos -- --write-schemas");
   return "";
@@ -32,13 +32,13 @@ const runner = spawn(process.execPath, ["chaos/main.ts", "--output", "json", ...
 const results = createInterface(runner.stdout)[Symbol.asyncIterator]();
 for (const name of experiments)
   await scenario(name, async () => {
-    const watch = stopwatch();
+    const watch = startStopwatch();
     const { value, done } = await results.next();
-    if (done) throw new Error("it was not come to: why is told on standard error");
+    if (done) throw new Error("the experiment did not run; see standard error");
     const result = JSON.parse(value);
     const { outcome, held, reason, figures, safety } = result;
-    const against = [...(result.against ?? []), ...(figures ? tooLong(result, watch().slower) : [])];
-    if (!held || against.length > 0) throw new Error(`${outcome}: ${reason ?? against.join("\n        ")}`);
+    const violations = [...(result.against ?? []), ...(figures ? findExceededBounds(result, watch().slowdown) : [])];
+    if (!held || violations.length > 0) throw new Error(`${outcome}: ${reason ?? violations.join("\n        ")}`);
     const { commitGap, settlementGap, recovery } = figures;
     return (
       `commit gap ${commitGap} ms, settlement gap ${settlementGap} ms, recovery ${recovery} ms; ` +

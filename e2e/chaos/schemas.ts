@@ -18,7 +18,7 @@ const kinds = {
   stressChaos: "StressChaos",
 } as const;
 /** Other fields that a template may have here. */
-const steps = ["name", "templateType", "deadline", "children"];
+const stepFields = ["name", "templateType", "deadline", "children"];
 
 /** Chaos Mesh tags no Go module: this is its master branch of 2 September 2026. */
 const release = "github.com/chaos-mesh/chaos-mesh@v0.9.1-0.20260902003049-47411975a8cb";
@@ -26,18 +26,18 @@ const schemasFile = join(import.meta.dirname, "../../chaos/schemas.json");
 
 /** Returns whether the file matches that release; `write` updates it first. Needs Go for the download. */
 export function checkSchemas(write: boolean): boolean {
-  const said = execFileSync("go", ["mod", "download", "-json", release], { encoding: "utf8" });
-  const text = schemasText(join(JSON.parse(said).Dir, "helm/chaos-mesh/crds"));
+  const output = execFileSync("go", ["mod", "download", "-json", release], { encoding: "utf8" });
+  const text = renderSchemas(join(JSON.parse(output).Dir, "helm/chaos-mesh/crds"));
   if (write) writeFileSync(schemasFile, text);
   return isDeepStrictEqual(JSON.parse(readFileSync(schemasFile, "utf8")), JSON.parse(text));
 }
 
 /** `directory` contains the definitions. Throws when this code does not understand them. */
-function schemasText(directory: string): string {
+function renderSchemas(directory: string): string {
   const specOf = (kind: string): JsonRecord => {
     const file = join(directory, `chaos-mesh.org_${kind.toLowerCase()}.yaml`);
     const schema = parse(readFileSync(file, "utf8")).spec.versions[0].schema.openAPIV3Schema;
-    return strict(schema.properties.spec) as JsonRecord;
+    return toStrictSchema(schema.properties.spec) as JsonRecord;
   };
   const definitions = Object.fromEntries(Object.values(kinds).map((kind) => [kind, specOf(kind)]));
   const workflow = structuredClone(specOf("workflows")) as {
@@ -48,20 +48,23 @@ function schemasText(directory: string): string {
     if (!isDeepStrictEqual(items.properties[field], definitions[kind])) throw new Error(`${field} is no ${kind}`);
     return [field, { $ref: `#/$defs/${kind}` }] as const;
   });
-  items.properties = Object.fromEntries([...steps.map((step) => [step, items.properties[step]] as const), ...named]);
+  items.properties = Object.fromEntries([
+    ...stepFields.map((step) => [step, items.properties[step]] as const),
+    ...named,
+  ]);
   return `${JSON.stringify({ $defs: { ...definitions, Workflow: workflow } }, undefined, 2)}\n`;
 }
 
-function strict(schema: unknown): unknown {
+function toStrictSchema(schema: unknown): unknown {
   if (!isRecord(schema)) return schema;
   const { description: _, properties, items, additionalProperties, ...rest } = schema;
   const fields = isRecord(properties)
-    ? Object.fromEntries(Object.entries(properties).map(([name, each]) => [name, strict(each)]))
+    ? Object.fromEntries(Object.entries(properties).map(([name, each]) => [name, toStrictSchema(each)]))
     : undefined;
   return {
     ...rest,
     ...(fields ? { properties: fields, additionalProperties: false } : {}),
-    ...(items === undefined ? {} : { items: strict(items) }),
-    ...(additionalProperties === undefined ? {} : { additionalProperties: strict(additionalProperties) }),
+    ...(items === undefined ? {} : { items: toStrictSchema(items) }),
+    ...(additionalProperties === undefined ? {} : { additionalProperties: toStrictSchema(additionalProperties) }),
   };
 }

@@ -3,10 +3,10 @@ import { execFile, execFileSync, spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { promisify } from "node:util";
-import { archiveOf } from "../../tools/image/archive.ts";
 import type { ImageFile } from "../../tools/image/config.ts";
+import { buildOciArchive } from "../../tools/image/oci-archive.ts";
 import type { Tools } from "../control-plane/build.ts";
-import { moduleDirectory, programs } from "../programs/build.ts";
+import { buildPrograms, moduleDirectory } from "../programs/build.ts";
 import type { AnyCluster } from "./cluster.ts";
 import { pauseImage } from "./node-config.ts";
 
@@ -16,7 +16,7 @@ const tools = ["ip", "ipset", "iptables", "tc", "nsenter", "unshare", "sh"];
 const matches = ["libxt_set.so", "libxt_standard.so"];
 
 /** Replaces Chaos Mesh's own program of this name, which is only distributed as an image. */
-const enterNetwork = `#!/usr/bin/sh
+const nsexecScript = `#!/usr/bin/sh
 # usage: nsexec -n NAMESPACE -- COMMAND…
 [ "$1 $3" = "-n --" ] || exit 2
 network=$2
@@ -56,23 +56,23 @@ const partitionBehavior = {
 
 /** Resolves when the controller, and a daemon on every node, are ready. */
 export async function installChaosMesh({ plane, load }: AnyCluster, { helm }: Tools): Promise<void> {
-  const { "chaos-controller-manager": controllerManager, "chaos-daemon": daemon } = await programs(
+  const { "chaos-controller-manager": controllerManager, "chaos-daemon": daemon } = await buildPrograms(
     ["chaos-controller-manager", "chaos-daemon"],
     console.log,
   );
   const chart = join(moduleDirectory("github.com/chaos-mesh/chaos-mesh"), "helm/chaos-mesh");
-  const said = (program: string, ...args: readonly string[]) => execFileSync(program, args, { encoding: "utf8" });
+  const runCommand = (program: string, ...args: readonly string[]) => execFileSync(program, args, { encoding: "utf8" });
   const installed = [
-    ...tools.map((tool) => said("which", tool).trim()),
-    ...said("dpkg", "--listfiles", "iptables")
+    ...tools.map((tool) => runCommand("which", tool).trim()),
+    ...runCommand("dpkg", "--listfiles", "iptables")
       .split("\n")
       .filter((path) => matches.includes(basename(path))),
   ];
   const images = {
-    "chaos-mesh": [own(controllerManager), ...librariesOf([controllerManager])],
+    "chaos-mesh": [asLocalBinary(controllerManager), ...librariesOf([controllerManager])],
     "chaos-daemon": [
-      own(daemon),
-      { path: "usr/local/bin/nsexec", contents: Buffer.from(enterNetwork), executable: true },
+      asLocalBinary(daemon),
+      { path: "usr/local/bin/nsexec", contents: Buffer.from(nsexecScript), executable: true },
       ...[...installed.map(asInstalled), ...librariesOf([daemon, ...installed])],
     ],
   };
@@ -81,7 +81,7 @@ export async function installChaosMesh({ plane, load }: AnyCluster, { helm }: To
     const config = { User: "0:0", Entrypoint: [] };
     writeFileSync(
       archive,
-      archiveOf({ runtime: [], programs: files }, { name: `${registry}/${name}:${tag}`, config }).bytes,
+      buildOciArchive({ runtime: [], programs: files }, { name: `${registry}/${name}:${tag}`, config }).bytes,
     );
     await load(archive);
   }
@@ -95,7 +95,7 @@ export async function installChaosMesh({ plane, load }: AnyCluster, { helm }: To
   await plane.kubectl(["patch", "crd", networkChaos, "--type=json", "-p", JSON.stringify([partitionBehavior])]);
 }
 
-const own = (path: string): ImageFile => ({ ...asInstalled(path), path: `usr/local/bin/${basename(path)}` });
+const asLocalBinary = (path: string): ImageFile => ({ ...asInstalled(path), path: `usr/local/bin/${basename(path)}` });
 const asInstalled = (path: string): ImageFile => ({
   path: path.slice(1),
   contents: readFileSync(path),

@@ -4,18 +4,18 @@
  */
 import { globSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { archiveOf } from "../../tools/image/archive.ts";
+import { buildOciArchive } from "../../tools/image/oci-archive.ts";
 import type { Binary } from "../control-plane/build.ts";
-import { type ControlPlane, type Plane, startControlPlane } from "../control-plane/control-plane.ts";
-import { programs } from "../programs/build.ts";
+import { type ApiServerAccess, type ControlPlane, startControlPlane } from "../control-plane/control-plane.ts";
+import { buildPrograms } from "../programs/build.ts";
+import { installPackages, nodePackages } from "./apt-packages.ts";
 import { closeNetwork, type Network, openNetwork, setLink } from "./network.ts";
 import { type ClusterNode, routerUser, startNode } from "./node.ts";
 import { pauseImage } from "./node-config.ts";
-import { installPackages, nodePackages } from "./packages.ts";
 
-/** The functions that suites use on any cluster, whoever made it. */
+/** What suites need from a cluster, whether local or external. */
 export interface AnyCluster {
-  readonly plane: Plane;
+  readonly plane: ApiServerAccess;
   /** NodePorts answer at `address`. */
   readonly nodes: readonly Pick<ClusterNode, "name" | "address">[];
   /** Loads an OCI archive into every node's image store. */
@@ -43,7 +43,7 @@ const volumes = "/var/lib/volumes";
 /** Provisioner that storage classes name. */
 const provisioner = "validator-swarm/directories";
 /** Ten times as long as on an idle machine. */
-const readySeconds = 110;
+const readyTimeoutSeconds = 110;
 
 /** Resolves when every node is ready. */
 export async function startCluster(
@@ -53,11 +53,11 @@ export async function startCluster(
 ): Promise<Cluster> {
   if (process.getuid?.() !== 0) throw new Error("nodes need namespaces, and those need root");
   installPackages(nodePackages, progress);
-  const { "kube-router": router } = await programs(["kube-router"], progress);
+  const { "kube-router": router } = await buildPrograms(["kube-router"], progress);
   const network = openNetwork();
-  const ends: (() => Promise<void> | void)[] = [() => closeNetwork(network)];
+  const cleanups: (() => Promise<void> | void)[] = [() => closeNetwork(network)];
   const stop = async () => {
-    for (const end of ends.splice(0).toReversed()) await end();
+    for (const cleanup of cleanups.splice(0).toReversed()) await cleanup();
   };
   try {
     const plane = await startControlPlane(binary, {
@@ -65,13 +65,13 @@ export async function startCluster(
       services: network.services,
       // A node counts as lost after four missing reports, not after the default minute. Autoscalers check three times
       // as often as by default.
-      controllers: ["--node-monitor-grace-period=16s", "--horizontal-pod-autoscaler-sync-period=5s"],
+      controllerFlags: ["--node-monitor-grace-period=16s", "--horizontal-pod-autoscaler-sync-period=5s"],
     });
-    ends.push(plane.stop);
+    cleanups.push(plane.stop);
     await startServices(plane, network);
     const nodes: ClusterNode[] = [];
-    ends.push(() => removeCgroups(network));
-    ends.push(async () => void (await Promise.all(nodes.map((node) => node.end()))));
+    cleanups.push(() => removeCgroups(network));
+    cleanups.push(async () => void (await Promise.all(nodes.map((node) => node.kill()))));
     for (const [i, region] of regions.entries())
       nodes.push(
         await startNode({ index: i + 1, region, nodes: regions.length, labels, router }, binary, plane, network),
@@ -81,8 +81,8 @@ export async function startCluster(
       await Promise.all(nodes.map((node) => node.run("ctr", "--namespace", "k8s.io", "images", "import", archive)));
     };
     const pause = join(plane.directory, "pause.tar");
-    writeFileSync(pause, pauseArchive(binary));
-    await allReady(plane, nodes);
+    writeFileSync(pause, buildPauseImage(binary));
+    await waitForNodesReady(plane, nodes);
     await load(pause);
     return {
       plane,
@@ -129,7 +129,7 @@ async function startServices(plane: ControlPlane, network: Network): Promise<voi
       // A volume is on the node of its first pod, like a local disk.
       volumeBindingMode: "WaitForFirstConsumer",
     },
-    binding("kube-proxy", "system:node-proxier", "system:kube-proxy"),
+    buildRoleBinding("kube-proxy", "system:node-proxier", "system:kube-proxy"),
     {
       apiVersion: "rbac.authorization.k8s.io/v1",
       kind: "ClusterRole",
@@ -140,7 +140,7 @@ async function startServices(plane: ControlPlane, network: Network): Promise<voi
         { apiGroups: ["discovery.k8s.io"], resources: ["endpointslices"], verbs: readOnly },
       ],
     },
-    binding(routerUser, routerUser, routerUser),
+    buildRoleBinding(routerUser, routerUser, routerUser),
   ];
   for (const object of objects) {
     const { code, stderr } = await plane.kubectl(["apply", "-f", "-"], JSON.stringify(object));
@@ -149,7 +149,7 @@ async function startServices(plane: ControlPlane, network: Network): Promise<voi
 }
 
 /** Binds a role to a user of the cluster's own components. */
-const binding = (name: string, role: string, user: string) => ({
+const buildRoleBinding = (name: string, role: string, user: string) => ({
   apiVersion: "rbac.authorization.k8s.io/v1",
   kind: "ClusterRoleBinding",
   metadata: { name },
@@ -158,20 +158,20 @@ const binding = (name: string, role: string, user: string) => ({
 });
 const readOnly = ["get", "list", "watch"];
 
-function pauseArchive({ pause }: Binary): Uint8Array {
+function buildPauseImage({ pause }: Binary): Uint8Array {
   const program = { path: "pause", contents: readFileSync(pause), executable: true };
   const config = { User: "65535:65535", Entrypoint: ["/pause"] };
-  return archiveOf({ runtime: [], programs: [program] }, { name: pauseImage, config }).bytes;
+  return buildOciArchive({ runtime: [], programs: [program] }, { name: pauseImage, config }).bytes;
 }
 
-async function allReady(plane: ControlPlane, nodes: readonly ClusterNode[]): Promise<void> {
+async function waitForNodesReady(plane: ControlPlane, nodes: readonly ClusterNode[]): Promise<void> {
   for (const { name } of nodes)
     for (const state of ["create", "condition=Ready"]) {
       const { code, stderr } = await plane.kubectl([
         "wait",
         `--for=${state}`,
         `node/${name}`,
-        `--timeout=${readySeconds}s`,
+        `--timeout=${readyTimeoutSeconds}s`,
       ]);
       if (code !== 0) throw new Error(stderr);
     }

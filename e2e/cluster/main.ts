@@ -5,36 +5,36 @@
  */
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { archiveOf } from "../../tools/image/archive.ts";
-import { imageLayers } from "../../tools/image/layers.ts";
-import { commands, perform } from "../control-plane/background.ts";
+import { buildImageLayers } from "../../tools/image/layers.ts";
+import { buildOciArchive } from "../../tools/image/oci-archive.ts";
 import { buildBinary } from "../control-plane/build.ts";
-import { programs } from "../programs/build.ts";
+import { commands, runDaemonCommand } from "../control-plane/daemon.ts";
+import { buildPrograms } from "../programs/build.ts";
 import { startCluster } from "./cluster.ts";
 
 const regions = ["eu-west", "us-east", "ap-south", "eu-north"];
 
-const [, , word] = process.argv;
-const command = commands.find((each) => each === word);
+const [, , argument] = process.argv;
+const command = commands.find((each) => each === argument);
 if (command === undefined) {
   console.error("usage: node e2e/cluster/main.ts up | down");
   process.exit(2);
 }
 if (command === "up") {
   await buildBinary(console.error);
-  await programs(["kube-router"], console.error);
+  await buildPrograms(["kube-router"], console.error);
 }
-await perform(command, {
+await runDaemonCommand(command, {
   name: "cluster",
   async start() {
     const binary = await buildBinary(console.error);
     const { plane, nodes, load, stop } = await startCluster(binary, { regions }, console.error);
     const archive = join(plane.directory, "image.tar");
-    writeFileSync(archive, archiveOf(await imageLayers()).bytes);
+    writeFileSync(archive, buildOciArchive(await buildImageLayers()).bytes);
     await load(archive);
     const inside = nodes.map(({ name, pid }) => `# on ${name}: nsenter --target ${pid} --mount --net COMMAND`);
     return {
-      said: [...inside, `export KUBECONFIG=${plane.kubeconfig} PATH=${dirname(binary.kubectl)}:$PATH`].join("\n"),
+      message: [...inside, `export KUBECONFIG=${plane.kubeconfig} PATH=${dirname(binary.kubectl)}:$PATH`].join("\n"),
       stop,
     };
   },

@@ -1,6 +1,6 @@
 /** Addresses and the bridge of one cluster. Nothing leads out of the machine: nodes have no default route. */
 import { execFileSync } from "node:child_process";
-import { isAbandoned, ownMark } from "../control-plane/directory.ts";
+import { currentOwnerTag, isAbandoned } from "../control-plane/temp-directory.ts";
 
 export interface Network {
   /** Name of the bridge, and prefix of the cluster's other names on this machine. */
@@ -16,8 +16,8 @@ export interface Network {
   readonly pods: string;
 }
 
-const first = 210;
-const last = 250;
+const minSubnet = 210;
+const maxSubnet = 250;
 const prefix = "swarm-";
 
 const ip = (...args: readonly string[]) =>
@@ -25,8 +25,8 @@ const ip = (...args: readonly string[]) =>
 
 /** Takes 10.N.0.0/16 with the first N that no other cluster uses. */
 export function openNetwork(): Network {
-  sweep();
-  for (let n = first; n <= last; n++) {
+  removeStaleBridges();
+  for (let n = minSubnet; n <= maxSubnet; n++) {
     const name = `${prefix}${n}`;
     const host = `10.${n}.0.1`;
     const dns = `10.${n}.128.10`;
@@ -37,7 +37,7 @@ export function openNetwork(): Network {
       continue;
     }
     removeNodeLinks(name);
-    ip("link", "set", name, "alias", ownMark(), "up");
+    ip("link", "set", name, "alias", currentOwnerTag(), "up");
     ip("address", "add", `${host}/24`, "dev", name);
     ip("address", "add", `${dns}/32`, "dev", name);
     return {
@@ -63,7 +63,7 @@ export function connectNode(network: Network, index: number, pid: number): void 
   ip("route", "add", pods, "via", address);
 }
 
-/** Unplugs a node's cable, or plugs it in again. */
+/** Sets a node's network link up or down. */
 export function setLink(network: Network, index: number, state: "up" | "down"): void {
   ip("link", "set", linkOf(network, index), state);
 }
@@ -81,15 +81,15 @@ interface Link {
   readonly ifalias?: string;
 }
 
-const links = (type: "bridge" | "veth"): readonly Link[] =>
+const listLinks = (type: "bridge" | "veth"): readonly Link[] =>
   JSON.parse(ip("-json", "link", "show", "type", type) || "[]");
 
 /** The kernel removes a node's link with its namespace only after some time. */
 function removeNodeLinks(name: string): void {
-  for (const { ifname } of links("veth")) if (ifname.startsWith(`${name}-`)) ip("link", "delete", ifname);
+  for (const { ifname } of listLinks("veth")) if (ifname.startsWith(`${name}-`)) ip("link", "delete", ifname);
 }
 
 /** Removes bridges of processes that were killed. */
-function sweep(): void {
-  for (const { ifname, ifalias = "" } of links("bridge")) if (isAbandoned(ifalias)) closeNetwork({ name: ifname });
+function removeStaleBridges(): void {
+  for (const { ifname, ifalias = "" } of listLinks("bridge")) if (isAbandoned(ifalias)) closeNetwork({ name: ifname });
 }

@@ -1,6 +1,6 @@
 /** Configuration files of the programs on a node. */
 import { join } from "node:path";
-import { networkPlugins } from "./packages.ts";
+import { networkPlugins } from "./apt-packages.ts";
 
 export const pauseImage = "pause:e2e";
 
@@ -32,7 +32,7 @@ export const podNetwork = (pods: string) =>
     ],
   });
 
-interface KubeletOrder {
+interface KubeletOptions {
   readonly address: string;
   readonly dns: string;
   readonly cgroup: string;
@@ -41,7 +41,7 @@ interface KubeletOrder {
   readonly ca: string;
 }
 
-export const kubeletConfig = ({ address, dns, cgroup, directory, ca }: KubeletOrder) =>
+export const kubeletConfig = ({ address, dns, cgroup, directory, ca }: KubeletOptions) =>
   JSON.stringify({
     apiVersion: "kubelet.config.k8s.io/v1beta1",
     kind: "KubeletConfiguration",

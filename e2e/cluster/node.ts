@@ -25,11 +25,11 @@ export interface ClusterNode {
   readonly directory: string;
   /** Runs a program on the node; resolves with its standard output. */
   readonly run: (program: string, ...args: readonly string[]) => Promise<string>;
-  /** Ends everything on the node at once, like a power cut. */
-  readonly end: () => Promise<void>;
+  /** Kills every process on the node, like a power cut. */
+  readonly kill: () => Promise<void>;
 }
 
-export interface NodeOrder {
+export interface NodeOptions {
   readonly index: number;
   readonly region: string;
   /** Number of the cluster's nodes. */
@@ -46,12 +46,12 @@ const init = join(import.meta.dirname, "node.sh");
 
 /** Resolves when the node's process runs; the API says when the node is ready. */
 export async function startNode(
-  order: NodeOrder,
+  options: NodeOptions,
   binary: Binary,
   plane: ControlPlane,
   network: Network,
 ): Promise<ClusterNode> {
-  const { index, region } = order;
+  const { index, region } = options;
   const name = `node${index}`;
   const { address } = network.node(index);
   const directory = join(plane.directory, "nodes", name);
@@ -77,9 +77,9 @@ export async function startNode(
   const labels = {
     "topology.kubernetes.io/region": region,
     "topology.kubernetes.io/zone": `${region}-a`,
-    ...order.labels,
+    ...options.labels,
   };
-  const others = Array.from({ length: order.nodes }, (_, i) => i + 1).filter((other) => other !== index);
+  const others = Array.from({ length: options.nodes }, (_, i) => i + 1).filter((other) => other !== index);
   const log = openSync(join(directory, "node.log"), "a");
   const child = spawn(
     "unshare",
@@ -87,7 +87,7 @@ export async function startNode(
       ...["--net", "--mount", "--ipc", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", init],
       ...[
         binary.path,
-        order.router,
+        options.router,
         await plane.kubeconfigFor(routerUser),
         cgroup,
         address,
@@ -126,7 +126,7 @@ export async function startNode(
       const { stdout } = await promisify(execFile)("nsenter", inside, { maxBuffer: 64 << 20 });
       return stdout;
     },
-    async end() {
+    async kill() {
       // The first process ends when its input closes; the kernel then ends all others.
       stdin.end();
       await closed;

@@ -4,22 +4,22 @@
  */
 import { delimiter, join } from "node:path";
 import { parseArgs } from "node:util";
-import { complete } from "../../lib/testing/completed.ts";
-import { patient } from "../../lib/testing/machine-speed.ts";
-import { startFleetProcess } from "../console/fleet-process.ts";
-import { follow } from "../pages.ts";
-import { createScenarios } from "../scenarios.ts";
-import { copySources } from "./sources.ts";
-import { onQuickstart, turns } from "./turns.ts";
+import { runProcess } from "../../lib/testing/run-process.ts";
+import { scaleInterval } from "../../lib/testing/scaled-clock.ts";
+import { startDevnetProcess } from "../console/devnet-process.ts";
+import { runDocCommands } from "../doc-runner.ts";
+import { createScenarios } from "../scenario-runner.ts";
+import { copySources } from "./clean-checkout.ts";
+import { quickstartCommands, smokeCommands } from "./smoke-commands.ts";
 
 /** The port that docs/tutorial/devnet.md uses. */
 const portBase = 17_400;
 /** Time after which a run counts as hanging. */
-const turnSeconds = patient(120_000) / 1_000;
+const timeoutSeconds = scaleInterval(120_000) / 1_000;
 
 const scenarios: Readonly<Record<string, () => Promise<unknown>>> = {
   quickstart,
-  ...Object.fromEntries(Object.entries(turns).map(([name, commands]) => [name, () => type(commands)])),
+  ...Object.fromEntries(Object.entries(smokeCommands).map(([name, commands]) => [name, () => runShell(commands)])),
 };
 
 const help = `npm run e2e:commands -- [--only NAME]…
@@ -39,42 +39,39 @@ if (values.help || unknown !== undefined) {
 }
 
 const directory = copySources();
-const env = shellOf(process.env);
+const env = withoutNpmEnv(process.env);
 const { scenario, end } = createScenarios();
 for (const [name, run] of Object.entries(scenarios))
   if (!values.only || values.only.includes(name)) await scenario(name, () => run().then(() => ""));
 end();
 
 async function quickstart(): Promise<void> {
-  const fleet = await startFleetProcess(join(directory, ".swarm"), portBase, directory);
+  const devnet = await startDevnetProcess(join(directory, ".swarm"), portBase, directory);
   let code: number | null = null;
   try {
-    await fleet.line(/delivered as pacs\.008/);
-    await follow("../README.md#settle-a-payment-in-five-minutes", { directory, env });
-    await type(onQuickstart);
+    await devnet.waitForLine(/delivered as pacs\.008/);
+    await runDocCommands("../README.md#settle-a-payment-in-five-minutes", { directory, env });
+    await runShell(quickstartCommands);
   } finally {
-    code = await fleet.stop();
+    code = await devnet.stop();
   }
   if (code !== 0) throw new Error(`npm start ended with ${code}`);
 }
 
 /** Runs the commands; throws the last lines of output when one fails. */
-async function type(commands: string): Promise<void> {
+async function runShell(commands: string): Promise<void> {
   const shell = ["bash", "-euxo", "pipefail", "-c", `exec 2>&1\n${commands}`];
   // `timeout` also ends the processes that a hanging command started.
-  const { code, stdout } = await complete("timeout", ["--kill-after=10", String(turnSeconds), ...shell], {
+  const { code, stdout } = await runProcess("timeout", ["--kill-after=10", String(timeoutSeconds), ...shell], {
     cwd: directory,
     env,
   });
   if (code !== 0) throw new Error(`exit code ${code}:\n${stdout.split("\n").slice(-40).join("\n")}`);
 }
 
-/**
- * The environment of a person's shell, without npm's additions for its scripts, on which the documentation may not
- * rely.
- */
-function shellOf({ PATH = "", ...others }: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+/** A user's shell environment, without what npm adds for its scripts: the documentation must not rely on that. */
+function withoutNpmEnv({ PATH = "", ...others }: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const kept = Object.entries(others).filter(([name]) => !/^(npm_|SWARM_DIR$|KUBECONFIG$|NODE$)/.test(name));
-  const path = PATH.split(delimiter).filter((place) => !place.includes("node_modules"));
+  const path = PATH.split(delimiter).filter((entry) => !entry.includes("node_modules"));
   return { ...Object.fromEntries(kept), PATH: path.join(delimiter) };
 }

@@ -1,9 +1,14 @@
 /** The system's Chromium; installed with apt when it is missing and that is possible. */
 import { existsSync } from "node:fs";
 import { type Browser, chromium } from "playwright-core";
-import { installPackages } from "../cluster/packages.ts";
+import { installPackages } from "../cluster/apt-packages.ts";
 
-const places = [process.env["CHROMIUM"], "/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
+const chromiumPaths = [
+  process.env["CHROMIUM"],
+  "/usr/bin/chromium",
+  "/usr/bin/chromium-browser",
+  "/usr/bin/google-chrome",
+];
 const flags = [
   "--headless",
   "--no-sandbox",
@@ -16,22 +21,22 @@ const flags = [
 ];
 
 /** Time after which a missing element counts as an error on any machine, ms. */
-export const stuckMs = 240_000;
+export const browserTimeoutMs = 240_000;
 
-/** Rejects with a sentence when there is no browser and none can be installed. */
+/** Rejects when there is no browser and none can be installed. */
 export async function openBrowser(): Promise<Browser> {
-  if (find() === undefined && process.getuid?.() === 0)
+  if (findChromium() === undefined && process.getuid?.() === 0)
     try {
       installPackages(["chromium"], console.log);
     } catch {
       // This is no Debian or Ubuntu. The sentence below says what to do.
     }
-  const executablePath = find();
+  const executablePath = findChromium();
   if (executablePath === undefined)
     throw new Error("No Chromium here. Install it (apt-get install chromium), or name one in CHROMIUM.");
-  return await chromium.launch({ executablePath, args: flags, timeout: stuckMs });
+  return await chromium.launch({ executablePath, args: flags, timeout: browserTimeoutMs });
 }
 
-function find(): string | undefined {
-  return places.find((place) => place !== undefined && existsSync(place));
+function findChromium(): string | undefined {
+  return chromiumPaths.find((path) => path !== undefined && existsSync(path));
 }

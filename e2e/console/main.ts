@@ -4,17 +4,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AxeBuilder } from "@axe-core/playwright";
 import type { Browser, Page } from "playwright-core";
-import { createScenarios } from "../scenarios.ts";
-import { openBrowser, stuckMs } from "./browser.ts";
-import { type FleetProcess, startFleetProcess } from "./fleet-process.ts";
-import { type RolloutPage, regions, rolloutStatus, startRolloutPage } from "./rollout.ts";
+import { createScenarios } from "../scenario-runner.ts";
+import { browserTimeoutMs, openBrowser } from "./browser.ts";
+import { type DevnetProcess, startDevnetProcess } from "./devnet-process.ts";
+import { type RolloutPage, regions, rolloutStatus, startRolloutPage } from "./rollout-fixture.ts";
 
 const portBase = 17_600;
 const output = join(import.meta.dirname, "../output");
 const { scenario, end } = createScenarios();
 const check = (name: string, run: () => Promise<void>) => scenario(name, () => run().then(() => ""));
 
-function equal<Value>(actual: Value, expected: Value): void {
+function assertEqual<Value>(actual: Value, expected: Value): void {
   const [a, b] = [JSON.stringify(actual), JSON.stringify(expected)];
   if (a !== b) throw new Error(`expected ${b}, got ${a}`);
 }
@@ -23,11 +23,11 @@ const texts = (page: Page, selector: string) => page.locator(selector).allTextCo
 const newestHeight = (page: Page) =>
   page.evaluate(() => Number(document.querySelector("#blocks li")?.getAttribute("data-height") ?? 0));
 
-async function accessible(page: Page): Promise<void> {
+async function assertAccessible(page: Page): Promise<void> {
   const { violations } = await new AxeBuilder({ page })
     .withTags(["wcag2a", "wcag2aa", "wcag21aa", "best-practice"])
     .analyze();
-  equal(
+  assertEqual(
     violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ target }) => target.join(" ")).join(", ")}`),
     [],
   );
@@ -35,20 +35,20 @@ async function accessible(page: Page): Promise<void> {
 
 mkdirSync(output, { recursive: true });
 const directory = mkdtempSync(join(tmpdir(), "swarm-console-"));
-await check("the fleet starts, and the browser opens its page", inspect);
+await check("the devnet starts, and the browser opens its console", inspectConsole);
 end(directory);
 
-async function inspect(): Promise<void> {
+async function inspectConsole(): Promise<void> {
   const browser = await openBrowser();
   try {
-    const fleet = await startFleetProcess(directory, portBase);
-    await fleet.line(/settled \d+ payments/);
-    const rollout = await startRolloutPage(fleet.url);
+    const devnet = await startDevnetProcess(directory, portBase);
+    await devnet.waitForLine(/settled \d+ payments/);
+    const rollout = await startRolloutPage(devnet.url);
     await inspectRollout(await openPage(browser, rollout.url), rollout);
     await rollout.close();
-    const opened = await openPage(browser, fleet.url);
+    const opened = await openPage(browser, devnet.url);
     await inspectTrails(opened.page);
-    await inspectPage(opened, fleet);
+    await inspectPage(opened, devnet);
   } finally {
     await browser.close();
   }
@@ -57,31 +57,31 @@ async function inspect(): Promise<void> {
 interface OpenPage {
   readonly page: Page;
   /** Messages of the browser's console, and requests to other hosts. */
-  readonly complaints: readonly string[];
+  readonly errors: readonly string[];
 }
 
 async function openPage(browser: Browser, url: string): Promise<OpenPage> {
   const context = await browser.newContext({ viewport: { width: 1440, height: 1000 }, colorScheme: "light" });
-  context.setDefaultTimeout(stuckMs);
+  context.setDefaultTimeout(browserTimeoutMs);
   const page = await context.newPage();
-  const complaints: string[] = [];
+  const errors: string[] = [];
   page.on("console", (message) => {
-    if (message.type() === "error" || message.type() === "warning") complaints.push(message.text());
+    if (message.type() === "error" || message.type() === "warning") errors.push(message.text());
   });
-  page.on("pageerror", (error) => complaints.push(error.message));
+  page.on("pageerror", (error) => errors.push(error.message));
   page.on("request", (request) => {
-    if (!request.url().startsWith(url)) complaints.push(`asks elsewhere: ${request.url()}`);
+    if (!request.url().startsWith(url)) errors.push(`external request: ${request.url()}`);
   });
   await page.goto(url);
   await page.locator("#blocks li").first().waitFor();
-  return { page, complaints };
+  return { page, errors };
 }
 
 /** Shows a rollout from a prepared status; `e2e:rollouts` has real rollouts. */
-async function inspectRollout({ page, complaints }: OpenPage, { write }: RolloutPage): Promise<void> {
+async function inspectRollout({ page, errors }: OpenPage, { write }: RolloutPage): Promise<void> {
   const section = page.locator("#rollout");
   await check("shows a rollout while there is one, seat by seat, with the numbers behind it", async () => {
-    equal(await section.isVisible(), false);
+    assertEqual(await section.isVisible(), false);
     const sentence = "ViewTimeouts: too few.";
     const finding = {
       metric: "ViewTimeouts",
@@ -90,46 +90,53 @@ async function inspectRollout({ page, complaints }: OpenPage, { write }: Rollout
       changedSamples: 812,
       othersSamples: 2_410,
     };
-    const figures = { changedFigure: 0.002, othersFigure: 0.001, excess: 0, t: 0, p: 0.21, message: sentence };
+    const figures = { changedValue: 0.002, othersValue: 0.001, excess: 0, t: 0, p: 0.21, message: sentence };
     const green = { height: 1_204, root: "ab".repeat(32), blocks: 412, payments: 4_100 };
     write(rolloutStatus("Promoting", 2, { waitingFor: sentence, analysis: [{ ...finding, ...figures }] }), {
       "quickstart-eu-west-0-g2": green,
       "quickstart-us-east-0-g2": { ...green, differsAt: 1_205 },
     });
     await section.getByText("2 of 4 seats moved to green").waitFor();
-    equal(
+    assertEqual(
       await texts(page, "#rollout caption"),
       regions.map((region) => `${region}-0`),
     );
-    equal(
+    assertEqual(
       await texts(page, "#rollout .role"),
       regions.flatMap((_, i) => (i < 2 ? ["follows", "holds the seat"] : ["holds the seat", "follows"])),
     );
-    equal((await texts(page, "#rollout td[data-fleet=green]")).slice(0, 6), [
+    assertEqual((await texts(page, "#rollout td[data-fleet=green]")).slice(0, 6), [
       ...["1,204", "abababab…abab", "412 blocks"],
       ...["1,204", "abababab…abab", "not at 1,205"],
     ]);
-    equal(await texts(page, "#findings td"), ["not clear yet", "0.20 %", "0.10 %", "812 and 2,410", "31", "0.2100"]);
+    assertEqual(await texts(page, "#findings td"), [
+      "not clear yet",
+      "0.20 %",
+      "0.10 %",
+      "812 and 2,410",
+      "31",
+      "0.2100",
+    ]);
   });
 
   await check("has no accessibility violations with a rollout, in light, in dark and on a phone", async () => {
-    await accessible(page);
+    await assertAccessible(page);
     await page.emulateMedia({ colorScheme: "dark" });
-    await accessible(page);
+    await assertAccessible(page);
     await page.setViewportSize({ width: 390, height: 844 });
-    equal(await page.evaluate(() => document.documentElement.scrollWidth), 390);
-    await accessible(page);
+    assertEqual(await page.evaluate(() => document.documentElement.scrollWidth), 390);
+    await assertAccessible(page);
   });
   await section.screenshot({ path: join(output, "console-rollout.png") });
 
-  await check("says how long the way back is open, why a rollout went back, and then nothing", async () => {
+  await check("shows the rollback window and the rollback reason, then hides the rollout", async () => {
     write(rolloutStatus("Promoted", 4, { until: new Date(Date.now() + 9_000_000).toISOString() }), {});
     await section.getByText(/^2 h (30|29) min left/).waitFor();
     write(rolloutStatus("Idle", 0, { seats: [], message: "It computed another state." }), {});
     await section.getByText("It computed another state.").waitFor();
     write(undefined, {});
     await section.waitFor({ state: "hidden" });
-    equal(complaints, []);
+    assertEqual(errors, []);
   });
 }
 
@@ -139,22 +146,22 @@ async function inspectTrails(page: Page): Promise<void> {
       .locator("#trails td", { hasText: / s ago$/ })
       .first()
       .waitFor();
-    equal(
+    assertEqual(
       await texts(page, "#trails th"),
       regions.map((region) => `${region}-0`),
     );
-    equal(await texts(page, "#signed-day"), ["no day is signed by an auditor yet"]);
+    assertEqual(await texts(page, "#signed-day"), ["no day is signed by an auditor yet"]);
   });
 }
 
-async function inspectPage({ page, complaints }: OpenPage, fleet: FleetProcess): Promise<void> {
+async function inspectPage({ page, errors }: OpenPage, devnet: DevnetProcess): Promise<void> {
   await check("shows every region, required for settlement, with a voting seat", async () => {
-    equal(await texts(page, ".region h3"), regions);
-    equal(
+    assertEqual(await texts(page, ".region h3"), regions);
+    assertEqual(
       await texts(page, ".region .mode"),
       regions.map(() => "required"),
     );
-    equal(
+    assertEqual(
       await texts(page, ".seat .state"),
       regions.map(() => "voting"),
     );
@@ -180,8 +187,14 @@ async function inspectPage({ page, complaints }: OpenPage, fleet: FleetProcess):
   await check("lists payments, and shows the proof of one down to the validator set", async () => {
     await page.locator("#payments button").first().click();
     await page.locator("#proof-steps li").first().waitFor();
-    equal(await page.locator("#proof-message").getAttribute("data-level"), "good");
-    equal(await texts(page, "#proof-steps h3"), ["Receipt", "State root", "Header", "Certificate", "Validator set"]);
+    assertEqual(await page.locator("#proof-message").getAttribute("data-level"), "good");
+    assertEqual(await texts(page, "#proof-steps h3"), [
+      "Receipt",
+      "State root",
+      "Header",
+      "Certificate",
+      "Validator set",
+    ]);
   });
 
   await check("offers the proof for download", async () => {
@@ -191,30 +204,30 @@ async function inspectPage({ page, complaints }: OpenPage, fleet: FleetProcess):
   });
 
   await check("draws latency and throughput", async () => {
-    equal(await page.locator("canvas").count(), 2);
+    assertEqual(await page.locator("canvas").count(), 2);
     await page.locator("#latency-text", { hasText: /Now p50 [\d.,]+ ms/ }).waitFor({ state: "attached" });
   });
 
-  await check("has no accessibility violations in light", () => accessible(page));
+  await check("has no accessibility violations in light", () => assertAccessible(page));
   await page.screenshot({ path: join(output, "console-light.png"), fullPage: true });
 
   await check("has no accessibility violations in dark", async () => {
     await page.emulateMedia({ colorScheme: "dark" });
-    await accessible(page);
+    await assertAccessible(page);
   });
   await page.screenshot({ path: join(output, "console-dark.png"), fullPage: true });
   await page.emulateMedia({ colorScheme: "light" });
 
   await check("fits a phone, and has no accessibility violations there", async () => {
     await page.setViewportSize({ width: 390, height: 844 });
-    equal(await page.evaluate(() => document.documentElement.scrollWidth), 390);
-    await accessible(page);
+    assertEqual(await page.evaluate(() => document.documentElement.scrollWidth), 390);
+    await assertAccessible(page);
   });
   await page.screenshot({ path: join(output, "console-phone.png"), fullPage: true });
   await page.setViewportSize({ width: 1440, height: 1000 });
 
   await check("is used from the keyboard alone", async () => {
-    await page.goto(fleet.url);
+    await page.goto(devnet.url);
     await page.locator("#blocks li").first().waitFor();
     await page.keyboard.press("Tab");
     await page.keyboard.press("Enter");
@@ -228,7 +241,7 @@ async function inspectPage({ page, complaints }: OpenPage, fleet: FleetProcess):
   });
 
   await check("shows a validator that is killed, that the others go on, and its return", async () => {
-    const victim = [...fleet.processes()].find(([name]) => name.includes("ap-south"));
+    const victim = [...devnet.processes()].find(([name]) => name.includes("ap-south"));
     if (victim === undefined) throw new Error("no such process");
     process.kill(victim[1], "SIGKILL");
     await page.locator("#health", { hasText: "1 of 4 seats not voting" }).waitFor();
@@ -240,14 +253,14 @@ async function inspectPage({ page, complaints }: OpenPage, fleet: FleetProcess):
     );
   });
 
-  await check("has nothing to say in the browser's console, and loads nothing from elsewhere", async () => {
-    equal(complaints, []);
+  await check("logs no browser errors and loads no external resources", async () => {
+    assertEqual(errors, []);
   });
 
-  await check("Ctrl-C ends the fleet with exit code 0 and leaves no process", async () => {
-    const pids = [...fleet.processes().values()];
-    equal(await fleet.stop(), 0);
-    equal(
+  await check("Ctrl-C stops the devnet with exit code 0 and leaves no process", async () => {
+    const pids = [...devnet.processes().values()];
+    assertEqual(await devnet.stop(), 0);
+    assertEqual(
       pids.filter((pid) => isAlive(pid)),
       [],
     );

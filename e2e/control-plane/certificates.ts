@@ -1,7 +1,7 @@
 /** Temporary certificates of a control plane and its nodes. */
 import "reflect-metadata";
 import * as x509 from "@peculiar/x509";
-import { type Authority, createAuthority, type Issued } from "../../operator/certificates/authority.ts";
+import { type Authority, createAuthority, type IssuedCertificate } from "../../operator/certificates/authority.ts";
 
 const validMs = 7 * 24 * 3_600_000;
 
@@ -10,7 +10,11 @@ export function createPlaneAuthority(): Promise<Authority> {
 }
 
 /** Issues a client certificate. `groups` become organizations, as Kubernetes expects. */
-export function issueClient(authority: Authority, name: string, groups: readonly string[] = []): Promise<Issued> {
+export function issueClient(
+  authority: Authority,
+  name: string,
+  groups: readonly string[] = [],
+): Promise<IssuedCertificate> {
   return authority.issue({ subject: [`CN=${name}`, ...groups.map((group) => `O=${group}`)].join(","), validMs });
 }
 
@@ -20,12 +24,12 @@ export function issueServer(
   name: string,
   names: readonly string[],
   addresses: readonly string[],
-): Promise<Issued> {
+): Promise<IssuedCertificate> {
   return authority.issue({ subject: `CN=${name}`, names, addresses, validMs });
 }
 
 /** Keys that sign and verify service account tokens, as PEM: PKCS #8 and SPKI. */
-export async function tokenKeys(): Promise<{ readonly privateKey: string; readonly publicKey: string }> {
+export async function generateTokenKeys(): Promise<{ readonly privateKey: string; readonly publicKey: string }> {
   const algorithm = { name: "ECDSA", namedCurve: "P-256" };
   const keys = await crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
   const pkcs8 = await crypto.subtle.exportKey("pkcs8", keys.privateKey);

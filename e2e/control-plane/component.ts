@@ -9,7 +9,7 @@ export interface Component {
   /** Aborted when the process has ended. */
   readonly ended: AbortSignal;
   /** Sends the signal and waits until the process has ended. */
-  readonly end: (signal: "SIGTERM" | "SIGKILL") => Promise<void>;
+  readonly kill: (signal: "SIGTERM" | "SIGKILL") => Promise<void>;
   /** The last lines of its log. */
   readonly tail: () => string;
 }
@@ -18,7 +18,7 @@ export interface Component {
  * Runs the control plane with a higher priority. Real clusters have separate machines for it; here pods that use every
  * core would block it for minutes. Only root may do that; for other users the log has a warning.
  */
-const first = ["-n", "-15"];
+const niceArgs = ["-n", "-15"];
 
 /** Throws when the program cannot be run. Its output is appended to `log`. */
 export async function startComponent(
@@ -28,7 +28,7 @@ export async function startComponent(
   log: string,
 ): Promise<Component> {
   const output = openSync(log, "a");
-  const child = spawn("nice", [...first, binary, name, ...args], {
+  const child = spawn("nice", [...niceArgs, binary, name, ...args], {
     // The component watches its standard input, which the kernel closes when this process ends.
     stdio: ["pipe", output, output],
     env: { ...process.env, HYPER_LIFELINE: "1" },
@@ -46,7 +46,7 @@ export async function startComponent(
     name,
     pid,
     ended: ended.signal,
-    async end(signal) {
+    async kill(signal) {
       if (ended.signal.aborted) return;
       const gone = once(child, "close");
       child.kill(signal);

@@ -7,37 +7,37 @@ import { request } from "node:https";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { type Completed, complete } from "../../lib/testing/completed.ts";
-import { machineTime } from "../../lib/testing/machine-speed.ts";
-import type { Authority, Issued } from "../../operator/certificates/authority.ts";
+import { type ProcessResult, runProcess } from "../../lib/testing/run-process.ts";
+import { scaledNow } from "../../lib/testing/scaled-clock.ts";
+import type { Authority, IssuedCertificate } from "../../operator/certificates/authority.ts";
 import { isRecord, numberAt, textAt } from "../../operator/kube/objects.ts";
 import type { Binary, Tools } from "./build.ts";
-import { createPlaneAuthority, issueClient, issueServer, tokenKeys } from "./certificates.ts";
+import { createPlaneAuthority, generateTokenKeys, issueClient, issueServer } from "./certificates.ts";
 import { type Component, startComponent } from "./component.ts";
-import { makeDirectory } from "./directory.ts";
+import { createTempDirectory } from "./temp-directory.ts";
 
 /** The control plane's addresses, and settings for its nodes. */
-export interface Site {
+export interface ControlPlaneOptions {
   /** IP address of this machine on which the API is served. */
   readonly address: string;
   /** Addresses of Services, CIDR; the first is the API's. */
   readonly services: string;
   /** Additional flags of the controller manager. */
-  readonly controllers: readonly string[];
+  readonly controllerFlags: readonly string[];
 }
 
-const withoutNodes: Site = { address: "127.0.0.1", services: "10.0.0.0/24", controllers: [] };
+const withoutNodes: ControlPlaneOptions = { address: "127.0.0.1", services: "10.0.0.0/24", controllerFlags: [] };
 
 /** An API server and a suite's access to it. */
-export interface Plane {
+export interface ApiServerAccess {
   /** File with a cluster administrator's kubeconfig, mode 0600. */
   readonly kubeconfig: string;
   /** Directory for the files of this run. */
   readonly directory: string;
-  readonly kubectl: (args: readonly string[], input?: string) => Promise<Completed>;
+  readonly kubectl: (args: readonly string[], input?: string) => Promise<ProcessResult>;
 }
 
-export interface ControlPlane extends Plane {
+export interface ControlPlane extends ApiServerAccess {
   /** Makes a kubeconfig for another user. */
   readonly kubeconfigFor: (user: string, groups?: readonly string[]) => Promise<string>;
   readonly authority: Authority;
@@ -47,9 +47,9 @@ export interface ControlPlane extends Plane {
   readonly killApiServer: () => Promise<void>;
   /** Starts the API server at the same address, with empty caches. Resolves when it is ready. */
   readonly startApiServer: () => Promise<void>;
-  /** Requests so far of service accounts outside kube-system, in the order of their answers. */
-  readonly audited: () => readonly AuditedRequest[];
-  /** Makes etcd forget every version before the newest: requests for older ones get 410. */
+  /** Requests so far by service accounts outside kube-system, in response order. */
+  readonly readAuditLog: () => readonly AuditedRequest[];
+  /** Compacts etcd to the newest revision: requests for older ones get 410. */
   readonly compact: () => Promise<void>;
   /** Ends every component and removes the directory. */
   readonly stop: () => Promise<void>;
@@ -68,39 +68,42 @@ export interface AuditedRequest {
 }
 
 /** Time limit from a start to a successful `/readyz`: ten times what an idle machine needs. */
-const readyMs = 90_000;
+const readyTimeoutMs = 90_000;
 
-/** Resolves when the API answers and the controllers work. When they do not in time, throws the end of a log. */
-export async function startControlPlane(binary: Binary, site: Site = withoutNodes): Promise<ControlPlane> {
-  const directory = makeDirectory();
+/** Resolves when the API server and the controllers are ready. On timeout, throws with the tail of the log. */
+export async function startControlPlane(
+  binary: Binary,
+  options: ControlPlaneOptions = withoutNodes,
+): Promise<ControlPlane> {
+  const directory = createTempDirectory();
   const running: Component[] = [];
   const stop = async () => {
     // Reverse order: the clients of a component end before it.
-    for (const component of running.reverse()) await component.end("SIGKILL");
+    for (const component of running.reverse()) await component.kill("SIGKILL");
     rmSync(directory, { recursive: true, force: true });
   };
   try {
-    return await start(binary, site, directory, running, stop);
+    return await startComponents(binary, options, directory, running, stop);
   } catch (error) {
     await stop();
     throw error;
   }
 }
 
-async function start(
+async function startComponents(
   binary: Binary,
-  site: Site,
+  options: ControlPlaneOptions,
   directory: string,
   running: Component[],
   stop: () => Promise<void>,
 ): Promise<ControlPlane> {
-  const [port, etcdPort, etcdPeerPort] = await freePorts();
-  const server = `https://${site.address}:${port}`;
+  const [port, etcdPort, etcdPeerPort] = await findFreePorts();
+  const server = `https://${options.address}:${port}`;
   const etcd = `http://127.0.0.1:${etcdPort}`;
   const authority = await createPlaneAuthority();
   const admin = await issueClient(authority, "admin", ["system:masters"]);
   const kubeconfig = join(directory, "kubeconfig");
-  await writeFiles(directory, server, site, authority, admin);
+  await writeFiles(directory, server, options, authority, admin);
 
   const component = async (name: string, args: readonly string[]) => {
     const started = await startComponent(binary.path, name, args, join(directory, `${name}.log`));
@@ -108,16 +111,19 @@ async function start(
     return started;
   };
   const startServer = async () => {
-    const started = await component("kube-apiserver", apiServerFlags(directory, site, port, etcd));
-    await ready(started, server, authority, admin, "/readyz");
+    const started = await component("kube-apiserver", apiServerFlags(directory, options, port, etcd));
+    await waitUntilReady(started, server, authority, admin, "/readyz");
     return started;
   };
 
   await component("etcd", etcdFlags(directory, etcd, `http://127.0.0.1:${etcdPeerPort}`));
   let apiServer = await startServer();
-  const controllers = await component("kube-controller-manager", [...controllerFlags(directory), ...site.controllers]);
+  const controllers = await component("kube-controller-manager", [
+    ...controllerFlags(directory),
+    ...options.controllerFlags,
+  ]);
   // The controllers' first visible action is to create this account.
-  await ready(controllers, server, authority, admin, "/api/v1/namespaces/default/serviceaccounts/default");
+  await waitUntilReady(controllers, server, authority, admin, "/api/v1/namespaces/default/serviceaccounts/default");
 
   return {
     kubeconfig,
@@ -130,19 +136,19 @@ async function start(
     start: component,
     directory,
     stop,
-    audited: () => readFileSync(join(directory, "audit.log"), "utf8").split("\n").flatMap(readAudited),
-    kubectl: kubectlOf(binary, directory),
+    readAuditLog: () => readFileSync(join(directory, "audit.log"), "utf8").split("\n").flatMap(parseAuditLine),
+    kubectl: createKubectl(binary, directory),
     async killApiServer() {
-      await apiServer.end("SIGKILL");
+      await apiServer.kill("SIGKILL");
       running.splice(running.indexOf(apiServer), 1);
     },
     async startApiServer() {
       apiServer = await startServer();
     },
     async compact() {
-      const now = await etcdCall(etcd, "kv/range", { key: Buffer.from("/").toString("base64"), count_only: true });
+      const now = await callEtcd(etcd, "kv/range", { key: Buffer.from("/").toString("base64"), count_only: true });
       const { header } = now as { readonly header: { readonly revision: string } };
-      await etcdCall(etcd, "kv/compaction", { revision: header.revision, physical: true });
+      await callEtcd(etcd, "kv/compaction", { revision: header.revision, physical: true });
     },
   };
 }
@@ -150,12 +156,12 @@ async function start(
 async function writeFiles(
   directory: string,
   server: string,
-  site: Site,
+  options: ControlPlaneOptions,
   authority: Authority,
-  admin: Issued,
+  admin: IssuedCertificate,
 ): Promise<void> {
   const names = ["localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc"];
-  const addresses = [site.address, site.services.replace(/\.0\/\d+$/, ".1")];
+  const addresses = [options.address, options.services.replace(/\.0\/\d+$/, ".1")];
   const serving = await issueServer(authority, "kube-apiserver", names, addresses);
   const toKubelets = await issueClient(authority, "kube-apiserver-kubelet-client", ["system:masters"]);
   const controllers = await issueClient(authority, "system:kube-controller-manager");
@@ -163,7 +169,7 @@ async function writeFiles(
   // for nothing else.
   const aggregation = await createPlaneAuthority();
   const aggregator = await issueClient(aggregation, aggregatorName);
-  const tokens = await tokenKeys();
+  const tokens = await generateTokenKeys();
   const files = {
     "ca.crt": authority.certificate,
     "ca.key": authority.key,
@@ -184,7 +190,7 @@ async function writeFiles(
   for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text, { mode: 0o600 });
 }
 
-function kubeconfigOf(server: string, authority: Authority, user: Issued): string {
+function kubeconfigOf(server: string, authority: Authority, user: IssuedCertificate): string {
   const base64 = (text: string) => Buffer.from(text).toString("base64");
   return JSON.stringify({
     apiVersion: "v1",
@@ -215,7 +221,7 @@ const etcdFlags = (directory: string, client: string, peer: string) => [
   "--log-level=warn",
 ];
 
-const apiServerFlags = (directory: string, { address, services }: Site, port: number, etcd: string) => [
+const apiServerFlags = (directory: string, { address, services }: ControlPlaneOptions, port: number, etcd: string) => [
   `--etcd-servers=${etcd}`,
   `--bind-address=${address}`,
   `--advertise-address=${address}`,
@@ -276,7 +282,7 @@ const auditPolicy = {
 };
 
 /** Parses a line of the audit log; empty for a request without a resource, and for an incomplete last line. */
-function readAudited(line: string): readonly AuditedRequest[] {
+function parseAuditLine(line: string): readonly AuditedRequest[] {
   let entry: unknown;
   try {
     entry = JSON.parse(line);
@@ -300,24 +306,24 @@ function readAudited(line: string): readonly AuditedRequest[] {
 }
 
 /** Waits until a path answers 200. */
-async function ready(
+async function waitUntilReady(
   component: Component,
   server: string,
   authority: Authority,
-  admin: Issued,
+  admin: IssuedCertificate,
   path: string,
 ): Promise<void> {
-  const until = machineTime() + readyMs;
-  while ((await statusOf(`${server}${path}`, authority, admin)) !== 200) {
+  const until = scaledNow() + readyTimeoutMs;
+  while ((await fetchStatus(`${server}${path}`, authority, admin)) !== 200) {
     if (component.ended.aborted) throw new Error(`${component.name} ended:\n${component.tail()}`);
-    if (machineTime() > until)
-      throw new Error(`no ${path} after ${readyMs} ms of ${component.name}:\n${component.tail()}`);
+    if (scaledNow() > until)
+      throw new Error(`no ${path} after ${readyTimeoutMs} ms of ${component.name}:\n${component.tail()}`);
     await delay(50);
   }
 }
 
 /** HTTP status, or 0 without an answer. */
-function statusOf(url: string, authority: Authority, { certificate, key }: Issued): Promise<number> {
+function fetchStatus(url: string, authority: Authority, { certificate, key }: IssuedCertificate): Promise<number> {
   const { promise, resolve } = Promise.withResolvers<number>();
   const call = request(url, { ca: authority.certificate, cert: certificate, key, agent: false, timeout: 5_000 });
   call.on("error", () => resolve(0));
@@ -330,7 +336,7 @@ function statusOf(url: string, authority: Authority, { certificate, key }: Issue
   return promise;
 }
 
-async function etcdCall(etcd: string, path: string, body: unknown): Promise<unknown> {
+async function callEtcd(etcd: string, path: string, body: unknown): Promise<unknown> {
   const answer = await fetch(`${etcd}/v3/${path}`, {
     method: "POST",
     body: JSON.stringify(body),
@@ -341,17 +347,17 @@ async function etcdCall(etcd: string, path: string, body: unknown): Promise<unkn
 }
 
 /** Runs kubectl with the `kubeconfig` of this directory. */
-export function kubectlOf({ kubectl }: Tools, directory: string): Plane["kubectl"] {
+export function createKubectl({ kubectl }: Tools, directory: string): ApiServerAccess["kubectl"] {
   const env = {
     ...process.env,
     KUBECONFIG: join(directory, "kubeconfig"),
     KUBECACHEDIR: join(directory, "kubectl-cache"),
   };
-  return (args, input) => complete(kubectl, args, { env, timeout: 120_000 }, input);
+  return (args, input) => runProcess(kubectl, args, { env, timeout: 120_000 }, input);
 }
 
 /** Three free ports. All are held until all are known, so they differ. */
-export async function freePorts(): Promise<readonly [number, number, number]> {
+export async function findFreePorts(): Promise<readonly [number, number, number]> {
   const servers = Array.from({ length: 3 }, () => createServer());
   const ports = await Promise.all(
     servers.map(async (server) => {

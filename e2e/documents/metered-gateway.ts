@@ -1,5 +1,5 @@
 /**
- * Runs the gateway's program and appends its longest turn of each second to the file `turns`: ms of CPU time, one per
+ * Runs the gateway and appends its longest event-loop turn of each second to the file `turns`: ms of CPU time, one per
  * line.
  */
 import { appendFileSync } from "node:fs";

@@ -9,18 +9,18 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { writeFile } from "../../gateway/testing/files.ts";
-import { elapse, within } from "../../lib/testing/machine-speed.ts";
+import { sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import { banks, type GatewayProcess, startSwarm } from "../attacks/swarm.ts";
-import { createScenarios } from "../scenarios.ts";
-import { openBank } from "./bank.ts";
+import { createScenarios } from "../scenario-runner.ts";
+import { openBank } from "./bank-client.ts";
 
 const portBase = 24_600;
 const count = 1_000;
 /** Every tenth payment is repeated without its UETR. */
-const anonymousEvery = 10;
-const parallel = 16;
-/** Time limit for settlement, ms of `machineTime`. */
-const settledMs = 120_000;
+const withoutUetrEvery = 10;
+const concurrency = 16;
+/** In scaled time. */
+const settleTimeoutMs = 120_000;
 const retryMs = 200;
 
 interface Payment {
@@ -42,29 +42,32 @@ const payments = Array.from({ length: count }, (_, i): Payment => {
 });
 
 const directory = mkdtempSync(join(tmpdir(), "gateways-"));
-// One gateway sends the payments in sheets, the other sends the same payments signed with their banks' own keys.
+// One gateway sends the payments in bundles, the other sends the same payments signed with their banks' own keys.
 const swarm = await startSwarm(directory, portBase, ["delegate", "banks"]);
 const { ca, certificates } = swarm.target;
 const [payer, payee] = [openBank(ca, certificates.payer), openBank(ca, certificates.payee)];
-const [mortal, other] = swarm.gateways as [GatewayProcess, GatewayProcess];
+const [victim, other] = swarm.gateways as [GatewayProcess, GatewayProcess];
 
 /** Sends a file until it is accepted, as a bank does after 429 or 503. */
-async function tell({ clients }: GatewayProcess, file: string): Promise<void> {
+async function submitFile({ clients }: GatewayProcess, file: string): Promise<void> {
   for (;;) {
-    const { status, body } = await payer.ask(clients, "/iso20022", file);
+    const { status, body } = await payer.send(clients, "/iso20022", file);
     if (status === 202) return;
     if (status !== 503 && status !== 429) throw new Error(`a payment was refused: ${status} ${body}`);
-    await elapse(retryMs);
+    await sleepScaled(retryMs);
   }
 }
 
 /** Calls `work` for each item, several at the same time. */
-async function forEach<Item>(items: readonly Item[], work: (item: Item, at: number) => Promise<void>): Promise<void> {
+async function forEachConcurrently<Item>(
+  items: readonly Item[],
+  work: (item: Item, at: number) => Promise<void>,
+): Promise<void> {
   const entries = items.entries();
   const worker = async () => {
     for (const [at, item] of entries) await work(item, at);
   };
-  await Promise.all(Array.from({ length: parallel }, worker));
+  await Promise.all(Array.from({ length: concurrency }, worker));
 }
 
 /**
@@ -74,67 +77,71 @@ async function forEach<Item>(items: readonly Item[], work: (item: Item, at: numb
 async function killOne(): Promise<string> {
   const missed: Payment[] = [];
   let killed: Promise<void> | undefined;
-  await forEach(payments, async (payment, at) => {
-    if (at === count / 2) killed = mortal.kill();
-    const toMortal = tell(mortal, payment.file).catch(() => missed.push(payment));
-    await Promise.all([toMortal, tell(other, payment.file)]);
+  await forEachConcurrently(payments, async (payment, at) => {
+    if (at === count / 2) killed = victim.kill();
+    const toVictim = submitFile(victim, payment.file).catch(() => missed.push(payment));
+    await Promise.all([toVictim, submitFile(other, payment.file)]);
   });
   await killed;
-  await mortal.start();
-  await forEach(missed, ({ file }) => tell(mortal, file));
+  await victim.start();
+  await forEachConcurrently(missed, ({ file }) => submitFile(victim, file));
   if (missed.length < count / 2)
     throw new Error(`the gateway was killed too late: ${missed.length} payments missed it`);
 
-  const told = await Promise.all(
+  const feeds = await Promise.all(
     swarm.gateways.map(async ({ clients }) => ({
-      reports: await payer.read(clients, `/institutions/${banks.payer}/reports`, count),
-      feed: await payee.read(clients, `/institutions/${banks.payee}/feed`, count),
+      reports: await payer.readFeed(clients, `/institutions/${banks.payer}/reports`, count),
+      feed: await payee.readFeed(clients, `/institutions/${banks.payee}/feed`, count),
     })),
   );
-  const [first, second] = told as [(typeof told)[0], (typeof told)[0]];
+  const [first, second] = feeds as [(typeof feeds)[0], (typeof feeds)[0]];
   deepStrictEqual(first, second);
   const expected = payments.map(({ uetr }) => uetr).sort();
   deepStrictEqual(first.feed.flatMap(({ uetrs }) => uetrs).sort(), expected);
   deepStrictEqual(first.reports.flatMap(({ uetrs }) => uetrs).sort(), expected);
   strictEqual(first.reports.filter(({ xml }) => xml.includes("<GrpSts>ACSC</GrpSts>")).length, count);
-  await forEach(payments, ({ messageId }) => isToldAlike(messageId, "ACSC"));
-  await isPaidOnce();
-  return `${count} payments made once, ${missed.length} of them told again to the killed gateway; both tell the same`;
+  await forEachConcurrently(payments, ({ messageId }) => expectMatchingStatus(messageId, "ACSC"));
+  await assertPaidOnce();
+  return `${count} payments made once, ${missed.length} of them resubmitted to the killed gateway; both report the same`;
 }
 
-async function tellWithoutUetr(): Promise<string> {
-  const again = payments.flatMap((_, i) => (i % anonymousEvery === 0 ? [i] : []));
-  await forEach(again, (i, at) => tell(swarm.gateways[at % 2]!, fileOf(`AGAIN-${i}`, `TX-${i}`, undefined)));
-  await forEach(again, (i) => isToldAlike(`AGAIN-${i}`, "RJCT"));
-  await isPaidOnce();
-  return `${again.length} payments told again without their UETR under other message ids: none is made twice`;
+async function resubmitWithoutUetr(): Promise<string> {
+  const again = payments.flatMap((_, i) => (i % withoutUetrEvery === 0 ? [i] : []));
+  await forEachConcurrently(again, (i, at) =>
+    submitFile(swarm.gateways[at % 2]!, fileOf(`AGAIN-${i}`, `TX-${i}`, undefined)),
+  );
+  await forEachConcurrently(again, (i) => expectMatchingStatus(`AGAIN-${i}`, "RJCT"));
+  await assertPaidOnce();
+  return `${again.length} payments resubmitted without their UETR under other message ids: none is made twice`;
 }
 
 /** Waits until both gateways report this status of the file, with the same reasons. */
-async function isToldAlike(messageId: string, wanted: string): Promise<void> {
+async function expectMatchingStatus(messageId: string, wanted: string): Promise<void> {
   const answers = swarm.gateways.map(async ({ clients }) => {
     for (;;) {
-      const { time, ...status } = JSON.parse((await payer.ask(clients, `/messages/${messageId}`)).body);
+      const { time, ...status } = JSON.parse((await payer.send(clients, `/messages/${messageId}`)).body);
       if (status.status === wanted) return status;
-      await elapse(retryMs);
+      await sleepScaled(retryMs);
     }
   });
   const [first, second] = await Promise.all(answers);
   deepStrictEqual(first, second);
 }
 
-async function isPaidOnce(): Promise<void> {
+async function assertPaidOnce(): Promise<void> {
   for (const { clients } of swarm.gateways) {
-    const { accounts } = JSON.parse((await payee.ask(clients, "/accounts")).body);
+    const { accounts } = JSON.parse((await payee.send(clients, "/accounts")).body);
     strictEqual(Number(accounts[0].balance), 10_000_000_000 + count);
   }
 }
 
-const scenarios = { "a gateway killed in the middle": killOne, "first with a UETR, then without": tellWithoutUetr };
+const scenarios = { "a gateway killed in the middle": killOne, "first with a UETR, then without": resubmitWithoutUetr };
 const { scenario, end } = createScenarios();
 try {
   for (const [name, run] of Object.entries(scenarios))
-    await scenario(name, () => within(settledMs, () => "not everything was told in time", run()));
+    await scenario(name, () =>
+      withScaledTimeout(settleTimeoutMs, () => "not every payment was reported in time", run()),
+    );
 } finally {
   payer.close();
   payee.close();

@@ -1,30 +1,30 @@
 /**
- * Renders, installs, upgrades and uninstalls the Helm chart on a real API server; its operator runs with its own
- * rights.
+ * Renders, installs, upgrades and uninstalls the Helm chart on a real API server; the operator runs with the chart's
+ * RBAC permissions.
  */
 import { execFile } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { parse, parseAllDocuments, stringify } from "yaml";
-import { type Completed, complete } from "../../lib/testing/completed.ts";
+import { type ProcessResult, runProcess } from "../../lib/testing/run-process.ts";
 import { pods } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, type JsonRecord, numberAt, pathOf, textAt } from "../../operator/kube/objects.ts";
 import packageJson from "../../package.json" with { type: "json" };
-import { accountConfig, startOperatorProcess } from "../api/operator-process.ts";
-import { quickstart } from "../api/quickstart.ts";
-import { bodyOf, must, reached, type Suite } from "../api/suite.ts";
-import { editing } from "./editing.ts";
+import { startOperatorProcess, writeAccountKubeconfig } from "../api/operator-process.ts";
+import { loadQuickstartManifest } from "../api/quickstart-manifest.ts";
+import { assertThat, bodyOf, pollUntil, type Suite } from "../api/suite.ts";
+import { testEditorPolicy } from "./editor-policy.ts";
 
 const root = join(import.meta.dirname, "../..");
 const source = join(root, "charts/validator-swarm");
 const release = "validator-swarm";
 const account = `${release}-operator`;
 const namespace = "validator-swarm-system";
-const swarms = "bank";
+const swarmNamespace = "bank";
 
 /** Sets every value of the chart. */
-const everything = {
+const allValues = {
   image: { repository: "registry.bank.example/validator-swarm", digest: `sha256:${"ab".repeat(32)}` },
   imagePullSecrets: [{ name: "registry" }],
   namespaces: ["payments", "treasury"],
@@ -45,27 +45,27 @@ const everything = {
   monitoring: { enabled: true, runbooks: "https://bank.example/runbooks", labels: { release: "prometheus" } },
 };
 
-export async function chart(suite: Suite, program: string): Promise<void> {
+export async function runChartScenarios(suite: Suite, program: string): Promise<void> {
   const { scenario, plane, kubectl } = suite;
   const helm = async (...args: readonly string[]) => {
-    const { code, stdout, stderr } = await run(program, plane.directory, plane.kubeconfig, args);
-    must(code === 0, `helm ${args.join(" ")}: ${stderr || stdout}`);
+    const { code, stdout, stderr } = await runHelm(program, plane.directory, plane.kubeconfig, args);
+    assertThat(code === 0, `helm ${args.join(" ")}: ${stderr || stdout}`);
     return stdout;
   };
   const all = join(plane.directory, "everything.yaml");
-  writeFileSync(all, stringify(everything));
+  writeFileSync(all, stringify(allValues));
 
   // The packaged chart, in which files replace the link to the definitions.
   const packed = join(plane.directory, `${release}-${packageJson.version}.tgz`);
-  await scenario("chart: helm lint --strict and package; values that mean nothing are refused", async () => {
+  await scenario("chart: helm lint --strict and package; invalid values are rejected", async () => {
     await helm("lint", "--strict", source);
     await helm("lint", "--strict", source, "--values", all);
     await helm("package", source, "--destination", plane.directory);
     for (const wrong of ["replicas=0", "replica=3", "image.digest=latest"]) {
-      const { code, stderr } = await run(program, plane.directory, plane.kubeconfig, [
+      const { code, stderr } = await runHelm(program, plane.directory, plane.kubeconfig, [
         ...["template", release, packed, "--set", wrong],
       ]);
-      must(code !== 0 && /schema/i.test(stderr), `${wrong}: ${stderr}`);
+      assertThat(code !== 0 && /schema/i.test(stderr), `${wrong}: ${stderr}`);
     }
     return "with the defaults and with every value";
   });
@@ -73,10 +73,10 @@ export async function chart(suite: Suite, program: string): Promise<void> {
   await scenario("chart: it installs what the plain manifests install", async () => {
     const plain = ["--set", "crds.enabled=false"];
     const cluster = await helm("template", release, packed, "-n", namespace, ...plain);
-    same(cluster, readFileSync(join(root, "manifests/operator/cluster.yaml"), "utf8"));
+    assertSameObjects(cluster, readFileSync(join(root, "manifests/operator/cluster.yaml"), "utf8"));
     const one = await helm("template", release, packed, "-n", "payments", ...plain, "--set", "namespaces={payments}");
     const manifest = readFileSync(join(root, "manifests/operator/namespace.yaml"), "utf8");
-    same(one, manifest.replace("$(POD_NAMESPACE)", "payments"));
+    assertSameObjects(one, manifest.replace("$(POD_NAMESPACE)", "payments"));
     return "for a whole cluster and for one namespace";
   });
 
@@ -95,7 +95,7 @@ export async function chart(suite: Suite, program: string): Promise<void> {
       const here = (file: string) =>
         readFileSync(join(root, "tools/monitoring", file), "utf8").replaceAll(
           "/d/swarm-runbooks",
-          everything.monitoring.runbooks,
+          allValues.monitoring.runbooks,
         );
       const objects = parseAllDocuments(rendered).map((document) => document.toJS());
       const specs = parseAllDocuments(here("prometheus-operator.yaml")).map((document) => document.toJS().spec);
@@ -106,12 +106,12 @@ export async function chart(suite: Suite, program: string): Promise<void> {
       // Helm sorts objects by kind.
       const wanted = [Object.fromEntries(dashboards), ...specs];
       const found = objects.map(({ spec, data }) => spec ?? data);
-      must(isDeepStrictEqual(found, wanted), `${stringify(found)}\nis not\n${stringify(wanted)}`);
+      assertThat(isDeepStrictEqual(found, wanted), `${stringify(found)}\nis not\n${stringify(wanted)}`);
       return `${objects.length} objects`;
     },
   );
 
-  await scenario("chart: releases lead by themselves, also in one namespace", async () => {
+  await scenario("chart: each release has its own lease, even in a shared namespace", async () => {
     const leaseOf = async (name: string, ...args: readonly string[]) => {
       const rendered = await helm(
         "template",
@@ -126,12 +126,12 @@ export async function chart(suite: Suite, program: string): Promise<void> {
       return /name: SWARM_LEASE_NAME\n\s+value: "(\S+)"/.exec(rendered)?.[1];
     };
     const leases = [await leaseOf("one"), await leaseOf("two"), await leaseOf("two", "--values", all)];
-    must(leases.join() === `one-operator,two-operator,${everything.leaseName}`, leases.join());
+    assertThat(leases.join() === `one-operator,two-operator,${allValues.leaseName}`, leases.join());
     return leases.join(", ");
   });
 
   await scenario("chart: installed with every value in two namespaces, and uninstalled", async () => {
-    for (const each of everything.namespaces) await kubectl(["create", "namespace", each]);
+    for (const each of allValues.namespaces) await kubectl(["create", "namespace", each]);
     // The server does not know PodMonitors.
     const args = ["-n", "payments", "--values", all, "--set", "monitoring.enabled=false,crds.enabled=false"];
     await helm("install", "all", packed, ...args);
@@ -144,34 +144,40 @@ export async function chart(suite: Suite, program: string): Promise<void> {
     await kubectl(["create", "namespace", namespace]);
     await kubectl(["label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted"]);
     await helm("install", release, packed, "-n", namespace);
-    const made = () => suite.send("GET", pathOf(pods, namespace));
-    await reached("both pods are admitted", 30_000, async () => arrayAt(bodyOf(await made()), "items").length === 2);
-    const kubeconfig = await accountConfig(suite, namespace, account);
+    const listPods = () => suite.send("GET", pathOf(pods, namespace));
+    await pollUntil(
+      "both pods are admitted",
+      30_000,
+      async () => arrayAt(bodyOf(await listPods()), "items").length === 2,
+    );
+    const kubeconfig = await writeAccountKubeconfig(suite, namespace, account);
     const args = ["--image", "validator-swarm:e2e", "--lease-namespace", namespace];
     const operator = startOperatorProcess(suite, account, kubeconfig, args);
     try {
-      const ms = await reached("it leads", 60_000, operator.leads);
+      const ms = await pollUntil("it leads", 60_000, operator.isLeader);
       // The Service only sends requests to ready pods.
       const ready = `http://127.0.0.1:${operator.port()}/readyz`;
-      await reached("it is ready", 30_000, async () => (await fetch(ready)).ok);
-      await helmTest(suite, ready, helm("test", release, "-n", namespace, "--timeout", "60s"));
+      await pollUntil("it is ready", 30_000, async () => (await fetch(ready)).ok);
+      await runHelmTestPod(suite, ready, helm("test", release, "-n", namespace, "--timeout", "60s"));
       // For a new definition the server first prepares its storage, and answers watches with 429 until then.
-      const comesAgain = (line: unknown) => numberAt(line, "status") === 429;
-      const problems = operator.lines().filter((line) => textAt(line, "level") !== "info" && !comesAgain(line));
-      must(problems.length === 0, JSON.stringify(problems.slice(0, 3)));
+      const isThrottled = (line: unknown) => numberAt(line, "status") === 429;
+      const problems = operator.lines().filter((line) => textAt(line, "level") !== "info" && !isThrottled(line));
+      assertThat(problems.length === 0, JSON.stringify(problems.slice(0, 3)));
       return `led after ${ms} ms`;
     } finally {
-      await operator.end("SIGKILL");
+      await operator.kill("SIGKILL");
     }
   });
 
-  await scenario("chart: who edits a swarm chooses what the installation allows; what it has is let be", async () => {
-    await kubectl(["create", "namespace", swarms]);
-    return editing(suite, swarms, (values) => helm("upgrade", release, packed, "-n", namespace, "--set", values));
+  await scenario("chart: swarm editors are limited to the allowlists; existing values stay valid", async () => {
+    await kubectl(["create", "namespace", swarmNamespace]);
+    return testEditorPolicy(suite, swarmNamespace, (values) =>
+      helm("upgrade", release, packed, "-n", namespace, "--set", values),
+    );
   });
 
-  await scenario("chart: an upgrade brings changed definitions, and swarms stay what they are", async () => {
-    await kubectl(["apply", "-n", swarms, "-f", "-"], stringify(quickstart()));
+  await scenario("chart: an upgrade updates the CRDs and preserves swarms", async () => {
+    await kubectl(["apply", "-n", swarmNamespace, "-f", "-"], stringify(loadQuickstartManifest()));
     uid = await uidOf();
     const next = join(plane.directory, "next");
     // Node always copies a link to a directory as a link, so writing below it would change the repository's own files.
@@ -182,38 +188,38 @@ export async function chart(suite: Suite, program: string): Promise<void> {
     definition.spec.names.shortNames.push("swarm");
     writeFileSync(file, JSON.stringify(definition));
     await helm("upgrade", release, next, "-n", namespace, "--set", "image.tag=next");
-    await reached("the new name is served", 30_000, async () => {
-      const { code } = await plane.kubectl(["get", "-n", swarms, "swarm/quickstart"]);
+    await pollUntil("the new name is served", 30_000, async () => {
+      const { code } = await plane.kubectl(["get", "-n", swarmNamespace, "swarm/quickstart"]);
       return code === 0;
     });
-    must((await uidOf()) === uid, "the swarm is another one");
+    assertThat((await uidOf()) === uid, "the swarm was recreated");
     const image = await kubectl(["get", "-n", namespace, `deploy/${account}`, "-o", "jsonpath={..image}"]);
-    must(image === "validator-swarm:next", image);
+    assertThat(image === "validator-swarm:next", image);
     return "a short name of its definition is new; the swarm has its uid";
   });
 
   await scenario("chart: uninstalled, swarms and definitions stay; installed again, it takes them over", async () => {
     await helm("uninstall", release, "-n", namespace);
-    must((await uidOf()) === uid, "the swarm is another one");
+    assertThat((await uidOf()) === uid, "the swarm was recreated");
     const { code } = await plane.kubectl(["get", "-n", namespace, `deploy/${account}`]);
-    must(code !== 0, "the operator is still there");
+    assertThat(code !== 0, "the operator is still there");
     await helm("install", release, packed, "-n", namespace);
-    must((await uidOf()) === uid, "the swarm is another one");
+    assertThat((await uidOf()) === uid, "the swarm was recreated");
     await helm("uninstall", release, "-n", namespace);
     return `uid ${uid}`;
   });
 
   function uidOf(): Promise<string> {
-    return kubectl(["get", "-n", swarms, "vsw/quickstart", "-o", "jsonpath={.metadata.uid}"]);
+    return kubectl(["get", "-n", swarmNamespace, "vsw/quickstart", "-o", "jsonpath={.metadata.uid}"]);
   }
 }
 
 /** Runs the container of `helm test` against the operator on this machine, as a kubelet would. */
-async function helmTest({ send }: Suite, url: string, done: Promise<string>): Promise<void> {
+async function runHelmTestPod({ send }: Suite, url: string, done: Promise<string>): Promise<void> {
   const pod = pathOf(pods, namespace, `${release}-ready`);
   done.catch(() => {});
   let found: JsonRecord = {};
-  await reached("the test's pod", 30_000, async () => {
+  await pollUntil("the test's pod", 30_000, async () => {
     const answer = await send("GET", pod);
     if (answer.kind === "ok") found = answer.body;
     return answer.kind === "ok";
@@ -229,39 +235,40 @@ async function helmTest({ send }: Suite, url: string, done: Promise<string>): Pr
 }
 
 /** Labels that Helm adds; below, kinds of objects that only the chart or only the manifests have. */
-const ours = /^(helm\.sh\/chart|app\.kubernetes\.io\/(instance|version|managed-by))$/;
+const helmLabels = /^(helm\.sh\/chart|app\.kubernetes\.io\/(instance|version|managed-by))$/;
 const chartOnly = ["Service"];
 const manifestOnly = ["Namespace"];
 
-function same(rendered: string, manifest: string): void {
+function assertSameObjects(rendered: string, manifest: string): void {
   const read = (text: string, without: readonly string[]) =>
     new Map(
       parseAllDocuments(text)
         .map((document): unknown => document.toJS())
         .filter(isRecord)
         .filter((object) => !without.includes(textAt(object, "kind")))
-        .map((object) => [`${textAt(object, "kind")} ${textAt(object["metadata"], "name")}`, plain(object)]),
+        .map((object) => [`${textAt(object, "kind")} ${textAt(object["metadata"], "name")}`, normalizeObject(object)]),
     );
   const [chart, wanted] = [read(rendered, [...chartOnly, "Pod"]), read(manifest, manifestOnly)];
   for (const [name, object] of wanted)
-    must(
+    assertThat(
       isDeepStrictEqual(chart.get(name), object),
       `${name}:\n${stringify(chart.get(name))}\nis not\n${stringify(object)}`,
     );
-  must(chart.size === wanted.size, `${[...chart.keys()]} and ${[...wanted.keys()]}`);
+  assertThat(chart.size === wanted.size, `${[...chart.keys()]} and ${[...wanted.keys()]}`);
 }
 
 /** Removes fields that only Helm adds or that equal their default. */
-function plain(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(plain);
+function normalizeObject(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(normalizeObject);
   if (!isRecord(value)) return value;
   const kept = Object.entries(value).filter(
-    ([key, inner]) => !ours.test(key) && key !== "imagePullPolicy" && !(Array.isArray(inner) && inner.length === 0),
+    ([key, inner]) =>
+      !helmLabels.test(key) && key !== "imagePullPolicy" && !(Array.isArray(inner) && inner.length === 0),
   );
-  return Object.fromEntries(kept.map(([key, inner]) => [key, plain(inner)]));
+  return Object.fromEntries(kept.map(([key, inner]) => [key, normalizeObject(inner)]));
 }
 
-function run(program: string, home: string, kubeconfig: string, args: readonly string[]): Promise<Completed> {
+function runHelm(program: string, home: string, kubeconfig: string, args: readonly string[]): Promise<ProcessResult> {
   const env = { HOME: home, KUBECONFIG: kubeconfig, PATH: process.env["PATH"] };
-  return complete(program, args, { env, timeout: 120_000 });
+  return runProcess(program, args, { env, timeout: 120_000 });
 }

@@ -8,11 +8,11 @@ import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { extractSync } from "tar";
 
-interface Described {
+interface Descriptor {
   readonly digest: string;
 }
 
-export interface Unpacked {
+export interface UnpackedImage {
   /** Directory with the files of all layers. */
   readonly root: string;
   readonly config: {
@@ -23,14 +23,15 @@ export interface Unpacked {
 }
 
 /** Unpacks an OCI archive into an empty directory and verifies each digest, beginning at its index. */
-export function unpack(archive: string, directory: string): Unpacked {
+export function unpackImage(archive: string, directory: string): UnpackedImage {
   const layout = join(directory, "layout");
   const root = join(directory, "root");
   for (const made of [layout, root]) mkdirSync(made);
   extractSync({ file: archive, cwd: layout });
-  const blob = ({ digest }: Described) => {
+  const blob = ({ digest }: Descriptor) => {
     const bytes = readFileSync(join(layout, "blobs", digest.replace(":", "/")));
-    if (`sha256:${createHash("sha256").update(bytes).digest("hex")}` !== digest) throw new Error(`${digest} is not`);
+    if (`sha256:${createHash("sha256").update(bytes).digest("hex")}` !== digest)
+      throw new Error(`${digest} does not match its blob`);
     return bytes;
   };
   const index = JSON.parse(readFileSync(join(layout, "index.json"), "utf8"));
@@ -48,15 +49,15 @@ mount -o remount,bind,ro "$root"
 exec setpriv --no-new-privs chroot --userspec="$user" --groups= "$root" "$@"`;
 
 /** `mounts` are directories by their paths in the container. Standard output is piped; SIGTERM reaches the program. */
-export function run(
-  { root, config }: Unpacked,
+export function runContainer(
+  { root, config }: UnpackedImage,
   args: readonly string[],
   mounts: Readonly<Record<string, string>> = {},
 ): ChildProcess {
   const [program = ""] = config.Entrypoint;
   const path = config.Env.find((variable) => variable.startsWith("PATH="))?.slice("PATH=".length) ?? "";
-  const places = Object.entries(mounts).flatMap(([inside, outside]) => [outside, inside]);
-  const command = ["sh", "-c", script, "sh", root, config.User, ...places, "--", join(path, program), ...args];
+  const mountArgs = Object.entries(mounts).flatMap(([inside, outside]) => [outside, inside]);
+  const command = ["sh", "-c", script, "sh", root, config.User, ...mountArgs, "--", join(path, program), ...args];
   return spawn("unshare", ["--mount", "--net", "--ipc", "--uts", ...command], {
     env: { ...Object.fromEntries(config.Env.map((each) => each.split("=", 2))), PATH: process.env["PATH"] },
     stdio: ["ignore", "pipe", "pipe"],

@@ -8,22 +8,24 @@ import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { textAt } from "../../operator/kube/objects.ts";
 import { mountPath, relativePath } from "../../operator/objects/mounts.ts";
-import { must, type Suite } from "../api/suite.ts";
-import { follow } from "../pages.ts";
-import { run, type Unpacked, unpack } from "./container.ts";
+import { assertThat, type Suite } from "../api/suite.ts";
+import { runDocCommands } from "../doc-runner.ts";
+import { runContainer, type UnpackedImage, unpackImage } from "./container.ts";
 
 const root = join(import.meta.dirname, "../..");
 
-export async function image({ scenario }: Suite): Promise<void> {
+export async function runImageScenarios({ scenario }: Suite): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "swarm-image-"));
   try {
-    let unpacked: Unpacked | undefined;
+    let unpacked: UnpackedImage | undefined;
     await scenario("image: two builds give the same bytes", async () => {
-      const first = readBuild(await follow("operations/install.md#the-image", { directory: root, env: process.env }));
-      const second = await build(join(directory, "b"), 0o077);
-      must(first.digest === second.digest, `${first.digest} and ${second.digest}`);
-      must(readFileSync(first.archive).equals(readFileSync(second.archive)), "the archives differ");
-      unpacked = unpack(first.archive, directory);
+      const first = parseBuildOutput(
+        await runDocCommands("operations/install.md#the-image", { directory: root, env: process.env }),
+      );
+      const second = await buildImage(join(directory, "b"), 0o077);
+      assertThat(first.digest === second.digest, `${first.digest} and ${second.digest}`);
+      assertThat(readFileSync(first.archive).equals(readFileSync(second.archive)), "the archives differ");
+      unpacked = unpackImage(first.archive, directory);
       return `${first.digest}, ${first.sizes}`;
     });
     await scenario("image: everything in it is listed, with its licence", async () => {
@@ -35,43 +37,43 @@ export async function image({ scenario }: Suite): Promise<void> {
           [name, version ?? []].flat().join(" "),
       );
       const without = names.filter((name) => !terms.has(name));
-      must(names.length > 100 && without.length === 0, `of ${names.length} without a licence: ${without.join(", ")}`);
+      assertThat(
+        names.length > 100 && without.length === 0,
+        `of ${names.length} without a licence: ${without.join(", ")}`,
+      );
       return `${names.length} components`;
     });
     await scenario("image: every program runs from its files alone, read-only and unprivileged", async () => {
       if (!unpacked) throw new Error("there is no image");
-      const said = { operator: "--image", validator: "--config", checkpoint: "verify", gateway: "--config" };
-      for (const [program, word] of Object.entries(said)) {
+      const expectedOutput = { operator: "--image", validator: "--config", checkpoint: "verify", gateway: "--config" };
+      for (const [program, word] of Object.entries(expectedOutput)) {
         // The gateway has no `--help`: without arguments it names what it needs.
         const args = program === "gateway" ? [] : ["--help"];
-        const { text } = await finished(unpacked, [`/app/${program}.mjs`, ...args]);
-        must(text.includes(word), `${program}: ${text}`);
+        const { text } = await runToCompletion(unpacked, [`/app/${program}.mjs`, ...args]);
+        assertThat(text.includes(word), `${program}: ${text}`);
       }
-      return Object.keys(said).join(", ");
+      return Object.keys(expectedOutput).join(", ");
     });
     await scenario("image: a validator makes its keys in its volume and ends on SIGTERM", () => {
       if (!unpacked) throw new Error("there is no image");
-      return makesKeys(unpacked, directory);
+      return testKeyGeneration(unpacked, directory);
     });
-    await scenario(
-      "image: it runs as a user of the cluster's choice, whom nobody has heard of, as on OpenShift",
-      async () => {
-        if (!unpacked) throw new Error("there is no image");
-        const chosen = { ...unpacked, config: { ...unpacked.config, User: "1000650000:0" } };
-        const home = await finished(chosen, ["--print", "os.homedir()"]);
-        must(home.code === 0 && home.text === "/\n", home.text);
-        const place = join(directory, "chosen");
-        mkdirSync(place);
-        return makesKeys(chosen, place);
-      },
-    );
+    await scenario("image: runs under an arbitrary UID, as on OpenShift", async () => {
+      if (!unpacked) throw new Error("there is no image");
+      const chosen = { ...unpacked, config: { ...unpacked.config, User: "1000650000:0" } };
+      const home = await runToCompletion(chosen, ["--print", "os.homedir()"]);
+      assertThat(home.code === 0 && home.text === "/\n", home.text);
+      const workDirectory = join(directory, "chosen");
+      mkdirSync(workDirectory);
+      return testKeyGeneration(chosen, workDirectory);
+    });
   } finally {
     rmSync(directory, { recursive: true });
   }
 }
 
 /** Uses an unusual umask and directory, which must not change the result. */
-async function build(out: string, umask: number) {
+async function buildImage(out: string, umask: number) {
   mkdirSync(out);
   const command = [
     "-c",
@@ -80,23 +82,23 @@ async function build(out: string, umask: number) {
     join(root, "tools/image/main.ts"),
     out,
   ];
-  return readBuild((await promisify(execFile)("sh", command)).stdout);
+  return parseBuildOutput((await promisify(execFile)("sh", command)).stdout);
 }
 
-function readBuild(said: string) {
-  const [archive = "", digest = "", sizes = ""] = said.trimEnd().split("\n").slice(-3);
+function parseBuildOutput(output: string) {
+  const [archive = "", digest = "", sizes = ""] = output.trimEnd().split("\n").slice(-3);
   return { archive, digest, sizes };
 }
 
-async function finished(unpacked: Unpacked, args: readonly string[]) {
-  const child = run(unpacked, args);
+async function runToCompletion(unpacked: UnpackedImage, args: readonly string[]) {
+  const child = runContainer(unpacked, args);
   let text = "";
   for (const stream of [child.stdout, child.stderr]) stream?.on("data", (chunk) => (text += chunk));
   const [code] = await once(child, "close");
   return { text, code };
 }
 
-async function makesKeys(unpacked: Unpacked, directory: string): Promise<string> {
+async function testKeyGeneration(unpacked: UnpackedImage, directory: string): Promise<string> {
   const mounts = { [mountPath("data")]: join(directory, "data"), [mountPath("config")]: join(directory, "config") };
   for (const made of Object.values(mounts)) mkdirSync(made);
   const [uid = 0, gid = 0] = unpacked.config.User.split(":").map(Number);
@@ -111,7 +113,11 @@ async function makesKeys(unpacked: Unpacked, directory: string): Promise<string>
   };
   writeFileSync(join(directory, "config/config.json"), JSON.stringify(config));
   const started = performance.now();
-  const child = run(unpacked, ["/app/validator.mjs", "--config", `${mountPath("config")}/config.json`], mounts);
+  const child = runContainer(
+    unpacked,
+    ["/app/validator.mjs", "--config", `${mountPath("config")}/config.json`],
+    mounts,
+  );
   const closed = once(child, "close");
   child.stderr?.pipe(process.stderr);
   if (!child.stdout) throw new Error("no output");
@@ -125,8 +131,8 @@ async function makesKeys(unpacked: Unpacked, directory: string): Promise<string>
     child.kill("SIGTERM");
   }
   const [code] = await closed;
-  must(key !== "" && code === 0, `key ${key}, exit ${code}`);
+  assertThat(key !== "" && code === 0, `key ${key}, exit ${code}`);
   const owner = statSync(join(directory, "data", "identity")).uid;
-  must(owner === uid, `the keys are of user ${owner}`);
+  assertThat(owner === uid, `the keys are of user ${owner}`);
   return `key ${key.slice(0, 12)}… after ${took.toFixed(0)} ms, exit code 0`;
 }

@@ -5,20 +5,20 @@
 import { createSuite } from "../api/suite.ts";
 import { buildBinary } from "../control-plane/build.ts";
 import { startControlPlane } from "../control-plane/control-plane.ts";
-import { chart } from "./chart.ts";
-import { image } from "./image.ts";
-import { manifests } from "./manifests.ts";
-import { release } from "./release.ts";
+import { runChartScenarios } from "./chart.ts";
+import { runImageScenarios } from "./image.ts";
+import { runManifestScenarios } from "./manifests.ts";
+import { runReleaseScenarios } from "./release.ts";
 
 const binary = await buildBinary(console.log);
 const plane = await startControlPlane(binary);
 const suite = createSuite(plane);
 // The chart has to own the definitions that it installs, so the part that applies them by hand comes after it.
 const parts = {
-  image: () => image(suite),
-  release: () => release(suite, binary),
-  chart: () => chart(suite, binary.helm),
-  manifests: () => manifests(suite),
+  image: () => runImageScenarios(suite),
+  release: () => runReleaseScenarios(suite, binary),
+  chart: () => runChartScenarios(suite, binary.helm),
+  manifests: () => runManifestScenarios(suite),
 };
 const wanted = process.argv.slice(2);
 try {

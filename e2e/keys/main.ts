@@ -9,27 +9,31 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { createKeyring } from "../../lib/keys/keyring.ts";
 import { createSoftHsm, softHsmModule, userPin } from "../../lib/keys/testing/softhsm.ts";
-import { complete } from "../../lib/testing/completed.ts";
-import { installPackages } from "../cluster/packages.ts";
-import { follow } from "../pages.ts";
-import { createScenarios } from "../scenarios.ts";
+import { runProcess } from "../../lib/testing/run-process.ts";
+import { installPackages } from "../cluster/apt-packages.ts";
+import { runDocCommands } from "../doc-runner.ts";
+import { createScenarios } from "../scenario-runner.ts";
 
 const root = join(import.meta.dirname, "../..");
 
-const scenarios: Readonly<Record<string, () => Promise<string>>> = { page, tests, speed };
+const scenarios: Readonly<Record<string, () => Promise<string>>> = {
+  page: testDocumentedCommands,
+  tests: runSoftHsmTests,
+  speed: measureSigningRate,
+};
 
 installPackages(["opensc", "softhsm2"], console.log);
 const { scenario, end } = createScenarios();
 for (const [name, run] of Object.entries(scenarios)) await scenario(name, run);
 end();
 
-async function page(): Promise<string> {
+async function testDocumentedCommands(): Promise<string> {
   const device = createSoftHsm();
   const directory = mkdtempSync(join(tmpdir(), "hardware-keys-"));
   symlinkSync(join(root, "cli/main.ts"), join(directory, "swarm"));
   const PATH = [directory, process.env["PATH"]].join(delimiter);
   try {
-    await follow("operations/hardware-keys.md#a-key-on-a-token", {
+    await runDocCommands("operations/hardware-keys.md#a-key-on-a-token", {
       directory,
       env: { ...process.env, ...device.env, PATH },
     });
@@ -40,8 +44,8 @@ async function page(): Promise<string> {
   }
 }
 
-async function tests(): Promise<string> {
-  const { code, stdout, stderr } = await complete(join(root, "node_modules/.bin/vitest"), ["run", "softhsm"], {
+async function runSoftHsmTests(): Promise<string> {
+  const { code, stdout, stderr } = await runProcess(join(root, "node_modules/.bin/vitest"), ["run", "softhsm"], {
     cwd: root,
     env: { ...process.env, NO_COLOR: "1" },
   });
@@ -50,13 +54,13 @@ async function tests(): Promise<string> {
 }
 
 /** Measures signatures one after the other, ten at a time, and each with a new process. */
-async function speed(): Promise<string> {
+async function measureSigningRate(): Promise<string> {
   const device = createSoftHsm();
   const keyring = createKeyring();
   try {
     device.addToken("bank");
     device.addKey("bank", "pay", Buffer.alloc(32, 1));
-    const opened = await keyring.openTyped(
+    const opened = await keyring.openArgument(
       device.uri("bank", "pay").replace(/module-path=[^&]*/, `module-path=${softHsmModule}`),
     );
     if (opened.kind === "failed") throw new Error(opened.reason);

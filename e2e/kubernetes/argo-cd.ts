@@ -1,20 +1,31 @@
 /** Runs the health checks for Argo CD on the swarm's object. */
 import { execFileSync } from "node:child_process";
 import { isRecord, type JsonRecord, textAt } from "../../operator/kube/objects.ts";
-import { installPackages } from "../cluster/packages.ts";
+import { installPackages } from "../cluster/apt-packages.ts";
 
 /** Libraries that Argo CD does not offer: it provides only Lua's basic functions and tables. */
-const closed = ["string", "math", "io", "os", "debug", "package", "coroutine", "require", "dofile", "loadfile"];
+const disabledGlobals = [
+  "string",
+  "math",
+  "io",
+  "os",
+  "debug",
+  "package",
+  "coroutine",
+  "require",
+  "dofile",
+  "loadfile",
+];
 
 /**
  * Evaluates the checks of the ConfigMap `argocd-cm` for an object; the result has the form `Healthy: why`. Throws Lua's
  * error when a check fails, where Argo CD would say Unknown.
  */
-export function openArgo(checks: JsonRecord): (object: JsonRecord) => string {
+export function createArgoHealthCheck(checks: JsonRecord): (object: JsonRecord) => string {
   installPackages(["lua5.1"], console.log);
   return (object) => {
-    const script = `${closed.map((name) => `${name} = nil`).join("; ")}
-obj = ${literal(object)}
+    const script = `${disabledGlobals.map((name) => `${name} = nil`).join("; ")}
+obj = ${toLuaLiteral(object)}
 local health = (function()
 ${textAt(checks, `resource.customizations.health.validatorswarm.io_${textAt(object, "kind")}`)}
 end)()
@@ -24,10 +35,10 @@ print(health.status .. ": " .. tostring(health.message))`;
 }
 
 /** A JSON value in Lua's syntax. */
-function literal(value: unknown): string {
-  if (Array.isArray(value)) return `{${value.map(literal).join(", ")}}`;
+function toLuaLiteral(value: unknown): string {
+  if (Array.isArray(value)) return `{${value.map(toLuaLiteral).join(", ")}}`;
   if (isRecord(value)) {
-    const fields = Object.entries(value).map(([name, each]) => `[${literal(name)}] = ${literal(each)}`);
+    const fields = Object.entries(value).map(([name, each]) => `[${toLuaLiteral(name)}] = ${toLuaLiteral(each)}`);
     return `{${fields.join(", ")}}`;
   }
   if (value === null) return "nil";

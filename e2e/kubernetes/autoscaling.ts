@@ -6,63 +6,70 @@ import { Agent, request } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
-import { must, reached } from "../api/suite.ts";
-import { freePorts } from "../control-plane/control-plane.ts";
+import { assertThat, pollUntil } from "../api/suite.ts";
+import { findFreePorts } from "../control-plane/control-plane.ts";
 import { type Prometheus, startPrometheus } from "../monitoring/prometheus.ts";
-import { scrapedBy } from "../monitoring/quick.ts";
-import { programs } from "../programs/build.ts";
-import { gateway, gatewayHost, namespace } from "./bank.ts";
-import { serviceTo } from "./outside.ts";
-import type { OwnScene, Scene } from "./scene.ts";
-import { isWhole } from "./swarm.ts";
+import { buildScrapeJobs } from "../monitoring/prometheus-config.ts";
+import { buildPrograms } from "../programs/build.ts";
+import { gateway, gatewayHost, namespace } from "./bank-fixture.ts";
+import { createHostService } from "./host-service.ts";
+import type { LocalScenarioContext, ScenarioContext } from "./scenario-context.ts";
+import { isReconciled } from "./swarm-watcher.ts";
 
 const root = join(import.meta.dirname, "../..");
 const seats = 8;
-const reachedMs = 120_000;
+const scaleTimeoutMs = 120_000;
 /** Number of open files for which the autoscaler wants four gateways. */
-const files = 60;
+const openUploads = 60;
 
-export async function autoscaling(scene: OwnScene): Promise<string> {
-  const { suite, followed } = scene;
+export async function testAutoscaling(context: LocalScenarioContext): Promise<string> {
+  const { suite, watcher } = context;
   // A metric of the bank's own.
   let institutions = 480;
-  const own = createServer((_, response) => {
+  const bankExporter = createServer((_, response) => {
     response.setHeader("content-type", "text/plain; version=0.0.4");
     response.end(`settlement_institutions_online ${institutions}\n`);
   });
-  await once(own.listen(0, "127.0.0.1"), "listening");
-  const [port, adapterPort] = await freePorts();
-  const prometheus = await watch(scene, port, (own.address() as AddressInfo).port);
+  await once(bankExporter.listen(0, "127.0.0.1"), "listening");
+  const [port, adapterPort] = await findFreePorts();
+  const prometheus = await startScraper(context, port, (bankExporter.address() as AddressInfo).port);
   let held: readonly ClientRequest[] = [];
   try {
-    const scraped = await everyPodIsScraped(prometheus);
-    await serveMetrics(scene, port, adapterPort);
-    await suite.kubectl(["apply", "-n", namespace, "-f", "-"], JSON.stringify(autoscalers()));
-    held = holdFiles(scene);
+    const scraped = await waitForAllTargets(prometheus);
+    await serveMetrics(context, port, adapterPort);
+    await suite.kubectl(["apply", "-n", namespace, "-f", "-"], JSON.stringify(loadAutoscalers()));
+    held = holdUploadsOpen(context);
     const started = performance.now();
     const scaled = ["wait", "-n", namespace, `statefulset/${gateway}`, "--for=jsonpath={.status.readyReplicas}=4"];
-    await suite.kubectl([...scaled, `--timeout=${reachedMs}ms`]);
+    await suite.kubectl([...scaled, `--timeout=${scaleTimeoutMs}ms`]);
     const gateways = Math.round(performance.now() - started);
     for (const one of held) one.destroy();
 
     institutions = 540;
-    const more = await followed.reached("a seat more", reachedMs, isWhole(seats + 1));
+    const more = await watcher.waitFor("one more seat", scaleTimeoutMs, isReconciled(seats + 1));
     institutions = 480;
-    const back = await followed.reached("the seats there were", reachedMs, isWhole(seats));
-    return `${scraped} pods scraped; a fourth gateway ${gateways} ms after ${files} files were under way; ${seats + 1} seats after ${more} ms, ${seats} after ${back} ms`;
+    const back = await watcher.waitFor("the original seat count", scaleTimeoutMs, isReconciled(seats));
+    return `${scraped} pods scraped; a fourth gateway ${gateways} ms after ${openUploads} files were under way; ${seats + 1} seats after ${more} ms, ${seats} after ${back} ms`;
   } finally {
     for (const one of held) one.destroy();
     await suite.kubectl(["delete", "hpa", "--all", "-n", namespace]);
     await prometheus.close();
-    own.close();
+    bankExporter.close();
   }
 }
 
 /** Starts a Prometheus outside the cluster, with the shipped scrape configuration and the bank's own metric. */
-async function watch({ cluster: { plane } }: OwnScene, port: number, own: number): Promise<Prometheus> {
-  const { prometheus } = await programs(["prometheus"], console.log);
-  const bank = { job_name: "bank", static_configs: [{ targets: [`127.0.0.1:${own}`], labels: { namespace } }] };
-  const config = { global: { scrape_interval: "2s" }, scrape_configs: [...scrapedBy(plane.kubeconfig), bank] };
+async function startScraper(
+  { cluster: { plane } }: LocalScenarioContext,
+  port: number,
+  exporterPort: number,
+): Promise<Prometheus> {
+  const { prometheus } = await buildPrograms(["prometheus"], console.log);
+  const bank = {
+    job_name: "bank",
+    static_configs: [{ targets: [`127.0.0.1:${exporterPort}`], labels: { namespace } }],
+  };
+  const config = { global: { scrape_interval: "2s" }, scrape_configs: [...buildScrapeJobs(plane.kubeconfig), bank] };
   return startPrometheus({
     ...{ binary: prometheus, directory: join(plane.directory, "prometheus"), port },
     ...{ config, rules: { groups: [] } },
@@ -70,17 +77,17 @@ async function watch({ cluster: { plane } }: OwnScene, port: number, own: number
 }
 
 /** Waits until all validators, gateways and operators are scraped; resolves with their number. */
-async function everyPodIsScraped(prometheus: Prometheus): Promise<number> {
+async function waitForAllTargets(prometheus: Prometheus): Promise<number> {
   const count = async () => (await prometheus.query('count(up{job!="bank"} == 1)'))[0]?.value ?? 0;
   const all = seats + 2 + 2;
-  await reached(`${all} pods scraped`, 30_000, async () => (await count()) >= all);
-  const troubles = await prometheus.troubles();
-  must(troubles.length === 0, troubles.join("\n"));
+  await pollUntil(`${all} pods scraped`, 30_000, async () => (await count()) >= all);
+  const errors = await prometheus.scrapeErrors();
+  assertThat(errors.length === 0, errors.join("\n"));
   return count();
 }
 
-/** Runs the Prometheus adapter on this machine and registers it as a part of the API. */
-async function serveMetrics({ suite, cluster }: OwnScene, prometheus: number, port: number): Promise<void> {
+/** Runs the Prometheus adapter on this host and registers it as an APIService. */
+async function serveMetrics({ suite, cluster }: LocalScenarioContext, prometheus: number, port: number): Promise<void> {
   const { plane, host } = cluster;
   await plane.start("prometheus-adapter", [
     ...[`--bind-address=${host}`, `--secure-port=${port}`, `--cert-dir=${join(plane.directory, "adapter")}`],
@@ -89,21 +96,21 @@ async function serveMetrics({ suite, cluster }: OwnScene, prometheus: number, po
     ...[`--prometheus-url=http://127.0.0.1:${prometheus}`, "--metrics-relist-interval=5s"],
   ]);
   const service = { name: "prometheus-adapter", namespace: "kube-system", port };
-  await serviceTo(suite, { ...service, host });
+  await createHostService(suite, { ...service, host });
   const [group, version] = ["external.metrics.k8s.io", "v1beta1"];
-  const part = {
+  const apiService = {
     apiVersion: "apiregistration.k8s.io/v1",
     kind: "APIService",
     metadata: { name: `${version}.${group}` },
     spec: { group, version, service, insecureSkipTLSVerify: true, groupPriorityMinimum: 100, versionPriority: 100 },
   };
-  await suite.kubectl(["apply", "-f", "-"], JSON.stringify(part));
+  await suite.kubectl(["apply", "-f", "-"], JSON.stringify(apiService));
   const registered = `apiservice/${version}.${group}`;
   await suite.kubectl(["wait", registered, "--for=condition=Available", "--timeout=60s"]);
 }
 
-/** manifests/autoscaling.yaml without its long pauses between two steps. */
-function autoscalers(): object {
+/** manifests/autoscaling.yaml without its long stabilization windows. */
+function loadAutoscalers(): object {
   const text = readFileSync(join(root, "manifests/autoscaling.yaml"), "utf8");
   const items = parseAllDocuments(text).map((document) => {
     const autoscaler = document.toJS();
@@ -114,11 +121,11 @@ function autoscalers(): object {
 }
 
 /** Starts sending files without ending them, like banks with slow connections. */
-function holdFiles({ gateways, ca, bank }: Scene): readonly ClientRequest[] {
+function holdUploadsOpen({ gateways, ca, bank }: ScenarioContext): readonly ClientRequest[] {
   const agents = [...bank.clients.values()].map(
     ({ certificate: cert, key }) => new Agent({ ca, cert, key, servername: gatewayHost }),
   );
-  return Array.from({ length: files }, (_, n) => {
+  return Array.from({ length: openUploads }, (_, n) => {
     const options = {
       agent: agents[n % agents.length],
       method: "POST",

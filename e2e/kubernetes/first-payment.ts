@@ -7,51 +7,51 @@ import { join } from "node:path";
 import { configMaps, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, pathOf } from "../../operator/kube/objects.ts";
 import packageJson from "../../package.json" with { type: "json" };
-import { folderArchive } from "../../tools/release/folders.ts";
-import { bodyOf, reached, type Suite } from "../api/suite.ts";
-import { follow, type Terminal } from "../pages.ts";
-import { openArgo } from "./argo-cd.ts";
+import { archiveFolder } from "../../tools/release/folder-archive.ts";
+import { bodyOf, pollUntil, type Suite } from "../api/suite.ts";
+import { runDocCommands, type Terminal } from "../doc-runner.ts";
+import { createArgoHealthCheck } from "./argo-cd.ts";
 import { terminalOf } from "./terminal.ts";
 
 const namespace = "trial";
 const swarm = "trial";
 
-export async function firstPayment(suite: Suite): Promise<string> {
+export async function testFirstPayment(suite: Suite): Promise<string> {
   const { directory, env } = terminalOf(suite);
   const { name, version } = packageJson;
-  writeFileSync(join(directory, `${name}-${version}-manifests.tgz`), folderArchive("manifests"));
+  writeFileSync(join(directory, `${name}-${version}-manifests.tgz`), archiveFolder("manifests"));
   const started = performance.now();
-  const said = await follow("operations/install.md#a-first-payment", { directory, env });
+  const output = await runDocCommands("operations/install.md#a-first-payment", { directory, env });
   const seconds = ((performance.now() - started) / 1_000).toFixed(0);
-  const judgements = await health(suite, { directory, env });
-  await follow("operations/install.md#taking-it-away", { directory, env });
-  return [`${/^pacs\.002.*/m.exec(said)} after ${seconds} s`, ...judgements].join("\n        ");
+  const healthStatuses = await testArgoHealth(suite, { directory, env });
+  await runDocCommands("operations/install.md#taking-it-away", { directory, env });
+  return [`${/^pacs\.002.*/m.exec(output)} after ${seconds} s`, ...healthStatuses].join("\n        ");
 }
 
-/** Argo CD's judgement of the swarm while it is healthy, without a quorum, and hibernating. */
-async function health({ kubectl, send }: Suite, terminal: Terminal): Promise<readonly string[]> {
+/** Argo CD's health status for the swarm while it is healthy, without a quorum, and hibernating. */
+async function testArgoHealth({ kubectl, send }: Suite, terminal: Terminal): Promise<readonly string[]> {
   await kubectl(["create", "namespace", "argocd"]);
   await kubectl(["create", "configmap", "argocd-cm", "-n", "argocd"]);
-  await follow("operations/gitops.md#health", terminal);
+  await runDocCommands("operations/gitops.md#health", terminal);
   const { data } = bodyOf(await send("GET", pathOf(configMaps, "argocd", "argocd-cm")));
-  const judge = openArgo(isRecord(data) ? data : {});
-  const said: string[] = [];
-  const becomes = (word: string) =>
-    reached(`Argo CD says ${word}`, 120_000, async () => {
-      const verdict = judge(bodyOf(await send("GET", pathOf(validatorSwarms, namespace, swarm))));
-      if (verdict.startsWith(word)) said.push(`Argo CD: ${verdict}`);
-      return verdict.startsWith(word);
+  const evaluateHealth = createArgoHealthCheck(isRecord(data) ? data : {});
+  const statuses: string[] = [];
+  const waitForHealth = (expected: string) =>
+    pollUntil(`Argo CD says ${expected}`, 120_000, async () => {
+      const verdict = evaluateHealth(bodyOf(await send("GET", pathOf(validatorSwarms, namespace, swarm))));
+      if (verdict.startsWith(expected)) statuses.push(`Argo CD: ${verdict}`);
+      return verdict.startsWith(expected);
     });
 
-  await becomes("Healthy");
+  await waitForHealth("Healthy");
   const nodes = (await kubectl(["get", "nodes", "-o", "name"])).trim().split("\n");
   await kubectl(["cordon", ...nodes]);
   await kubectl(["delete", "pods", "-n", namespace, "-l", "app.kubernetes.io/component=validator", "--wait=false"]);
-  await becomes("Degraded");
+  await waitForHealth("Degraded");
   await kubectl(["uncordon", ...nodes]);
-  await becomes("Healthy");
+  await waitForHealth("Healthy");
   await kubectl(["patch", "-n", namespace, `vsw/${swarm}`, "--type=merge", "-p", '{"spec":{"hibernate":true}}']);
-  await becomes("Suspended");
+  await waitForHealth("Suspended");
   await kubectl(["delete", "namespace", "argocd"]);
-  return said;
+  return statuses;
 }

@@ -1,28 +1,28 @@
-/** Installs a swarm in a cluster as a person does: the chart, the Secrets, one manifest. */
+/** Installs a swarm in a cluster as a user does: the chart, the Secrets, one manifest. */
 import { services } from "../../operator/kube/kinds.ts";
 import { arrayAt, numberAt, pathOf } from "../../operator/kube/objects.ts";
-import { bodyOf, reached, type Suite } from "../api/suite.ts";
+import { bodyOf, pollUntil, type Suite } from "../api/suite.ts";
 import type { AnyCluster } from "../cluster/cluster.ts";
-import { follow } from "../pages.ts";
-import { type Bank, gateway, namespace, swarm } from "./bank.ts";
-import { isWhole, type Swarm } from "./swarm.ts";
+import { runDocCommands } from "../doc-runner.ts";
+import { type Bank, gateway, namespace, swarm } from "./bank-fixture.ts";
+import { isReconciled, type SwarmWatcher } from "./swarm-watcher.ts";
 import { terminalOf } from "./terminal.ts";
 
 export const operatorNamespace = "validator-swarm-system";
-const readyMs = 300_000;
+const readyTimeoutMs = 300_000;
 const indented = (text: string) => text.trimEnd().replaceAll("\n", "\n        ");
 
-export async function install(suite: Suite): Promise<string> {
+export async function installChart(suite: Suite): Promise<string> {
   const { kubectl } = suite;
   for (const [kind, plural] of Object.entries(prometheusKinds))
-    await kubectl(["apply", "-f", "-"], JSON.stringify(definition(kind, plural)));
-  await follow("operations/on-call.md#install", terminalOf(suite));
+    await kubectl(["apply", "-f", "-"], JSON.stringify(buildStubCrd(kind, plural)));
+  await runDocCommands("operations/on-call.md#install", terminalOf(suite));
   return indented(await kubectl(["get", "pods", "-n", operatorNamespace, "-o", "wide"]));
 }
 
 /** Kinds of the Prometheus Operator, which the chart uses and this cluster lacks. */
 const prometheusKinds = { PodMonitor: "podmonitors", PrometheusRule: "prometheusrules" };
-const definition = (kind: string, plural: string) => ({
+const buildStubCrd = (kind: string, plural: string) => ({
   apiVersion: "apiextensions.k8s.io/v1",
   kind: "CustomResourceDefinition",
   metadata: { name: `${plural}.monitoring.coreos.com` },
@@ -41,12 +41,12 @@ const definition = (kind: string, plural: string) => ({
   },
 });
 
-export async function apply(suite: Suite, followed: Swarm, { objects }: Bank): Promise<string> {
+export async function applySwarm(suite: Suite, watcher: SwarmWatcher, { objects }: Bank): Promise<string> {
   const { kubectl } = suite;
   for (const object of objects) await kubectl(["apply", "-f", "-"], JSON.stringify(object));
   const started = performance.now();
-  await follow("operations/on-call.md#a-swarm", terminalOf(suite));
-  await followed.reached("every seat votes", readyMs, isWhole(8));
+  await runDocCommands("operations/on-call.md#a-swarm", terminalOf(suite));
+  await watcher.waitFor("every seat votes", readyTimeoutMs, isReconciled(8));
   const ms = Math.round(performance.now() - started);
   return `${swarm} is ready after ${ms} ms\n        ${indented(await kubectl(["get", "vsw", "-n", namespace]))}`;
 }
@@ -58,7 +58,7 @@ export async function gatewayAddresses(
   service = gateway,
 ): Promise<readonly string[]> {
   let port: number | undefined;
-  await reached("the gateways have a port on the nodes", 30_000, async () => {
+  await pollUntil("the gateways have a port on the nodes", 30_000, async () => {
     const { spec } = bodyOf(await send("GET", pathOf(services, namespace, service)));
     port = numberAt(arrayAt(spec, "ports")[0], "nodePort");
     return port !== undefined;

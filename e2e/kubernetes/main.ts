@@ -7,54 +7,70 @@
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { patient, stopwatch } from "../../lib/testing/machine-speed.ts";
-import { createSuite, must } from "../api/suite.ts";
+import { scaleInterval, startStopwatch } from "../../lib/testing/scaled-clock.ts";
+import { assertThat, createSuite } from "../api/suite.ts";
 import { type AnyCluster, type Cluster, startCluster } from "../cluster/cluster.ts";
 import { buildBinary, type Tools } from "../control-plane/build.ts";
-import { closeNamespace, keys, stranger } from "./access.ts";
-import { autoscaling } from "./autoscaling.ts";
-import { namespace, openBank } from "./bank.ts";
-import { chaos } from "./chaos.ts";
-import { drain, nodeLoss, operatorDelete, podDelete, scale, volumeLoss } from "./disruptions.ts";
-import { firstPayment } from "./first-payment.ts";
-import { installedTools, openGiven } from "./given.ts";
-import { apply, gatewayAddresses, install } from "./install.ts";
-import { certificates, disaster, governance, replacement, runbooks } from "./on-call.ts";
-import { startPayments } from "./payments.ts";
-import { loadReleases, upgrade } from "./releases.ts";
-import type { OwnScene, Scene } from "./scene.ts";
-import { followSwarm, watchBlocks } from "./swarm.ts";
+import { applyDefaultDeny, testNetworkAccess, testSecretAccess } from "./access-control.ts";
+import { testAutoscaling } from "./autoscaling.ts";
+import { namespace, openBank } from "./bank-fixture.ts";
+import { testChaosExperiments } from "./chaos.ts";
+import {
+  testDrain,
+  testNodeLoss,
+  testOperatorDeletion,
+  testPodDeletion,
+  testScale,
+  testVolumeLoss,
+} from "./disruptions.ts";
+import { findInstalledTools, openExistingCluster } from "./existing-cluster.ts";
+import { testFirstPayment } from "./first-payment.ts";
+import { applySwarm, gatewayAddresses, installChart } from "./install.ts";
+import {
+  testCertificateRotation,
+  testDisasterRecovery,
+  testGovernance,
+  testRunbooks,
+  testSeatReplacement,
+} from "./on-call.ts";
+import { startPayments } from "./payment-load.ts";
+import type { LocalScenarioContext, ScenarioContext } from "./scenario-context.ts";
+import { watchBlocks, watchSwarm } from "./swarm-watcher.ts";
 import { openTerminal } from "./terminal.ts";
-import { tracing } from "./tracing.ts";
+import { testTracing } from "./tracing.ts";
+import { loadReleases, testUpgrade } from "./upgrade.ts";
 
 /** `own` scenarios need a cluster whose nodes run on this machine. */
 type Scenario = { readonly title: string } & (
-  | { readonly run: (scene: Scene) => Promise<string> }
-  | { readonly own: (scene: OwnScene) => Promise<string> }
+  | { readonly run: (context: ScenarioContext) => Promise<string> }
+  | { readonly own: (context: LocalScenarioContext) => Promise<string> }
 );
 
 const scenarios: Readonly<Record<string, Scenario>> = {
-  stranger: { title: "who has no certificate is kept out; pods reach what policies open to them", run: stranger },
-  keys: { title: "an account without a role reads no keys", run: keys },
-  "pod-delete": { title: "a validator's pod is deleted", run: podDelete },
-  "operator-delete": { title: "the operators are deleted", run: operatorDelete },
-  "node-loss": { title: "a region's only node is lost and comes back", own: nodeLoss },
-  "volume-loss": { title: "a validator's volume is lost", run: volumeLoss },
-  drain: { title: "a node is drained; an eviction beyond the budget is refused", run: drain },
-  chaos: { title: "experiments of chaos/, injected by Chaos Mesh", run: chaos },
-  scale: { title: "kubectl scale, one seat more and back", run: scale },
-  tracing: { title: "a payment's way is one trace, at a real receiver", own: tracing },
-  autoscaling: { title: "autoscalers of gateways and seats, by what Prometheus knows", own: autoscaling },
-  runbooks: { title: "what operations/on-call.md and every runbook say to look at", run: runbooks },
-  governance: { title: "money for an account, another bank that pays, another key that governs", run: governance },
-  replacement: { title: "a seat gets new keys", run: replacement },
-  certificates: { title: "every certificate is replaced, and their authority", own: certificates },
-  upgrade: { title: "a new release, blue-green, and back", run: upgrade },
+  stranger: {
+    title: "clients without a certificate are rejected; pods reach only what NetworkPolicies allow",
+    run: testNetworkAccess,
+  },
+  keys: { title: "an account without a role reads no keys", run: testSecretAccess },
+  "pod-delete": { title: "a validator's pod is deleted", run: testPodDeletion },
+  "operator-delete": { title: "the operators are deleted", run: testOperatorDeletion },
+  "node-loss": { title: "a region's only node is lost and comes back", own: testNodeLoss },
+  "volume-loss": { title: "a validator's volume is lost", run: testVolumeLoss },
+  drain: { title: "a node is drained; an eviction beyond the budget is refused", run: testDrain },
+  chaos: { title: "experiments of chaos/, injected by Chaos Mesh", run: testChaosExperiments },
+  scale: { title: "kubectl scale, one seat more and back", run: testScale },
+  tracing: { title: "a payment produces one end-to-end trace at a real receiver", own: testTracing },
+  autoscaling: { title: "autoscalers of gateways and seats, driven by Prometheus metrics", own: testAutoscaling },
+  runbooks: { title: "the diagnostic commands of operations/on-call.md and every runbook", run: testRunbooks },
+  governance: { title: "funding an account, onboarding a bank, rotating a governance key", run: testGovernance },
+  replacement: { title: "a seat gets new keys", run: testSeatReplacement },
+  certificates: { title: "every certificate is replaced, and their authority", own: testCertificateRotation },
+  upgrade: { title: "a new release, blue-green, and back", run: testUpgrade },
 };
 /** Loses the payments since the checkpoint, so it comes last and without load. */
-const last = "more than F volumes are lost; a new swarm goes on from a checkpoint";
+const disasterTitle = "more than F volumes are lost; a new swarm goes on from a checkpoint";
 /** Runs only when it is named. */
-const first = "operations/install.md, from an empty cluster to a settled payment; only by its name";
+const firstPaymentTitle = "operations/install.md, from an empty cluster to a settled payment; only by its name";
 /** The last node is in the first one's region, so that one of them can be drained. */
 const regions = ["eu-west-1", "eu-north-1", "us-east-1", "ap-south-1", "eu-west-1"];
 const labels = { "bank.example/pool": "settlement" };
@@ -63,28 +79,28 @@ const output = join(import.meta.dirname, "../output/kubernetes");
  * A low rate, because two cores run sixteen validators while a release is replaced; but at least one file in 5 s,
  * because scenarios wait for files.
  */
-const loadEveryMs = Math.min(patient(2_000), 5_000);
+const loadIntervalMs = Math.min(scaleInterval(2_000), 5_000);
 const paymentsPerFile = 20;
 /** Longest allowed pause between commits when one region fails, ms of the reference machine. */
-const gapBound = 15_000;
+const maxCommitGapMs = 15_000;
 
 const kindLoad = "kind load image-archive";
 
 const help = `npm run e2e -- [--only NAME]… [--kubeconfig FILE [--load COMMAND]]
 
-${Object.entries({ "first-payment": { title: first }, ...scenarios, disaster: { title: last } })
+${Object.entries({ "first-payment": { title: firstPaymentTitle }, ...scenarios, disaster: { title: disasterTitle } })
   .map(([name, { title }]) => `  ${name.padEnd(16)} ${title}`)
   .join("\n")}
 
 First, but for first-payment alone: the cluster, the chart, manifests/production.yaml, and payments until they are settled.
 
-  --kubeconfig FILE   an administrator's, of a cluster that is there and may be thrown away: what is installed stays.
+  --kubeconfig FILE   admin kubeconfig of an existing, disposable cluster: nothing is uninstalled.
                       Its nodes have the labels of e2e/kubernetes/kind.yaml; kubectl and helm are in PATH,
                       and Go for chaos.
                       Left out there: ${Object.entries(scenarios)
                         .flatMap(([name, scenario]) => ("own" in scenario ? name : []))
                         .join(", ")}
-  --load COMMAND      brings an image, an OCI archive that is its last word, to every node
+  --load COMMAND      loads an OCI archive, passed as its last argument, into every node
                       (default: ${kindLoad})`;
 
 const { values } = parseArgs({
@@ -104,7 +120,7 @@ if (values.help || unknown !== undefined) {
 }
 
 const began = performance.now();
-const { tools, cluster, own } = await open();
+const { tools, cluster, own } = await openCluster();
 // All child processes end with this one; only network names and files have to be removed.
 for (const signal of ["SIGINT", "SIGTERM"] as const)
   process.once(signal, () => void cluster.stop().finally(() => process.exit(130)));
@@ -114,9 +130,9 @@ await loadReleases(cluster, isWanted("upgrade"));
 console.log(`a cluster of ${cluster.nodes.length} nodes in ${((performance.now() - began) / 1_000).toFixed(1)} s`);
 
 try {
-  await run();
+  await runScenarios();
 } finally {
-  if (suite.verdict().failed > 0) await keep();
+  if (suite.verdict().failed > 0) await saveDiagnostics();
   suite.close();
   await cluster.stop();
 }
@@ -124,72 +140,83 @@ console.log(suite.table());
 suite.end();
 
 /** `own` is set when the cluster's nodes run on this machine. */
-async function open(): Promise<{ readonly tools: Tools; readonly cluster: AnyCluster; readonly own?: Cluster }> {
+async function openCluster(): Promise<{ readonly tools: Tools; readonly cluster: AnyCluster; readonly own?: Cluster }> {
   const { kubeconfig, load } = values;
   if (kubeconfig !== undefined) {
-    const tools = installedTools();
-    return { tools, cluster: await openGiven({ kubeconfig, load, regions, labels }, tools) };
+    const tools = findInstalledTools();
+    return { tools, cluster: await openExistingCluster({ kubeconfig, load, regions, labels }, tools) };
   }
   const binary = await buildBinary(console.log);
   const own = await startCluster(binary, { regions, labels }, console.log);
   return { tools: binary, cluster: own, own };
 }
 
-async function run(): Promise<void> {
+async function runScenarios(): Promise<void> {
   const terminal = openTerminal(suite, tools);
   if (values.only?.includes("first-payment"))
-    await suite.scenario(`first-payment: ${first}`, () => firstPayment(suite));
+    await suite.scenario(`first-payment: ${firstPaymentTitle}`, () => testFirstPayment(suite));
   // After a failure its remains would disturb the others. Alone, the first payment needs no other swarm.
   if (suite.verdict().failed > 0 || values.only?.every((name) => name === "first-payment")) return;
   const bank = await openBank(suite, terminal);
-  await suite.scenario("install: the chart, with helm test", () => install(suite));
+  await suite.scenario("install: the chart, with helm test", () => installChart(suite));
   if (suite.verdict().failed > 0) return;
-  if (own) await closeNamespace(suite, own.host);
-  const followed = followSwarm(suite);
+  if (own) await applyDefaultDeny(suite, own.host);
+  const watcher = watchSwarm(suite);
   try {
-    await suite.scenario("apply: manifests/production.yaml", () => apply(suite, followed, bank));
+    await suite.scenario("apply: manifests/production.yaml", () => applySwarm(suite, watcher, bank));
     if (suite.verdict().failed > 0) return;
     const [[from, client] = []] = bank.clients;
     if (!from || !client) throw new Error("the bank has no client");
     const gateways = await gatewayAddresses(suite, cluster);
     const ca = bank.authority.certificate;
     const pay = (to: readonly string[]) =>
-      startPayments({ gateways: to, ca, client, from, everyMs: loadEveryMs, paymentsPerFile });
+      startPayments({ gateways: to, ca, client, from, intervalMs: loadIntervalMs, paymentsPerFile });
     const payments = pay(gateways);
-    const scene: Scene = { suite, cluster, own: own !== undefined, tools, followed, bank, gateways, ca, client };
+    const context: ScenarioContext = {
+      suite,
+      cluster,
+      isLocal: own !== undefined,
+      tools,
+      watcher,
+      bank,
+      gateways,
+      ca,
+      client,
+    };
     const blocks = watchBlocks(suite);
     /** Runs a scenario under load, and checks that every file accepted meanwhile has settled. */
     const underLoad = (title: string, act: () => Promise<string>) =>
       suite.scenario(title, async () => {
-        const watch = stopwatch();
-        const figures = await act();
-        const settled = await payments.settled();
+        const watch = startStopwatch();
+        const summary = await act();
+        const settled = await payments.waitForSettlement();
         const gap = await blocks.longestGap();
-        must(gap <= gapBound * watch().slower, `commits rested for ${gap} ms. ${figures}`);
-        return `${figures}\n        ${settled * paymentsPerFile} payments settled, none lost; longest commit gap ${gap} ms`;
+        assertThat(gap <= maxCommitGapMs * watch().slowdown, `commits stalled for ${gap} ms. ${summary}`);
+        return `${summary}\n        ${settled * paymentsPerFile} payments settled, none lost; longest commit gap ${gap} ms`;
       });
     try {
       await underLoad("payments: pacs.008 files from outside, until settled", async () => {
-        while (payments.accepted() < 3) await new Promise((resolve) => setTimeout(resolve, loadEveryMs));
+        while (payments.accepted() < 3) await new Promise((resolve) => setTimeout(resolve, loadIntervalMs));
         return `${payments.accepted()} files of ${paymentsPerFile}`;
       });
       for (const [name, scenario] of Object.entries(scenarios).filter(([name]) => isWanted(name))) {
         const title = `${name}: ${scenario.title}`;
-        if ("run" in scenario) await underLoad(title, () => scenario.run(scene));
-        else if (own) await underLoad(title, () => scenario.own({ ...scene, cluster: own }));
+        if ("run" in scenario) await underLoad(title, () => scenario.run(context));
+        else if (own) await underLoad(title, () => scenario.own({ ...context, cluster: own }));
         else console.log(`left out  ${title}`);
       }
     } finally {
       await payments.stop();
     }
-    if (isWanted("disaster")) await suite.scenario(`disaster: ${last}`, () => disaster(scene, pay));
+    if (isWanted("disaster"))
+      await suite.scenario(`disaster: ${disasterTitle}`, () => testDisasterRecovery(context, pay));
   } finally {
-    await followed.stop();
+    await watcher.stop();
   }
 }
 
 /** Keeps objects and logs for the analysis of a failure. */
-async function keep(): Promise<void> {
+async function saveDiagnostics(): Promise<void> {
   rmSync(output, { recursive: true, force: true });
   mkdirSync(output, { recursive: true });
   const dumps: Readonly<Record<string, readonly string[]>> = {

@@ -4,10 +4,10 @@
  */
 import { copyFileSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { folderArchive } from "../../tools/release/folders.ts";
+import { archiveFolder } from "../../tools/release/folder-archive.ts";
 import type { Suite } from "../api/suite.ts";
 import type { Tools } from "../control-plane/build.ts";
-import type { Terminal } from "../pages.ts";
+import type { Terminal } from "../doc-runner.ts";
 
 const root = join(import.meta.dirname, "../..");
 
@@ -29,7 +29,7 @@ export function openTerminal(suite: Suite, { kubectl, helm }: Tools): Terminal {
   for (const [name, program] of Object.entries(programs)) symlinkSync(program, join(terminal.directory, "bin", name));
   // These sources are both releases here; only their images differ.
   for (const release of ["0.1.0", "0.2.0"])
-    writeFileSync(join(terminal.directory, `validator-swarm-${release}.tgz`), folderArchive("charts/validator-swarm"));
+    writeFileSync(join(terminal.directory, `validator-swarm-${release}.tgz`), archiveFolder("charts/validator-swarm"));
   // The commands unpack a release's manifests over these.
   cpSync(join(root, "manifests"), join(terminal.directory, "manifests"), { recursive: true });
   // A copy, because the commands set a namespace in it.

@@ -2,24 +2,24 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { arrayAt, isRecord, textAt } from "../../operator/kube/objects.ts";
-import { reached } from "../api/suite.ts";
-import { serviceTo } from "./outside.ts";
-import type { OwnScene } from "./scene.ts";
+import { pollUntil } from "../api/suite.ts";
+import { createHostService } from "./host-service.ts";
+import type { LocalScenarioContext } from "./scenario-context.ts";
 
 /** `spec.monitoring.tracing.endpoint` of manifests/production.yaml. */
 const receiver = { name: "otel-collector", namespace: "monitoring", port: 4318 };
 const component = "otlp-receiver";
 /** Spans of a payment: its file at a gateway, then its message at the validator that accepted it. */
-const way = ["gateway.file", "submit", "batch", "block", "settlement"];
+const expectedSpans = ["gateway.file", "submit", "batch", "block", "settlement"];
 
-export async function tracing({ suite, cluster: { plane, host } }: OwnScene): Promise<string> {
-  await serviceTo(suite, { ...receiver, host });
+export async function testTracing({ suite, cluster: { plane, host } }: LocalScenarioContext): Promise<string> {
+  await createHostService(suite, { ...receiver, host });
   await plane.start(component, [`--endpoint=${host}:${receiver.port}`]);
-  const ms = await reached("a payment's whole way is one trace", 90_000, () => {
+  const ms = await pollUntil("all spans of a payment are in one trace", 90_000, () => {
     const traces = [...spansByTrace(readFileSync(join(plane.directory, `${component}.log`), "utf8")).values()];
-    return traces.some((names) => way.every((name) => names.includes(name)));
+    return traces.some((names) => expectedSpans.every((name) => names.includes(name)));
   });
-  return `${way.join(" → ")} in one trace after ${ms} ms`;
+  return `${expectedSpans.join(" → ")} in one trace after ${ms} ms`;
 }
 
 /** Names of the spans of each trace. */

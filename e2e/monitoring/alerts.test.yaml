@@ -123,7 +123,7 @@ tests:
       - alertname: ValidatorMisbehaves
         eval_time: 5m30s
         exp_alerts:
-          - { exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: "A validator of b/q signed contradictory messages, or computed a wrong state", description: &misbehaves Settled payments are safe as long as validators with at most F power do this. Somebody may have stolen a key., runbook_url: /d/swarm-runbooks#validatormisbehaves } }
+          - { exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: "A validator of b/q signed contradictory messages, or computed a wrong state", description: &misbehaves Settled payments are safe as long as validators with at most F power do this. A key may have been stolen., runbook_url: /d/swarm-runbooks#validatormisbehaves } }
           - { exp_labels: { swarm: b/r, severity: critical }, exp_annotations: { summary: "A validator of b/r signed contradictory messages, or computed a wrong state", description: *misbehaves, runbook_url: /d/swarm-runbooks#validatormisbehaves } }
 
   - name: a release that is being proven has another state, beside the validator that votes
@@ -166,10 +166,10 @@ tests:
       - { series: 'gateway_submissions_total{swarm="b/q",outcome="accepted"}', values: 0+30x9 270+10x50 }
       - { series: 'gateway_submissions_total{swarm="b/q",outcome="busy"}', values: 0x9 0+50x50 }
     alert_rule_test:
-      - { alertname: GatewayTurnsPaymentsAway, eval_time: 10m }
-      - alertname: GatewayTurnsPaymentsAway
+      - { alertname: GatewayRejectingPayments, eval_time: 10m }
+      - alertname: GatewayRejectingPayments
         eval_time: 15m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Gateways of b/q refuse most payments, description: "Clients are told to try again later, because queues are full or no validator answers the gateway.", runbook_url: /d/swarm-runbooks#gatewayturnspaymentsaway } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Gateways of b/q refuse most payments, description: "Clients have to retry later, because queues are full or no validator answers the gateway.", runbook_url: /d/swarm-runbooks#gatewayrejectingpayments } }]
 
   - name: no gateway is ready; another swarm has no quorum, and its gateways know it
     interval: 30s
@@ -217,20 +217,20 @@ tests:
       - { alertname: GatewayCertificateOverdue, eval_time: 25m }
       - alertname: GatewayCertificateOverdue
         eval_time: 26m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Soon nobody can pay through the gateways of b/q, description: "Their certificate, for clients or for validators, or a revocation list is about to expire.", runbook_url: /d/swarm-runbooks#gatewaycertificateoverdue } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Payments will soon fail at the gateways of b/q, description: "Their certificate, for clients or for validators, or a revocation list is about to expire.", runbook_url: /d/swarm-runbooks#gatewaycertificateoverdue } }]
 
   - name: a volume fills up, because its log cannot drop blocks that do not settle
     interval: 30s
     input_series:
       - { series: 'storage_log_bytes{swarm="b/q",seat="ann"}', values: 0+100x29 }
-      - { series: 'storage_left_bytes{swarm="b/q",seat="ann"}', values: 3000-100x29 }
+      - { series: 'storage_available_bytes{swarm="b/q",seat="ann"}', values: 3000-100x29 }
       - { series: 'storage_log_bytes{swarm="b/q",seat="bob"}', values: 1000x29 }
-      - { series: 'storage_left_bytes{swarm="b/q",seat="bob"}', values: 2000x29 }
+      - { series: 'storage_available_bytes{swarm="b/q",seat="bob"}', values: 2000x29 }
     alert_rule_test:
-      - { alertname: VolumeFillsUp, eval_time: 12m30s }
-      - alertname: VolumeFillsUp
+      - { alertname: VolumeFillingUp, eval_time: 12m30s }
+      - alertname: VolumeFillingUp
         eval_time: 13m
-        exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: critical }, exp_annotations: { summary: The volume of ann of b/q fills up, description: "It has room for 400B more, and then stops voting. The other volumes hold the same blocks.", runbook_url: /d/swarm-runbooks#volumefillsup } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: critical }, exp_annotations: { summary: The volume of ann of b/q fills up, description: "It has room for 400B more, and then stops voting. The other volumes hold the same blocks.", runbook_url: /d/swarm-runbooks#volumefillingup } }]
 
   - name: a gateway's volume fills up with records of earlier chains
     interval: 30s
@@ -238,10 +238,10 @@ tests:
       - { series: 'gateway_volume_free_ratio{swarm="b/q",pod="q-gateway-0"}', values: 0.17x9 0.05x20 }
       - { series: 'gateway_volume_free_ratio{swarm="b/q",pod="q-gateway-1"}', values: 0.17x29 }
     alert_rule_test:
-      - { alertname: GatewayVolumeFillsUp, eval_time: 9m30s }
-      - alertname: GatewayVolumeFillsUp
+      - { alertname: GatewayVolumeFillingUp, eval_time: 9m30s }
+      - alertname: GatewayVolumeFillingUp
         eval_time: 10m
-        exp_alerts: [{ exp_labels: { swarm: b/q, pod: q-gateway-0, severity: critical }, exp_annotations: { summary: The volume of q-gateway-0 of b/q fills up, description: "Of its room 5% is left. A gateway with a full volume takes no payments, and the others hold much the same records.", runbook_url: /d/swarm-runbooks#gatewayvolumefillsup } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, pod: q-gateway-0, severity: critical }, exp_annotations: { summary: The volume of q-gateway-0 of b/q fills up, description: "Of its room 5% is left. A gateway with a full volume takes no payments, and the others hold much the same records.", runbook_url: /d/swarm-runbooks#gatewayvolumefillingup } }]
 
   - name: one payment in fifty takes ten seconds
     interval: 30s
@@ -275,17 +275,17 @@ tests:
     interval: 30s
     input_series:
       - { series: 'audit_trail_limit_bytes{swarm="b/q",seat="ann"}', values: 1000x60 }
-      - { series: 'audit_trail_unfiled_bytes{swarm="b/q",seat="ann"}', values: 600x60 }
+      - { series: 'audit_trail_unarchived_bytes{swarm="b/q",seat="ann"}', values: 600x60 }
       - { series: 'audit_trail_written_bytes_total{swarm="b/q",seat="ann"}', values: 0+60x60 }
       # This seat's trail was archived an hour ago.
       - { series: 'audit_trail_limit_bytes{swarm="b/q",seat="bob"}', values: 1000x60 }
-      - { series: 'audit_trail_unfiled_bytes{swarm="b/q",seat="bob"}', values: 100x60 }
+      - { series: 'audit_trail_unarchived_bytes{swarm="b/q",seat="bob"}', values: 100x60 }
       - { series: 'audit_trail_written_bytes_total{swarm="b/q",seat="bob"}', values: 0+60x60 }
     alert_rule_test:
-      - { alertname: AuditTrailNotFiled, eval_time: 14m }
-      - alertname: AuditTrailNotFiled
+      - { alertname: AuditTrailNotArchived, eval_time: 14m }
+      - alertname: AuditTrailNotArchived
         eval_time: 20m
-        exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: warning }, exp_annotations: { summary: The audit trail of ann of b/q is not archived, description: "In 3m 20s its oldest records will be deleted, although no other copy of them exists.", runbook_url: /d/swarm-runbooks#audittrailnotfiled } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: warning }, exp_annotations: { summary: The audit trail of ann of b/q is not archived, description: "In 3m 20s its oldest records will be deleted, although no other copy of them exists.", runbook_url: /d/swarm-runbooks#audittrailnotarchived } }]
 
   - name: nobody signs a day any more
     interval: 4m
@@ -309,22 +309,22 @@ tests:
       # Another release of the operator leads all the time.
       - { series: 'operator_leader{pod="c",lease="s/two"}', values: 1x70 }
     alert_rule_test:
-      - { alertname: OperatorNotActing, eval_time: 4m }
-      - { alertname: OperatorNotActing, eval_time: 9m30s }
-      - alertname: OperatorNotActing
+      - { alertname: OperatorNotReconciling, eval_time: 4m }
+      - { alertname: OperatorNotReconciling, eval_time: 9m30s }
+      - alertname: OperatorNotReconciling
         eval_time: 10m
-        exp_alerts: [{ exp_labels: { lease: s/one, severity: warning }, exp_annotations: { summary: "No operator repairs, scales or updates swarms", description: "Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.", runbook_url: /d/swarm-runbooks#operatornotacting } }]
-      - { alertname: OperatorNotActing, eval_time: 17m }
+        exp_alerts: [{ exp_labels: { lease: s/one, severity: warning }, exp_annotations: { summary: "No operator repairs, scales or updates swarms", description: "Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.", runbook_url: /d/swarm-runbooks#operatornotreconciling } }]
+      - { alertname: OperatorNotReconciling, eval_time: 17m }
 
   - name: no operator is there at all
     interval: 30s
     input_series:
       - { series: 'consensus_height{swarm="b/q",seat="ann",state="settled"}', values: 1+1x60 }
     alert_rule_test:
-      - { alertname: OperatorNotActing, eval_time: 4m }
-      - alertname: OperatorNotActing
+      - { alertname: OperatorNotReconciling, eval_time: 4m }
+      - alertname: OperatorNotReconciling
         eval_time: 5m
-        exp_alerts: [{ exp_labels: { severity: warning }, exp_annotations: { summary: "No operator repairs, scales or updates swarms", description: "Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.", runbook_url: /d/swarm-runbooks#operatornotacting } }]
+        exp_alerts: [{ exp_labels: { severity: warning }, exp_annotations: { summary: "No operator repairs, scales or updates swarms", description: "Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.", runbook_url: /d/swarm-runbooks#operatornotreconciling } }]
 
   - name: the operator of one namespace is gone, and that of another leads
     interval: 30s
@@ -334,7 +334,7 @@ tests:
       - { series: 'validator_info{swarm="b/r",seat="bob"}', values: 1x20 }
       - { series: 'validator_info{swarm="b/q",seat="ann"}', values: 1x20 }
     alert_rule_test:
-      - { alertname: OperatorNotActing, eval_time: 4m30s }
-      - alertname: OperatorNotActing
+      - { alertname: OperatorNotReconciling, eval_time: 4m30s }
+      - alertname: OperatorNotReconciling
         eval_time: 5m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: "No operator repairs, scales or updates swarms", description: "Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.", runbook_url: /d/swarm-runbooks#operatornotacting } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: "No operator repairs, scales or updates swarms", description: "Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.", runbook_url: /d/swarm-runbooks#operatornotreconciling } }]

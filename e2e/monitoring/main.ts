@@ -6,83 +6,87 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startFleet } from "../../devnet/fleet.ts";
-import { startLoad } from "../../devnet/load/load.ts";
+import { startDevnet } from "../../devnet/devnet.ts";
+import { startLoad } from "../../devnet/load/load-generator.ts";
 import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { startProbes } from "../../operator/kube/probes.ts";
-import { programs } from "../programs/build.ts";
-import { createScenarios } from "../scenarios.ts";
-import { calm, canaryAndCheckpoint } from "./change.ts";
+import { buildPrograms } from "../programs/build.ts";
+import { createScenarios } from "../scenario-runner.ts";
+import { waitForPanelData } from "./dashboard-queries.ts";
+import { startFakeAlertmanager } from "./fake-alertmanager.ts";
 import { faults } from "./faults.ts";
-import { sendFiles } from "./files.ts";
-import { startPager } from "./pager.ts";
-import { havingData } from "./panels.ts";
+import { sendFiles } from "./gateway-load.ts";
 import { startPrometheus } from "./prometheus.ts";
-import { configFor, quickRules } from "./quick.ts";
+import { buildPrometheusConfig, loadAcceleratedRules } from "./prometheus-config.ts";
+import { startCanaryAndCheckpoint, waitUntilReconciled } from "./routine-changes.ts";
 
 const portBase = 22_400;
 const prometheusPort = 23_900;
-const loadEveryMs = 250;
+const loadIntervalMs = 250;
 const root = join(import.meta.dirname, "../..");
 const { scenario, end } = createScenarios();
 
-const binaries = await programs(["prometheus", "promtool"], console.log);
+const binaries = await buildPrograms(["prometheus", "promtool"], console.log);
 await scenario("every alert fires in its fault, and not before", async () => {
-  const said = execFileSync(binaries.promtool, ["test", "rules", join(import.meta.dirname, "alerts.test.yaml")]);
-  return said.toString().trim().split("\n").at(-1)?.trim() ?? "";
+  const output = execFileSync(binaries.promtool, ["test", "rules", join(import.meta.dirname, "alerts.test.yaml")]);
+  return output.toString().trim().split("\n").at(-1)?.trim() ?? "";
 });
 
 const directory = mkdtempSync(join(tmpdir(), "swarm-monitoring-"));
 const manifest = parseValidatorSwarm(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
 if (manifest.kind !== "ok") throw new Error("manifests/quickstart.yaml is not valid");
-const started = await startFleet(manifest.swarm, { portBase, directory, signal: new AbortController().signal });
+const started = await startDevnet(manifest.swarm, { portBase, directory, signal: new AbortController().signal });
 if (started.kind === "failed") throw new Error(started.reason);
-const { fleet } = started;
-const { metrics } = fleet.world;
-const fine = () => "";
-const probes = await startProbes({ host: "127.0.0.1", port: 0, metrics, alive: fine, ready: fine });
-const pager = await startPager();
+const { devnet } = started;
+const { metrics } = devnet.cluster;
+const alwaysHealthy = () => "";
+const probes = await startProbes({ host: "127.0.0.1", port: 0, metrics, alive: alwaysHealthy, ready: alwaysHealthy });
+const pager = await startFakeAlertmanager();
 const prometheus = await startPrometheus({
   binary: binaries.prometheus,
   directory: join(directory, "prometheus"),
   port: prometheusPort,
-  config: configFor({ kubeconfig: fleet.world.kubeconfig, operator: `127.0.0.1:${probes.port}`, pager: pager.address }),
-  rules: quickRules(),
+  config: buildPrometheusConfig({
+    kubeconfig: devnet.cluster.kubeconfig,
+    operator: `127.0.0.1:${probes.port}`,
+    pager: pager.address,
+  }),
+  rules: loadAcceleratedRules(),
 });
-const load = await startLoad(fleet, loadEveryMs);
-const stopFiles = sendFiles(fleet);
+const load = await startLoad(devnet, loadIntervalMs);
+const stopFiles = sendFiles(devnet);
 
 /** Waits until earlier alerts have ended. */
-const quiet = async () => {
-  await pager.until([], 90_000);
-  pager.heard();
+const waitForAlertsToResolve = async () => {
+  await pager.waitForFiring([], 90_000);
+  pager.drainFired();
 };
-await scenario("every panel has data", () => havingData(prometheus, undefined));
-await scenario("a canary and a checkpoint show, and wake nobody", async () => {
-  await quiet();
-  const back = await canaryAndCheckpoint(fleet);
-  const figures = await havingData(prometheus, "a change").finally(back);
-  const heard = pager.heard();
-  if (heard.length > 0) throw new Error(`woken for nothing: ${JSON.stringify(heard)}`);
-  return figures;
+await scenario("every panel has data", () => waitForPanelData(prometheus, undefined));
+await scenario("a canary and a checkpoint appear on dashboards and fire no alert", async () => {
+  await waitForAlertsToResolve();
+  const revert = await startCanaryAndCheckpoint(devnet);
+  const summary = await waitForPanelData(prometheus, "a change").finally(revert);
+  const fired = pager.drainFired();
+  if (fired.length > 0) throw new Error(`unexpected alerts: ${JSON.stringify(fired)}`);
+  return summary;
 });
-for (const { name, alerts, make } of faults)
+for (const { name, alerts, inject } of faults)
   await scenario(name, async () => {
-    await quiet();
-    const mend = await make(fleet);
-    const after = await pager.until(alerts, 90_000).catch(async (error) => {
-      await mend();
+    await waitForAlertsToResolve();
+    const repair = await inject(devnet);
+    const after = await pager.waitForFiring(alerts, 90_000).catch(async (error) => {
+      await repair();
       throw error;
     });
-    const panels = await havingData(prometheus, "a fault").finally(mend);
-    await calm(fleet);
-    const over = await pager.until([], 90_000);
-    const others = pager.heard().filter(({ alertname = "" }) => !alerts.includes(alertname));
-    if (others.length > 0) throw new Error(`woken for nothing: ${JSON.stringify(others)}`);
+    const panels = await waitForPanelData(prometheus, "a fault").finally(repair);
+    await waitUntilReconciled(devnet);
+    const over = await pager.waitForFiring([], 90_000);
+    const others = pager.drainFired().filter(({ alertname = "" }) => !alerts.includes(alertname));
+    if (others.length > 0) throw new Error(`unexpected alerts: ${JSON.stringify(others)}`);
     return `${alerts.join(", ")} after ${after} s, over ${over} s after the end of the fault; ${panels}`;
   });
 
 await Promise.all([load.stop(), stopFiles()]);
 await prometheus.close();
-await Promise.all([pager.close(), probes.close(), fleet.close()]);
+await Promise.all([pager.close(), probes.close(), devnet.close()]);
 end(directory);

@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { stringify } from "yaml";
 import { z } from "zod";
-import { machineTime } from "../../lib/testing/machine-speed.ts";
+import { scaledNow } from "../../lib/testing/scaled-clock.ts";
 
-const startMs = 20_000;
+const startTimeoutMs = 20_000;
 
 export interface Series {
   readonly labels: Readonly<Record<string, string>>;
@@ -19,7 +19,7 @@ export interface Prometheus {
   /** Runs an instant query. Throws Prometheus' error message. */
   readonly query: (expr: string) => Promise<readonly Series[]>;
   /** Names of the targets whose last scrape failed, with the reasons. */
-  readonly troubles: () => Promise<readonly string[]>;
+  readonly scrapeErrors: () => Promise<readonly string[]>;
   readonly close: () => Promise<void>;
 }
 
@@ -34,12 +34,12 @@ export interface PrometheusOptions {
   readonly rules: object;
 }
 
-const vector = z.object({
+const vectorSchema = z.object({
   data: z.object({
     result: z.array(z.object({ metric: z.record(z.string(), z.string()), value: z.tuple([z.number(), z.string()]) })),
   }),
 });
-const targets = z.object({
+const targetsSchema = z.object({
   data: z.object({
     activeTargets: z.array(z.object({ scrapeUrl: z.string(), health: z.string(), lastError: z.string() })),
   }),
@@ -63,19 +63,19 @@ export async function startPrometheus(options: PrometheusOptions): Promise<Prome
   );
   closeSync(log);
   const url = `http://127.0.0.1:${port}`;
-  const ask = async (path: string, body?: URLSearchParams): Promise<unknown> => {
+  const callApi = async (path: string, body?: URLSearchParams): Promise<unknown> => {
     const response = await fetch(`${url}/api/v1/${path}`, body ? { method: "POST", body } : {});
     if (!response.ok) throw new Error(`${path} ${body?.get("query") ?? ""}: ${await response.text()}`);
     return response.json();
   };
-  await whenReady(`${url}/-/ready`, () => child.exitCode);
+  await waitUntilReady(`${url}/-/ready`, () => child.exitCode);
   return {
     async query(expr) {
-      const { data } = vector.parse(await ask("query", new URLSearchParams({ query: expr })));
+      const { data } = vectorSchema.parse(await callApi("query", new URLSearchParams({ query: expr })));
       return data.result.map(({ metric, value: [, text] }) => ({ labels: metric, value: Number(text) }));
     },
-    async troubles() {
-      const { data } = targets.parse(await ask("targets?state=active"));
+    async scrapeErrors() {
+      const { data } = targetsSchema.parse(await callApi("targets?state=active"));
       return data.activeTargets.flatMap(({ scrapeUrl, health, lastError }) =>
         health === "up" ? [] : [`${scrapeUrl} ${health} ${lastError}`],
       );
@@ -88,11 +88,11 @@ export async function startPrometheus(options: PrometheusOptions): Promise<Prome
   };
 }
 
-async function whenReady(url: string, exitCode: () => number | null): Promise<void> {
-  for (const until = machineTime() + startMs; machineTime() < until; await delay(50)) {
+async function waitUntilReady(url: string, exitCode: () => number | null): Promise<void> {
+  for (const until = scaledNow() + startTimeoutMs; scaledNow() < until; await delay(50)) {
     if (exitCode() !== null) throw new Error(`Prometheus ended with ${exitCode()}`);
     const answer = await fetch(url).catch(() => undefined);
     if (answer?.ok) return;
   }
-  throw new Error(`Prometheus is not ready after ${startMs} ms`);
+  throw new Error(`Prometheus is not ready after ${startTimeoutMs} ms`);
 }

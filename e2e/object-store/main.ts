@@ -6,13 +6,13 @@
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createScenarios } from "../scenarios.ts";
-import { archiveAway } from "./away.ts";
-import { cases } from "./cases.ts";
-import { othersCheck } from "./fsck.ts";
-import { openPlace, type Place, type Server } from "./place.ts";
+import { createScenarios } from "../scenario-runner.ts";
+import { testArchiveOutage } from "./archive-outage.ts";
+import { cases } from "./conformance-cases.ts";
 import { startSeaweedfs } from "./seaweedfs.ts";
 import { startObjectStore } from "./server.ts";
+import { openStoreFixture, type Server, type StoreFixture } from "./store-fixture.ts";
+import { testTesseraFsck } from "./tessera-fsck.ts";
 
 const port = 30_990;
 const directory = mkdtempSync(join(tmpdir(), "stores-"));
@@ -34,23 +34,23 @@ const stores: Readonly<Record<string, () => Promise<Server>>> =
       };
 
 /** These take longest and say little about the store, so one is enough. */
-const withFirst: typeof cases = {
-  "an archive that is away": away,
-  "a checker of others": () => othersCheck(directory),
+const firstStoreOnly: typeof cases = {
+  "an outage of the archive": runOutageCase,
+  "verification with Tessera fsck": () => testTesseraFsck(directory),
 };
 
 const { scenario, end } = createScenarios();
 const isWanted = (name: string) => process.argv.length < 3 || process.argv.includes(name);
 for (const [i, [store, start]] of Object.entries(stores).entries()) {
-  const wanted = Object.entries(i === 0 ? { ...cases, ...withFirst } : cases).filter(([name]) => isWanted(name));
+  const wanted = Object.entries(i === 0 ? { ...cases, ...firstStoreOnly } : cases).filter(([name]) => isWanted(name));
   if (wanted.length === 0) continue;
-  const place = openPlace(await start(), directory);
-  for (const [name, run] of wanted) await scenario(`${name}, ${store}`, () => run(place));
-  await place.close();
+  const fixture = openStoreFixture(await start(), directory);
+  for (const [name, run] of wanted) await scenario(`${name}, ${store}`, () => run(fixture));
+  await fixture.close();
 }
 end(directory);
 
-async function away({ signal, createBucket, ...server }: Place): Promise<string> {
-  if (!signal) return "not tried: this store is not ours to stop";
-  return archiveAway({ ...server, signal }, await createBucket(), directory, port + 10);
+async function runOutageCase({ signal, createBucket, ...server }: StoreFixture): Promise<string> {
+  if (!signal) return "skipped: this external store cannot be suspended";
+  return testArchiveOutage({ ...server, signal }, await createBucket(), directory, port + 10);
 }

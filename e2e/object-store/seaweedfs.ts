@@ -2,8 +2,8 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { complete } from "../../lib/testing/completed.ts";
-import { type ObjectStoreServer, serve } from "./server.ts";
+import { runProcess } from "../../lib/testing/run-process.ts";
+import { type ObjectStoreServer, startStoreProcess } from "./server.ts";
 
 /** Release 4.53. The sum is that of its sources, whose own go.mod pins everything else. */
 const source = "github.com/seaweedfs/seaweedfs@v0.0.0-20261109003541-7506e5f91cd6";
@@ -16,7 +16,7 @@ export async function startSeaweedfs(
   port: number,
   progress: (line: string) => void,
 ): Promise<ObjectStoreServer> {
-  await build(progress);
+  await buildSeaweedfs(progress);
   mkdirSync(directory, { recursive: true });
   const credentials = { accessKeyId: "backup", secretAccessKey: randomBytes(24).toString("hex") };
   const withoutList = { accessKeyId: "blind", secretAccessKey: randomBytes(24).toString("hex") };
@@ -39,16 +39,22 @@ export async function startSeaweedfs(
     "-master.volumeSizeLimitMB=64",
   ];
   const args = ["server", `-dir=${directory}`, "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3", `-s3.config=${config}`];
-  const server = await serve({ directory, program: weed, args: [...args, ...listening, ...others], port, credentials });
+  const server = await startStoreProcess({
+    directory,
+    program: weed,
+    args: [...args, ...listening, ...others],
+    port,
+    credentials,
+  });
   return { ...server, withoutList };
 }
 
-async function build(progress: (line: string) => void): Promise<void> {
+async function buildSeaweedfs(progress: (line: string) => void): Promise<void> {
   if (existsSync(weed)) return;
   progress("building SeaweedFS (some minutes the first time)");
   const env = { ...process.env, CGO_ENABLED: "0", GOGC: "400" };
   const go = async (...args: string[]) => {
-    const { code, stdout, stderr } = await complete("go", args, { env });
+    const { code, stdout, stderr } = await runProcess("go", args, { env });
     if (code !== 0) throw new Error(stderr);
     return stdout;
   };

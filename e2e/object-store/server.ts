@@ -6,11 +6,11 @@ import { closeSync, mkdirSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { CreateBucketCommand, S3Client } from "@aws-sdk/client-s3";
-import { machineTime } from "../../lib/testing/machine-speed.ts";
-import { programs } from "../programs/build.ts";
+import { scaledNow } from "../../lib/testing/scaled-clock.ts";
+import { buildPrograms } from "../programs/build.ts";
 
 const region = "us-east-1";
-const startMs = 20_000;
+const startTimeoutMs = 20_000;
 
 interface Credentials {
   readonly accessKeyId: string;
@@ -21,7 +21,7 @@ export interface ObjectStoreServer {
   readonly endpoint: string;
   readonly region: string;
   readonly credentials: Credentials;
-  /** Credentials of somebody who may read and write objects, but not list them. */
+  /** Credentials that may read and write objects, but not list them. */
   readonly withoutList?: Credentials;
   /** Creates a bucket, with versions and Object Lock unless `locked` is false. */
   readonly createBucket: (name: string, locked?: boolean) => Promise<void>;
@@ -36,25 +36,25 @@ export async function startObjectStore(
   port: number,
   progress: (line: string) => void,
 ): Promise<ObjectStoreServer> {
-  const { versitygw } = await programs(["versitygw"], progress);
+  const { versitygw } = await buildPrograms(["versitygw"], progress);
   const folder = (name: string) => {
     const path = join(directory, name);
     mkdirSync(path, { recursive: true });
     return path;
   };
   const credentials = { accessKeyId: "backup", secretAccessKey: randomBytes(24).toString("hex") };
-  const places = ["--sidecar", folder("meta"), "--versioning-dir", folder("versions"), folder("objects")];
-  return serve({
+  const storageArgs = ["--sidecar", folder("meta"), "--versioning-dir", folder("versions"), folder("objects")];
+  return startStoreProcess({
     directory,
     program: versitygw,
-    args: ["--port", `127.0.0.1:${port}`, "--quiet", "posix", ...places],
+    args: ["--port", `127.0.0.1:${port}`, "--quiet", "posix", ...storageArgs],
     env: { ROOT_ACCESS_KEY: credentials.accessKeyId, ROOT_SECRET_KEY: credentials.secretAccessKey },
     port,
     credentials,
   });
 }
 
-export interface Serving {
+export interface StoreProcessOptions {
   /** For the program's log. */
   readonly directory: string;
   readonly program: string;
@@ -65,12 +65,19 @@ export interface Serving {
 }
 
 /** Starts a store's program. Resolves once it answers. */
-export async function serve({ directory, program, args, env, port, credentials }: Serving): Promise<ObjectStoreServer> {
+export async function startStoreProcess({
+  directory,
+  program,
+  args,
+  env,
+  port,
+  credentials,
+}: StoreProcessOptions): Promise<ObjectStoreServer> {
   const log = openSync(join(directory, "log"), "a");
   const server = spawn(program, args, { env: { PATH: process.env["PATH"], ...env }, stdio: ["ignore", log, log] });
   closeSync(log);
   const endpoint = `http://127.0.0.1:${port}`;
-  await whenUp(server, endpoint);
+  await waitUntilListening(server, endpoint);
   const client = new S3Client({ endpoint, region, credentials: { ...credentials }, forcePathStyle: true });
   return {
     endpoint,
@@ -89,9 +96,9 @@ export async function serve({ directory, program, args, env, port, credentials }
   };
 }
 
-async function whenUp(server: ChildProcess, endpoint: string): Promise<void> {
-  const until = machineTime() + startMs;
-  while (machineTime() < until) {
+async function waitUntilListening(server: ChildProcess, endpoint: string): Promise<void> {
+  const until = scaledNow() + startTimeoutMs;
+  while (scaledNow() < until) {
     if (server.exitCode !== null) throw new Error(`the object store ended with ${server.exitCode}`);
     try {
       // Any answer shows that the server is ready, even a refusal of the unsigned request.
@@ -101,5 +108,5 @@ async function whenUp(server: ChildProcess, endpoint: string): Promise<void> {
       await delay(50);
     }
   }
-  throw new Error(`the object store does not listen after ${startMs} ms`);
+  throw new Error(`the object store does not listen after ${startTimeoutMs} ms`);
 }

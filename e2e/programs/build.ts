@@ -26,7 +26,7 @@ const packages = {
 export type ProgramName = keyof typeof packages;
 export const programNames = Object.keys(packages) as readonly ProgramName[];
 /** These programs need a C compiler. */
-const withC: ReadonlySet<ProgramName> = new Set(["chaos-daemon"]);
+const cgoPrograms: ReadonlySet<ProgramName> = new Set(["chaos-daemon"]);
 
 /** Releases of Kubernetes, by the names of the files that pin their modules. */
 const releases = { go: "1.35.4", newest: "1.37.3" } as const;
@@ -60,7 +60,7 @@ const environment = { GOGC: "400", GOTOOLCHAIN: "local", GOFLAGS: "-mod=readonly
  * Returns the programs' paths and builds the missing ones, which takes minutes on two cores. Throws when Go is missing
  * or fails.
  */
-export async function programs<Name extends ProgramName>(
+export async function buildPrograms<Name extends ProgramName>(
   names: readonly Name[],
   progress: (line: string) => void,
   release: Release = "go",
@@ -74,10 +74,10 @@ export async function programs<Name extends ProgramName>(
     const kept = (Object.keys(releases) as Release[]).map(directoryOf);
     for (const old of existsSync(cache) ? readdirSync(cache).map((name) => join(cache, name)) : [])
       if (!kept.includes(old)) rmSync(old, { recursive: true });
-    for (const c of [false, true])
-      await build(
-        missing.filter((name) => withC.has(name) === c),
-        c,
+    for (const cgo of [false, true])
+      await runGoBuild(
+        missing.filter((name) => cgoPrograms.has(name) === cgo),
+        cgo,
         release,
       );
     progress(`built in ${((performance.now() - started) / 1_000).toFixed(0)} s`);
@@ -93,27 +93,27 @@ export const moduleDirectory = (path: string): string =>
     encoding: "utf8",
   }).trim();
 
-async function build(names: readonly ProgramName[], c: boolean, release: Release): Promise<void> {
+async function runGoBuild(names: readonly ProgramName[], cgo: boolean, release: Release): Promise<void> {
   if (names.length === 0) return;
   const directory = directoryOf(release);
-  const half = join(directory, `building-${process.pid}`);
-  mkdirSync(half, { recursive: true });
+  const staging = join(directory, `building-${process.pid}`);
+  mkdirSync(staging, { recursive: true });
   try {
-    const flags = [`-modfile=${release}.mod`, ...flagsOf(release), "-o", `${half}/`];
+    const flags = [`-modfile=${release}.mod`, ...flagsOf(release), "-o", `${staging}/`];
     const go = spawn("go", ["build", ...flags, ...names.map((name) => packages[name])], {
       cwd: source,
-      env: { ...process.env, ...environment, CGO_ENABLED: c ? "1" : "0" },
+      env: { ...process.env, ...environment, CGO_ENABLED: cgo ? "1" : "0" },
       stdio: ["ignore", "inherit", "inherit"],
     });
     const [code] = await once(go, "close");
     if (code !== 0) throw new Error(`go build ended with ${code}`);
-    for (const name of names) renameSync(join(half, name), join(directory, name));
+    for (const name of names) renameSync(join(staging, name), join(directory, name));
   } finally {
-    rmSync(half, { recursive: true, force: true });
+    rmSync(staging, { recursive: true, force: true });
   }
 }
 
-/** Each change of what the programs are built from gives another directory. */
+/** The cache directory, keyed by a hash of the build inputs. */
 function directoryOf(release: Release): string {
   const hash = createHash("sha256").update(flagsOf(release).join("\n"));
   const sources = globSync(["**/*.go", `${release}.{mod,sum}`], { cwd: source });

@@ -1,85 +1,88 @@
 /** Rolls a new release out to seven seats under load with a green fleet, and rolls it back on request. */
 
-import { doubleVotes } from "../../chaos/runner/votes.ts";
-import type { Fleet } from "../../devnet/fleet.ts";
-import { watchGaps } from "../../devnet/load/gaps.ts";
-import { startLoad } from "../../devnet/load/load.ts";
-import { machineTime } from "../../lib/testing/machine-speed.ts";
+import { findDoubleVotes } from "../../chaos/runner/vote-log.ts";
+import type { Devnet } from "../../devnet/devnet.ts";
+import { watchGaps } from "../../devnet/load/commit-gaps.ts";
+import { startLoad } from "../../devnet/load/load-generator.ts";
+import { scaledNow } from "../../lib/testing/scaled-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
-import { buildBundle, nextRelease } from "./bundles.ts";
 import {
-  allSettled,
-  commitBound,
-  condition,
-  leastRate,
-  logsOf,
-  must,
-  type Place,
-  reached,
-  say,
+  assertAllSettled,
+  assertThat,
+  findCondition,
+  maxCommitGapMs,
+  minPaymentsPerSecond,
+  readValidatorLogs,
+  sendRolloutOrder,
   startSwarm,
-} from "./swarm.ts";
+  type Workspace,
+  waitForStatus,
+} from "./harness.ts";
+import { buildReleaseImage, nextRelease } from "./release-builds.ts";
 
 /** Few large files: on two cores 14 validators spend their time on messages, not on payments. */
-const loadEveryMs = 800;
+const loadIntervalMs = 800;
 const paymentsPerMessage = 1_000;
-const rolloutBound = 240_000;
+const rolloutTimeoutMs = 240_000;
 const seats = 7;
 
 export const blueGreen = { name: "blue-green", minutes: 2, run };
 
-async function run(place: Place): Promise<string> {
-  const { image } = await buildBundle(nextRelease, place.directory);
-  const fleet = await startSwarm(place, {
+async function run(workspace: Workspace): Promise<string> {
+  const { image } = await buildReleaseImage(nextRelease, workspace.directory);
+  const devnet = await startSwarm(workspace, {
     replicas: seats,
     rollout: { strategy: "BlueGreen", shadow: { minBlocks: 20, minPayments: 5_000 }, rollbackWindowSeconds: 600 },
     monitoring: { logLevel: "trace" },
   });
   try {
-    const load = await startLoad(fleet, loadEveryMs, paymentsPerMessage);
-    const began = machineTime();
-    const gaps = watchGaps(fleet, { clock: machineTime });
-    const epochs = watchEpochs(fleet);
-    await fleet.change({ image });
-    const promoted = await reached(
-      fleet,
+    const load = await startLoad(devnet, loadIntervalMs, paymentsPerMessage);
+    const began = scaledNow();
+    const gaps = watchGaps(devnet, { clock: scaledNow });
+    const epochs = watchEpochs(devnet);
+    await devnet.patchSpec({ image });
+    const promoted = await waitForStatus(
+      devnet,
       "every seat is green's",
       (status) => stage(status) === "Promoted",
-      rolloutBound,
+      rolloutTimeoutMs,
     );
-    const { revision = "", updatedSeats } = fleet.status()?.rollout ?? {};
-    must(updatedSeats === seats, `${updatedSeats} of ${seats} seats have moved`);
+    const { revision = "", updatedSeats } = devnet.status()?.rollout ?? {};
+    assertThat(updatedSeats === seats, `${updatedSeats} of ${seats} seats have moved`);
     const forward = gaps.commit();
-    const there = epochs();
-    await say(fleet, "rollback", revision);
-    const back = await reached(fleet, "every seat is blue's again", isBack, rolloutBound);
+    const forwardEpochs = epochs();
+    await sendRolloutOrder(devnet, "rollback", revision);
+    const back = await waitForStatus(devnet, "every seat is blue's again", isRolledBack, rolloutTimeoutMs);
     const commit = gaps.commit();
     gaps.stop();
     await load.stop();
-    const rate = (load.acknowledged.size * paymentsPerMessage) / ((machineTime() - began) / 1_000);
-    await allSettled(fleet, load);
-    const twice = doubleVotes(logsOf(place));
-    const changes = epochs() - there;
-    const figures = [
+    const rate = (load.acknowledged.size * paymentsPerMessage) / ((scaledNow() - began) / 1_000);
+    await assertAllSettled(devnet, load);
+    const conflicts = findDoubleVotes(readValidatorLogs(workspace));
+    const changes = epochs() - forwardEpochs;
+    const summary = [
       `${Math.round(rate)} payments/s, ${load.acknowledged.size * paymentsPerMessage} settled`,
-      `${seats} of ${seats} seats green after ${promoted} ms in ${there} epoch changes, longest commit gap ${forward} ms`,
+      `${seats} of ${seats} seats green after ${promoted} ms in ${forwardEpochs} epoch changes, longest commit gap ${forward} ms`,
       `back after ${back} ms in ${changes} epoch changes: ${Math.round(back / changes)} ms each; longest commit gap ${commit} ms`,
     ].join("\n        ");
-    must(twice.length === 0, `${twice.length} double votes, first ${twice[0]}`);
-    must(commit <= commitBound, `commits rested for more than ${commitBound} ms. ${figures}`);
-    must(rate >= leastRate, `less than ${Math.round(leastRate)} payments/s were acknowledged. ${figures}`);
-    return figures;
+    assertThat(conflicts.length === 0, `${conflicts.length} double votes, first ${conflicts[0]}`);
+    assertThat(commit <= maxCommitGapMs, `commits stalled for more than ${maxCommitGapMs} ms. ${summary}`);
+    assertThat(
+      rate >= minPaymentsPerSecond,
+      `less than ${Math.round(minPaymentsPerSecond)} payments/s were acknowledged. ${summary}`,
+    );
+    return summary;
   } finally {
-    await fleet.close();
+    await devnet.close();
   }
 }
 
 const stage = ({ rollout }: ValidatorSwarmStatus) => rollout?.stage;
-const isBack = (status: ValidatorSwarmStatus) =>
-  stage(status) === "Idle" && condition(status, "Ready")?.status === "True";
+const isRolledBack = (status: ValidatorSwarmStatus) =>
+  stage(status) === "Idle" && findCondition(status, "Ready")?.status === "True";
 
 /** Returns a function that counts the epochs since now. */
-function watchEpochs(fleet: Fleet): () => number {
-  const first = fleet.status()?.epoch ?? 0;
-  return () => (fleet.status()?.epoch ?? 0) - first;
+function watchEpochs(devnet: Devnet): () => number {
+  const first = devnet.status()?.epoch ?? 0;
+  return () => (devnet.status()?.epoch ?? 0) - first;
 }

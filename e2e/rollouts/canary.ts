@@ -1,28 +1,44 @@
 /**
- * A canary of real processes under load, with one region far away. A timeout policy that gives up views before a far
- * leader's proposal can arrive is aborted, with the numbers; later the `learned` policy is promoted to every seat.
+ * A canary of real processes under load, with one distant region. A timeout policy that abandons views before a distant
+ * leader's proposal can arrive is aborted, with its statistics; later the `learned` policy is promoted to every seat.
  */
 
-import type { Fleet } from "../../devnet/fleet.ts";
-import { startLoad } from "../../devnet/load/load.ts";
-import { machineTime } from "../../lib/testing/machine-speed.ts";
+import type { Devnet } from "../../devnet/devnet.ts";
+import { startLoad } from "../../devnet/load/load-generator.ts";
+import { scaledNow } from "../../lib/testing/scaled-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { configMaps, pods } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, pathOf, textAt } from "../../operator/kube/objects.ts";
-import { allSettled, condition, leastRate, must, type Place, reached, startSwarm, swarm } from "./swarm.ts";
+import {
+  assertAllSettled,
+  assertThat,
+  findCondition,
+  minPaymentsPerSecond,
+  startSwarm,
+  swarm,
+  type Workspace,
+  waitForStatus,
+} from "./harness.ts";
 
 /** The far region; the others are near each other. */
 const region = "us-east";
-const weather = (delay: string) => ({ [`any.${region}`]: delay, [`${region}.any`]: delay, "any.any": "delay=10ms" });
+const linkConditions = (delay: string) => ({
+  [`any.${region}`]: delay,
+  [`${region}.any`]: delay,
+  "any.any": "delay=10ms",
+});
 /** Far enough that views with its leader take more than twice the mean of all views, also on a busy machine. */
-const far = weather("delay=600ms");
-const near = weather("delay=20ms");
-/** Long enough to show, with some hundred views, that a share is not a point higher; a worse result shows sooner. */
+const far = linkConditions("delay=600ms");
+const near = linkConditions("delay=20ms");
+/**
+ * Long enough to show, with a few hundred views, that a rate is not a percentage point higher; a worse result shows
+ * sooner.
+ */
 const durationSeconds = 120;
 /** Time for restarts of every seat, a warm-up and the whole trial on a busy machine. */
-const verdictBound = 300_000;
-const settledBound = 120_000;
-const loadEveryMs = 50;
+const verdictTimeoutMs = 300_000;
+const reconcileTimeoutMs = 120_000;
+const loadIntervalMs = 50;
 const paymentsPerMessage = 100;
 
 const deadlineMs = 10_000;
@@ -30,27 +46,30 @@ const signal = new AbortController().signal;
 
 export const canary = { name: "canary", minutes: 5, run };
 
-async function run(place: Place): Promise<string> {
-  const fleet = await startSwarm(place, {}, { direct: false });
+async function run(workspace: Workspace): Promise<string> {
+  const devnet = await startSwarm(workspace, {}, { direct: false });
   try {
-    await makeWeather(fleet, "POST", far);
-    const load = await startLoad(fleet, loadEveryMs, paymentsPerMessage);
-    const began = machineTime();
-    const eager = await abortsTheEager(fleet);
-    await makeWeather(fleet, "PATCH", near);
-    const learned = await promotesTheLearned(fleet);
-    const seconds = (machineTime() - began) / 1_000;
+    await setLinkConditions(devnet, "POST", far);
+    const load = await startLoad(devnet, loadIntervalMs, paymentsPerMessage);
+    const began = scaledNow();
+    const eager = await testEagerPolicyAborted(devnet);
+    await setLinkConditions(devnet, "PATCH", near);
+    const learned = await testLearnedPolicyPromoted(devnet);
+    const seconds = (scaledNow() - began) / 1_000;
     await load.stop();
     const rate = (load.acknowledged.size * paymentsPerMessage) / seconds;
-    await allSettled(fleet, load);
-    must(rate >= leastRate, `${Math.round(rate)} payments/s were acknowledged, less than ${Math.round(leastRate)}`);
+    await assertAllSettled(devnet, load);
+    assertThat(
+      rate >= minPaymentsPerSecond,
+      `${Math.round(rate)} payments/s were acknowledged, less than ${Math.round(minPaymentsPerSecond)}`,
+    );
     return `${eager}\n        ${learned}\n        ${Math.round(rate)} payments/s acknowledged for ${Math.round(seconds)} s, all of them settled`;
   } finally {
-    await fleet.close();
+    await devnet.close();
   }
 }
 
-const trial = (overrides: Readonly<Record<string, unknown>>) => ({
+const canarySpec = (overrides: Readonly<Record<string, unknown>>) => ({
   canary: {
     seats: 1,
     durationSeconds,
@@ -63,17 +82,30 @@ const trial = (overrides: Readonly<Record<string, unknown>>) => ({
   },
 });
 
-async function abortsTheEager(fleet: Fleet): Promise<string> {
-  const before = await podsOf(fleet);
-  await fleet.change(trial({ timeoutPolicy: "ema", minTimeout: 10 }));
-  await reached(fleet, "the eager policy is watched", () => stage(fleet) === "Watching", verdictBound);
-  const ms = await reached(fleet, "the eager policy is aborted", () => stage(fleet) === "Aborted", verdictBound);
-  const { seats = [], analysis = [], message = "" } = fleet.status()?.canary ?? {};
+async function testEagerPolicyAborted(devnet: Devnet): Promise<string> {
+  const before = await podsOf(devnet);
+  await devnet.patchSpec(canarySpec({ timeoutPolicy: "ema", minTimeout: 10 }));
+  await waitForStatus(devnet, "the eager policy is watched", () => stage(devnet) === "Watching", verdictTimeoutMs);
+  const ms = await waitForStatus(
+    devnet,
+    "the eager policy is aborted",
+    () => stage(devnet) === "Aborted",
+    verdictTimeoutMs,
+  );
+  const { seats = [], analysis = [], message = "" } = devnet.status()?.canary ?? {};
   const worse = analysis.find(({ verdict }) => verdict === "Worse");
-  must(worse !== undefined && worse.p <= 0.05 && worse.changedFigure > worse.othersFigure, `no numbers: ${message}`);
-  await reached(fleet, "it goes back", () => settled(fleet) && isHealthy(fleet, "CanaryAborted"), settledBound);
-  const after = await podsOf(fleet);
-  must(
+  assertThat(
+    worse !== undefined && worse.p <= 0.05 && worse.changedValue > worse.othersValue,
+    `no numbers: ${message}`,
+  );
+  await waitForStatus(
+    devnet,
+    "the canary is reverted",
+    () => isReconciled(devnet) && isHealthy(devnet, "CanaryAborted"),
+    reconcileTimeoutMs,
+  );
+  const after = await podsOf(devnet);
+  assertThat(
     before.every(({ seat, revision, uid }) => {
       const now = after.find((each) => each.seat === seat);
       return now?.revision === revision && (now.uid === uid) !== seats.includes(seat);
@@ -83,47 +115,65 @@ async function abortsTheEager(fleet: Fleet): Promise<string> {
   return `eager: aborted ${ms} ms after it was first watched. ${message}`;
 }
 
-async function promotesTheLearned(fleet: Fleet): Promise<string> {
+async function testLearnedPolicyPromoted(devnet: Devnet): Promise<string> {
   // The policy learns nothing from a view that was given up, so the minimum timeout has to be long until it has
   // learned.
-  await fleet.change(trial({ timeoutPolicy: "learned", minTimeout: 2_000 }));
-  await reached(fleet, "the learned policy is watched", () => stage(fleet) === "Watching", verdictBound);
-  const ms = await reached(fleet, "the learned policy has a verdict", () => isOver(fleet), verdictBound);
-  const message = fleet.status()?.canary?.message ?? "";
-  must(stage(fleet) === "Promoted", `it was not promoted: ${message}`);
-  await reached(fleet, "it is everywhere", () => settled(fleet) && isHealthy(fleet, "CanaryPromoted"), verdictBound);
-  const promoted = await podsOf(fleet);
-  must(new Set(promoted.map(({ revision }) => revision)).size === 1, "every pod has the same revision");
-  must(
-    (await policies(fleet)).every((policy) => policy === "learned"),
+  await devnet.patchSpec(canarySpec({ timeoutPolicy: "learned", minTimeout: 2_000 }));
+  await waitForStatus(devnet, "the learned policy is watched", () => stage(devnet) === "Watching", verdictTimeoutMs);
+  const ms = await waitForStatus(
+    devnet,
+    "the learned policy has a verdict",
+    () => hasVerdict(devnet),
+    verdictTimeoutMs,
+  );
+  const message = devnet.status()?.canary?.message ?? "";
+  assertThat(stage(devnet) === "Promoted", `it was not promoted: ${message}`);
+  await waitForStatus(
+    devnet,
+    "it is everywhere",
+    () => isReconciled(devnet) && isHealthy(devnet, "CanaryPromoted"),
+    verdictTimeoutMs,
+  );
+  const promoted = await podsOf(devnet);
+  assertThat(new Set(promoted.map(({ revision }) => revision)).size === 1, "every pod has the same revision");
+  assertThat(
+    (await readTimeoutPolicies(devnet)).every((policy) => policy === "learned"),
     "every seat has the policy in its configuration",
   );
 
-  await fleet.change({ consensus: { timeoutPolicy: "learned", minTimeout: 2_000 }, canary: null });
-  await reached(fleet, "the spec says so too", () => settled(fleet) && isHealthy(fleet, "UpToDate"), settledBound);
-  must(JSON.stringify(await podsOf(fleet)) === JSON.stringify(promoted), "what was promoted restarts nobody");
+  await devnet.patchSpec({ consensus: { timeoutPolicy: "learned", minTimeout: 2_000 }, canary: null });
+  await waitForStatus(
+    devnet,
+    "the spec says so too",
+    () => isReconciled(devnet) && isHealthy(devnet, "UpToDate"),
+    reconcileTimeoutMs,
+  );
+  assertThat(
+    JSON.stringify(await podsOf(devnet)) === JSON.stringify(promoted),
+    "adopting the promoted settings restarts no pod",
+  );
   return `learned: promoted ${ms} ms after it was first watched. ${message}`;
 }
 
-const stage = (fleet: Fleet): NonNullable<ValidatorSwarmStatus["canary"]>["stage"] | undefined =>
-  fleet.status()?.canary?.stage;
-const isOver = (fleet: Fleet) => ["Promoted", "Aborted", "Inconclusive"].includes(stage(fleet) ?? "");
-const conditionOf = (fleet: Fleet, type: string) => condition(fleet.status()!, type);
-const isHealthy = (fleet: Fleet, reason: string) => conditionOf(fleet, "RolloutHealthy")?.reason === reason;
-const settled = (fleet: Fleet) =>
-  conditionOf(fleet, "Ready")?.status === "True" &&
-  conditionOf(fleet, "Progressing")?.status === "False" &&
-  fleet.status()?.permit === undefined;
+const stage = (devnet: Devnet): NonNullable<ValidatorSwarmStatus["canary"]>["stage"] | undefined =>
+  devnet.status()?.canary?.stage;
+const hasVerdict = (devnet: Devnet) => ["Promoted", "Aborted", "Inconclusive"].includes(stage(devnet) ?? "");
+const conditionOf = (devnet: Devnet, type: string) => findCondition(devnet.status()!, type);
+const isHealthy = (devnet: Devnet, reason: string) => conditionOf(devnet, "RolloutHealthy")?.reason === reason;
+const isReconciled = (devnet: Devnet) =>
+  conditionOf(devnet, "Ready")?.status === "True" &&
+  conditionOf(devnet, "Progressing")?.status === "False" &&
+  devnet.status()?.permit === undefined;
 
-async function makeWeather(
-  fleet: Fleet,
+async function setLinkConditions(
+  devnet: Devnet,
   method: "POST" | "PATCH",
   data: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const { namespace } = fleet.world;
+  const { namespace } = devnet.cluster;
   const name = `${swarm}-links`;
   const created = { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace }, data };
-  const answer = await fleet.world.api("weather").request({
+  const answer = await devnet.cluster.api("weather").request({
     method,
     path: method === "POST" ? pathOf(configMaps, namespace) : pathOf(configMaps, namespace, name),
     body:
@@ -136,8 +186,8 @@ async function makeWeather(
   if (answer.kind === "failed") throw new Error(answer.failure.message);
 }
 
-async function get(fleet: Fleet, path: string): Promise<unknown> {
-  const answer = await fleet.world.api("canary").request({ method: "GET", path, signal, deadlineMs });
+async function getObject(devnet: Devnet, path: string): Promise<unknown> {
+  const answer = await devnet.cluster.api("canary").request({ method: "GET", path, signal, deadlineMs });
   if (answer.kind === "failed") throw new Error(answer.failure.message);
   return answer.body;
 }
@@ -148,8 +198,8 @@ interface SeatPod {
   readonly revision: string;
 }
 
-async function podsOf(fleet: Fleet): Promise<readonly SeatPod[]> {
-  const list = await get(fleet, pathOf(pods, fleet.world.namespace));
+async function podsOf(devnet: Devnet): Promise<readonly SeatPod[]> {
+  const list = await getObject(devnet, pathOf(pods, devnet.cluster.namespace));
   const found = arrayAt(list, "items").flatMap((pod): SeatPod[] => {
     const metadata = isRecord(pod) ? pod["metadata"] : undefined;
     const [labels, annotations] = isRecord(metadata) ? [metadata["labels"], metadata["annotations"]] : [];
@@ -161,10 +211,10 @@ async function podsOf(fleet: Fleet): Promise<readonly SeatPod[]> {
 }
 
 /** The timeout policy in each validator's configuration. */
-async function policies(fleet: Fleet): Promise<readonly string[]> {
+async function readTimeoutPolicies(devnet: Devnet): Promise<readonly string[]> {
   return Promise.all(
-    fleet.view.seats.map(async ({ identity }) => {
-      const config = await get(fleet, pathOf(configMaps, fleet.world.namespace, identity));
+    devnet.view.seats.map(async ({ identity }) => {
+      const config = await getObject(devnet, pathOf(configMaps, devnet.cluster.namespace, identity));
       const { parameters } = JSON.parse(textAt(isRecord(config) ? config["data"] : undefined, "config.json"));
       return parameters.timeoutPolicy;
     }),

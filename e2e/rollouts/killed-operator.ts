@@ -6,56 +6,56 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { constants, setPriority } from "node:os";
 import { join } from "node:path";
-import { doubleVotes } from "../../chaos/runner/votes.ts";
-import type { Fleet } from "../../devnet/fleet.ts";
-import { watchGaps } from "../../devnet/load/gaps.ts";
-import { startLoad } from "../../devnet/load/load.ts";
-import { machineTime, within } from "../../lib/testing/machine-speed.ts";
+import { findDoubleVotes } from "../../chaos/runner/vote-log.ts";
+import type { Devnet } from "../../devnet/devnet.ts";
+import { watchGaps } from "../../devnet/load/commit-gaps.ts";
+import { startLoad } from "../../devnet/load/load-generator.ts";
+import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
-import { buildBundle, nextRelease } from "./bundles.ts";
 import {
-  allSettled,
-  commitBound,
-  condition,
-  logsOf,
-  must,
-  type Place,
-  reached,
-  say,
+  assertAllSettled,
+  assertThat,
+  findCondition,
+  maxCommitGapMs,
+  readValidatorLogs,
+  sendRolloutOrder,
   startSwarm,
   swarm,
-} from "./swarm.ts";
+  type Workspace,
+  waitForStatus,
+} from "./harness.ts";
+import { buildReleaseImage, nextRelease } from "./release-builds.ts";
 
-const loadEveryMs = 800;
+const loadIntervalMs = 800;
 const paymentsPerMessage = 1_000;
-const endBound = 60_000;
+const reconcileTimeoutMs = 60_000;
 /** Time limit from one write to the next. */
-const stepBound = 30_000;
-/** Offset of the operator's ports, after those of the machine. */
-const ownPorts = 500;
+const stepTimeoutMs = 30_000;
+/** Offset of the operator's ports, after those of the devnet. */
+const operatorPortOffset = 500;
 
 export const killedOperator = { name: "killed-operator", minutes: 3, run };
 
-async function run(place: Place): Promise<string> {
-  const { image } = await buildBundle(nextRelease, place.directory);
+async function run(workspace: Workspace): Promise<string> {
+  const { image } = await buildReleaseImage(nextRelease, workspace.directory);
   // One file, because it starts a hundred times.
-  await bundleInto(place.directory, ["mortal-operator"], { sources: import.meta.dirname });
-  const program = join(place.directory, "mortal-operator.mjs");
+  await bundleInto(workspace.directory, ["crashing-operator"], { sources: import.meta.dirname });
+  const program = join(workspace.directory, "crashing-operator.mjs");
   let kubeconfig = "";
   let operator: ChildProcess | undefined;
-  const launch = (how: "mortal" | "immortal") => {
-    const ports = [join(place.directory, "operator-ports.json"), String(place.portBase + ownPorts)];
+  const launch = (mode: "mortal" | "immortal") => {
+    const ports = [join(workspace.directory, "operator-ports.json"), String(workspace.portBase + operatorPortOffset)];
     // The compile cache saves compiling the code at each start.
-    const env = { ...process.env, NODE_COMPILE_CACHE: join(place.directory, "compiled") };
+    const env = { ...process.env, NODE_COMPILE_CACHE: join(workspace.directory, "compiled") };
     const stdio = ["ignore", "pipe", "inherit"] as const;
-    operator = spawn(process.execPath, [program, swarm, kubeconfig, ...ports, how], { env, stdio: [...stdio] });
+    operator = spawn(process.execPath, [program, swarm, kubeconfig, ...ports, mode], { env, stdio: [...stdio] });
     // An operator that restarts every second uses a whole core; low priority leaves it to the validators.
     if (operator.pid !== undefined) setPriority(operator.pid, constants.priority.PRIORITY_LOW);
     return operator;
   };
-  const fleet = await startSwarm(
-    place,
+  const devnet = await startSwarm(
+    workspace,
     {
       rollout: { strategy: "BlueGreen", shadow: { minBlocks: 10, minPayments: 100 }, rollbackWindowSeconds: 3_600 },
       monitoring: { logLevel: "trace" },
@@ -69,42 +69,47 @@ async function run(place: Place): Promise<string> {
     },
   );
   try {
-    const load = await startLoad(fleet, loadEveryMs, paymentsPerMessage);
-    const gaps = watchGaps(fleet, { clock: machineTime });
-    await end(operator);
-    await fleet.change({ image });
-    const there = await killedUntil(
-      fleet,
+    const load = await startLoad(devnet, loadIntervalMs, paymentsPerMessage);
+    const gaps = watchGaps(devnet, { clock: scaledNow });
+    await killOperator(operator);
+    await devnet.patchSpec({ image });
+    const promotionWrites = await crashAfterEachWriteUntil(
+      devnet,
       () => launch("mortal"),
       ({ memory }) => memory?.rollout?.stage === "Promoted",
     );
-    await say(fleet, "rollback", fleet.status()?.rollout?.revision ?? "");
-    const back = await killedUntil(
-      fleet,
+    await sendRolloutOrder(devnet, "rollback", devnet.status()?.rollout?.revision ?? "");
+    const rollbackWrites = await crashAfterEachWriteUntil(
+      devnet,
       () => launch("mortal"),
       ({ memory }) => memory?.rollout === undefined,
     );
     launch("immortal");
-    const ms = await reached(fleet, "every seat votes and nothing is left to do", settled, endBound);
+    const ms = await waitForStatus(
+      devnet,
+      "every seat votes and nothing is left to do",
+      isReconciled,
+      reconcileTimeoutMs,
+    );
     const commit = gaps.commit();
     gaps.stop();
     await load.stop();
-    await allSettled(fleet, load);
-    const twice = doubleVotes(logsOf(place));
-    must(twice.length === 0, `${twice.length} double votes, first ${twice[0]}`);
-    const figures = `killed after ${there.length} writes of a promotion and ${back.length} of a rollback; settled ${ms} ms later; longest commit gap ${commit} ms`;
-    must(commit <= commitBound, `commits rested for more than ${commitBound} ms. ${figures}`);
-    return figures;
+    await assertAllSettled(devnet, load);
+    const conflicts = findDoubleVotes(readValidatorLogs(workspace));
+    assertThat(conflicts.length === 0, `${conflicts.length} double votes, first ${conflicts[0]}`);
+    const summary = `killed after ${promotionWrites.length} writes of a promotion and ${rollbackWrites.length} of a rollback; settled ${ms} ms later; longest commit gap ${commit} ms`;
+    assertThat(commit <= maxCommitGapMs, `commits stalled for more than ${maxCommitGapMs} ms. ${summary}`);
+    return summary;
   } finally {
-    await end(operator);
-    await fleet.close();
+    await killOperator(operator);
+    await devnet.close();
   }
 }
 
-const settled = (status: ValidatorSwarmStatus) =>
-  condition(status, "Ready")?.status === "True" && condition(status, "Progressing")?.status === "False";
+const isReconciled = (status: ValidatorSwarmStatus) =>
+  findCondition(status, "Ready")?.status === "True" && findCondition(status, "Progressing")?.status === "False";
 
-async function end(operator: ChildProcess | undefined): Promise<void> {
+async function killOperator(operator: ChildProcess | undefined): Promise<void> {
   if (!operator || operator.exitCode !== null || operator.signalCode !== null) return;
   const closed = once(operator, "close");
   operator.kill("SIGKILL");
@@ -115,21 +120,21 @@ async function end(operator: ChildProcess | undefined): Promise<void> {
  * Starts one operator after the other, each of which is killed after its first write, until the condition holds.
  * Returns the writes.
  */
-async function killedUntil(
-  fleet: Fleet,
+async function crashAfterEachWriteUntil(
+  devnet: Devnet,
   launch: () => ChildProcess,
   holds: (status: ValidatorSwarmStatus) => boolean,
 ): Promise<readonly string[]> {
   const written: string[] = [];
-  const isOver = () => holds(fleet.status()!);
+  const isOver = () => holds(devnet.status()!);
   while (!isOver()) {
     const operator = launch();
     operator.stdout?.on("data", (text: Buffer) => written.push(text.toString().trim()));
     const { promise, resolve } = Promise.withResolvers<void>();
-    const stop = fleet.watch(() => (isOver() ? resolve() : undefined));
+    const stop = devnet.watch(() => (isOver() ? resolve() : undefined));
     operator.once("close", resolve);
-    await within(stepBound, () => `a write after ${written.at(-1)}`, promise).finally(stop);
-    await end(operator);
+    await withScaledTimeout(stepTimeoutMs, () => `a write after ${written.at(-1)}`, promise).finally(stop);
+    await killOperator(operator);
   }
   return written;
 }

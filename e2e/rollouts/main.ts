@@ -6,23 +6,23 @@ import { mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { createScenarios } from "../scenarios.ts";
-import { adjacent } from "./adjacent.ts";
+import { createScenarios } from "../scenario-runner.ts";
+import { adjacent } from "./adjacent-releases.ts";
 import { blueGreen } from "./blue-green.ts";
 import { canary } from "./canary.ts";
-import { faultyReleases } from "./faulty.ts";
+import { faultyReleases } from "./faulty-releases.ts";
 import { gateways } from "./gateways.ts";
 import { killedOperator } from "./killed-operator.ts";
 import { restore } from "./restore.ts";
-import { shadow } from "./shadow.ts";
+import { shadow } from "./shadow-execution.ts";
 
 /** Each scenario has its own directory and ports, so that none disturbs another. */
 interface Scenario {
   readonly name: string;
   /** Duration on two cores. */
   readonly minutes: number;
-  /** Resolves with figures; rejects with the condition that did not hold. */
-  readonly run: (place: { readonly directory: string; readonly portBase: number }) => Promise<string>;
+  /** Resolves with a summary; rejects with the failed assertion. */
+  readonly run: (workspace: { readonly directory: string; readonly portBase: number }) => Promise<string>;
 }
 
 const scenarios: readonly Scenario[] = [

@@ -10,44 +10,51 @@ import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { DeleteObjectCommand, ListObjectVersionsCommand, S3Client } from "@aws-sdk/client-s3";
 import { parse, stringify } from "yaml";
-import { type Fleet, startFleet } from "../../devnet/fleet.ts";
-import type { EmbeddedWorld } from "../../devnet/world.ts";
+import { type Devnet, startDevnet } from "../../devnet/devnet.ts";
+import type { EmbeddedCluster } from "../../devnet/embedded-cluster.ts";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
-import { elapse, machineTime } from "../../lib/testing/machine-speed.ts";
+import { scaledNow, sleepScaled } from "../../lib/testing/scaled-clock.ts";
 import { checkpointStatus, type SwarmCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { configMaps, secrets, swarmCheckpoints } from "../../operator/kube/kinds.ts";
 import { type Kind, pathOf, textAt } from "../../operator/kube/objects.ts";
 import { genesisName, institutionKeys, operatorKeySecret } from "../../operator/objects/names.ts";
-import { trustGenesis, verifyOffline } from "../../operator/verification.ts";
+import { trustGenesis, verifyOffline } from "../../operator/proof-verification.ts";
 import {
   chunkKey,
   chunksOf,
   decodeManifest,
   encodeManifest,
-  largestManifest,
   type Manifest,
+  maxManifestBytes,
   sha256Hex,
 } from "../../protocol/checkpoint/manifest.ts";
-import { signRecovery } from "../../protocol/checkpoint/recovery.ts";
+import { signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
+import type { ObjectStore } from "../../validator/checkpoint/object-store.ts";
 import { openS3Store } from "../../validator/checkpoint/s3-store.ts";
-import type { ObjectStore } from "../../validator/checkpoint/store.ts";
 import { type ObjectStoreServer, startObjectStore } from "../object-store/server.ts";
-import { directoryOf, openPayer, paymentsPerMessage, settlementOf, startPaying, submit } from "./payments.ts";
-import { leastRate } from "./swarm.ts";
+import { minPaymentsPerSecond } from "./harness.ts";
+import {
+  fetchDirectory,
+  openPayer,
+  paymentsPerMessage,
+  settlementOf,
+  startPaymentLoad,
+  submitWithRetry,
+} from "./replayable-payments.ts";
 
 const root = join(import.meta.dirname, "../..");
 const swarm = "quickstart";
 const bucket = "ledger";
 const name = "before-the-fire";
 /** Slightly more than 1,000 payments/s. */
-const everyMs = 300;
+const loadIntervalMs = 300;
 const loadMs = 10_000;
-const verifiedBound = 120_000;
-const settledBound = 120_000;
-const joinedBound = 120_000;
+const verifyTimeoutMs = 120_000;
+const settleTimeoutMs = 120_000;
+const joinTimeoutMs = 120_000;
 const deadlineMs = 10_000;
 const signal = new AbortController().signal;
 
@@ -62,11 +69,11 @@ async function run({ directory, portBase }: RestoreContext): Promise<string> {
   const server = await startObjectStore(join(directory, "store"), portBase + 990, console.log);
   try {
     await server.createBucket(bucket);
-    const before = await live(server, join(directory, "before"), portBase);
+    const before = await backUpUnderLoad(server, join(directory, "before"), portBase);
     // Deletes volumes, objects and Secrets.
     rmSync(join(directory, "before"), { recursive: true, force: true });
-    const refused = await refusals(server, join(directory, "refusals"), before);
-    const after = await again(server, join(directory, "after"), portBase, before);
+    const refused = await testDamagedCheckpoints(server, join(directory, "refusals"), before);
+    const after = await restoreFromBackup(server, join(directory, "after"), portBase, before);
     return `${before.figures}\n        ${refused}\n        ${after}`;
   } finally {
     await server.close();
@@ -74,7 +81,7 @@ async function run({ directory, portBase }: RestoreContext): Promise<string> {
 }
 
 /** Data that survives the loss of everything else. */
-interface Survived {
+interface BackupState {
   readonly status: SwarmCheckpointStatus;
   readonly messages: number;
   /** ed25519 seeds by BIC; the operator's is under "". */
@@ -88,20 +95,20 @@ interface Survived {
   readonly figures: string;
 }
 
-async function live(server: ObjectStoreServer, directory: string, portBase: number): Promise<Survived> {
-  const fleet = await start(directory, portBase, {}, async (world) =>
-    makeSecret(world, "store-keys", storeKeys(server)),
+async function backUpUnderLoad(server: ObjectStoreServer, directory: string, portBase: number): Promise<BackupState> {
+  const devnet = await startQuickstart(directory, portBase, {}, async (world) =>
+    createSecret(world, "store-keys", storeKeys(server)),
   );
   try {
-    const seeds = await fleet.seeds();
+    const seeds = await devnet.seeds();
     const [payerBic = ""] = [...seeds.keys()].filter((bic) => bic !== "");
-    const payer = await openPayer(fleet, seeds.get(payerBic) ?? "");
-    const opening = await balanceOf(fleet, payer.debtor);
-    const load = startPaying(fleet, payer, everyMs);
-    const began = machineTime();
-    await elapse(loadMs);
-    const asked = performance.now();
-    await post(fleet.world, swarmCheckpoints, {
+    const payer = await openPayer(devnet, seeds.get(payerBic) ?? "");
+    const opening = await balanceOf(devnet, payer.debtor);
+    const load = startPaymentLoad(devnet, payer, loadIntervalMs);
+    const began = scaledNow();
+    await sleepScaled(loadMs);
+    const requestedAt = performance.now();
+    await createObject(devnet.cluster, swarmCheckpoints, {
       apiVersion: "validatorswarm.io/v1alpha1",
       kind: "SwarmCheckpoint",
       metadata: { name },
@@ -110,26 +117,30 @@ async function live(server: ObjectStoreServer, directory: string, portBase: numb
         destination: { s3: { ...bucketOf(server), objectLock: { mode: "Compliance", days: 1 } } },
       },
     });
-    const status = await verified(fleet);
-    const took = Math.round(performance.now() - asked);
-    const proof = await proofOf(fleet, payer.institution, payer.uetr(0, 0));
+    const status = await waitForVerifiedCheckpoint(devnet);
+    const took = Math.round(performance.now() - requestedAt);
+    const proof = await proofOf(devnet, payer.institution, payer.uetr(0, 0));
     // Payments after the checkpoint are lost with the volumes, acknowledged or not.
-    await elapse(5_000);
-    const rate = Math.round((load.acknowledged() * paymentsPerMessage * 1_000) / (machineTime() - began));
+    await sleepScaled(5_000);
+    const rate = Math.round((load.acknowledged() * paymentsPerMessage * 1_000) / (scaledNow() - began));
     const messages = await load.stop();
-    must(rate >= leastRate, `${rate} payments/s were acknowledged`);
-    const settledHeight = Math.max(...fleet.view.state.seats().map(({ status: seat }) => seat?.settledHeight ?? 0));
-    const genesis = await genesisOf(fleet.world);
+    assertThat(rate >= minPaymentsPerSecond, `${rate} payments/s were acknowledged`);
+    const settledHeight = Math.max(...devnet.view.state.seats().map(({ status: seat }) => seat?.settledHeight ?? 0));
+    const genesis = await genesisOf(devnet.cluster);
     const { height, bytes = 0, chunks, verification: proven } = status;
     const figures = `${messages * paymentsPerMessage} payments at ${rate}/s; checkpoint of height ${height} (${chunks} chunks, ${Math.round(bytes / 1024)} KiB) written, read back, restored and replayed to ${proven?.replayedTo} in ${took} ms`;
     return { status, messages, seeds, payer: payerBic, proof, genesis, opening, settledHeight, figures };
   } finally {
-    await fleet.close();
+    await devnet.close();
   }
 }
 
-/** Damages copies of the checkpoint in each way, and checks that nobody can delete locked objects. */
-async function refusals(server: ObjectStoreServer, directory: string, { status }: Survived): Promise<string> {
+/** Damages copies of the checkpoint in each way, and checks that locked objects cannot be deleted. */
+async function testDamagedCheckpoints(
+  server: ObjectStoreServer,
+  directory: string,
+  { status }: BackupState,
+): Promise<string> {
   const source = storeOf(server);
   const manifestKey = status.manifest ?? "";
   const manifest = await manifestOf(source, manifestKey);
@@ -137,16 +148,16 @@ async function refusals(server: ObjectStoreServer, directory: string, { status }
   const attempt = async (
     what: string,
     wanted: string,
-    spoil: (store: ObjectStore, folder: string) => Promise<{ readonly key?: string; readonly config?: object }>,
+    damage: (store: ObjectStore, folder: string) => Promise<{ readonly key?: string; readonly config?: object }>,
   ) => {
     const folder = join(directory, what);
     const store = openDirectoryStore(folder);
     for (const { digest, size } of chunksOf(manifest))
       await store.put(chunkKey(digest), (await source.get(chunkKey(digest), size)) ?? new Uint8Array());
-    await store.put(manifestKey, (await source.get(manifestKey, largestManifest)) ?? new Uint8Array());
-    const { key = manifestKey, config = {} } = await spoil(store, folder);
-    const outcome = await verifyWith(folder, { chainId: status.chainId, manifest: key, ...config });
-    must(outcome === wanted, `a ${what} checkpoint: ${outcome}, not ${wanted}`);
+    await store.put(manifestKey, (await source.get(manifestKey, maxManifestBytes)) ?? new Uint8Array());
+    const { key = manifestKey, config = {} } = await damage(store, folder);
+    const outcome = await runCheckpointVerify(folder, { chainId: status.chainId, manifest: key, ...config });
+    assertThat(outcome === wanted, `a ${what} checkpoint: ${outcome}, not ${wanted}`);
     reasons.push(`${what}: ${outcome}`);
   };
   const state = manifest.state[0]!;
@@ -178,7 +189,7 @@ async function refusals(server: ObjectStoreServer, directory: string, { status }
   await attempt("another chain's", "AnotherChain", async () => ({ config: { chainId: "ab".repeat(32) } }));
 
   const held = await source.remove(chunkKey(state.digest));
-  must(held.kind === "held", "the program would delete what the lock holds");
+  assertThat(held.kind === "held", "the program would delete what the lock holds");
   const { endpoint, region, credentials } = server;
   const client = new S3Client({ endpoint, region, credentials: { ...credentials }, forcePathStyle: true });
   const listed = await client.send(new ListObjectVersionsCommand({ Bucket: bucket, Prefix: chunkKey(state.digest) }));
@@ -201,123 +212,126 @@ async function refusals(server: ObjectStoreServer, directory: string, { status }
   await source.put(chunkKey(state.digest), Buffer.from("spoilt"));
   await client.send(new DeleteObjectCommand({ Bucket: bucket, Key: chunkKey(hidden.digest) }));
   client.destroy();
-  must(deleted !== "deleted", "the store deletes what its lock holds");
-  return `refused: ${reasons.slice(1).join(", ")}; a delete under Object Lock: ${deleted}; a chunk written over and one hidden by who has the store's keys`;
+  assertThat(deleted !== "deleted", "the store deletes what its lock holds");
+  return `refused: ${reasons.slice(1).join(", ")}; a delete under Object Lock: ${deleted}; one chunk overwritten and one hidden with the store's credentials`;
 }
 
 /** Starts new validators and a new chain with the old balances. */
-async function again(
+async function restoreFromBackup(
   server: ObjectStoreServer,
   directory: string,
   portBase: number,
-  survived: Survived,
+  backup: BackupState,
 ): Promise<string> {
-  const { status, seeds, settledHeight } = survived;
+  const { status, seeds, settledHeight } = backup;
   const { chainId, height = 0, stateRoot = "", manifest = "" } = status;
   const governor = seeds.get("") ?? "";
   const recovery = await signRecovery({ chainId, height, stateRoot }, { settledHeight, chainName: swarm }, [
     { key: 0, sign: ed25519Signer(Buffer.from(governor, "hex")).sign },
   ]);
   const began = performance.now();
-  const { objectLock: _, ...place } = { objectLock: undefined, ...bucketOf(server) };
-  const fleet = await start(
+  const { objectLock: _, ...location } = { objectLock: undefined, ...bucketOf(server) };
+  const devnet = await startQuickstart(
     directory,
     portBase,
-    { restoreFrom: { s3: { ...place, manifest }, recoverySecret: "recovery" } },
+    { restoreFrom: { s3: { ...location, manifest }, recoverySecret: "recovery" } },
     async (world) => {
-      await makeSecret(world, "store-keys", storeKeys(server));
-      await makeSecret(world, "recovery", { recovery: JSON.stringify(recovery) });
-      await makeSecret(world, operatorKeySecret(swarm), { key: governor });
+      await createSecret(world, "store-keys", storeKeys(server));
+      await createSecret(world, "recovery", { recovery: JSON.stringify(recovery) });
+      await createSecret(world, operatorKeySecret(swarm), { key: governor });
       const files = [...seeds].filter(([bic]) => bic !== "").map(([bic, seed]) => [`${bic}.hex`, seed] as const);
-      await makeSecret(world, institutionKeys(swarm), Object.fromEntries(files));
+      await createSecret(world, institutionKeys(swarm), Object.fromEntries(files));
     },
   );
   try {
     const up = Math.round(performance.now() - began);
     const roots = restoredRoots(directory);
-    must(roots.length === 4 && roots.every((each) => each === stateRoot), `the roots restored are ${roots.join(", ")}`);
-    const { chainId: newId } = await directoryOf(fleet);
-    must(Buffer.from(newId).toString("hex") !== chainId, "the restored chain has the old one's id");
+    assertThat(
+      roots.length === 4 && roots.every((each) => each === stateRoot),
+      `the roots restored are ${roots.join(", ")}`,
+    );
+    const { chainId: newId } = await fetchDirectory(devnet);
+    assertThat(Buffer.from(newId).toString("hex") !== chainId, "the restored chain has the old one's id");
 
-    const payer = await openPayer(fleet, seeds.get(survived.payer) ?? "");
-    const atStart = await balanceOf(fleet, payer.debtor);
-    const already = Number(survived.opening - atStart) / paymentsPerMessage;
+    const payer = await openPayer(devnet, seeds.get(backup.payer) ?? "");
+    const atStart = await balanceOf(devnet, payer.debtor);
+    const already = Number(backup.opening - atStart) / paymentsPerMessage;
     const codes = new Map<string, number>();
     for (let round = 0; round < 2; round++) {
-      for (let n = 0; n < survived.messages; n += 100) {
-        const some = Array.from({ length: Math.min(100, survived.messages - n) }, (_, i) => n + i);
-        const answers = await Promise.all(some.map((each) => submit(fleet, payer.message(each), each)));
+      for (let n = 0; n < backup.messages; n += 100) {
+        const some = Array.from({ length: Math.min(100, backup.messages - n) }, (_, i) => n + i);
+        const answers = await Promise.all(some.map((each) => submitWithRetry(devnet, payer.message(each), each)));
         if (round === 0) for (const code of answers) codes.set(code, (codes.get(code) ?? 0) + 1);
       }
-      await allPaid(fleet, survived, payer);
+      await waitUntilAllPaid(devnet, backup, payer);
     }
     const duplicates = codes.get("DU01") ?? 0;
-    must(duplicates === already, `${duplicates} messages were refused as duplicates, ${already} had settled`);
-    const wanted = survived.opening - BigInt(survived.messages * paymentsPerMessage);
-    const balance = await balanceOf(fleet, payer.debtor);
-    must(balance === wanted, `the payer has ${balance}, not ${wanted}: a payment was lost or made twice`);
-    const joined = await joins(fleet, directory);
-    const trusted = trustGenesis(Buffer.from(survived.genesis).toString("utf8"));
-    const verdict = trusted.kind === "trusted" ? verifyOffline(survived.proof, trusted.genesis) : trusted;
-    must(verdict.kind === "settled", "the proof of a payment below the checkpoint does not verify any more");
-    return `restored in ${up} ms on 4 new validators, root ${stateRoot.slice(0, 16)}… on each; ${duplicates} messages refused as duplicates, ${survived.messages - duplicates} settled again, once; ${joined}; an old proof still verifies`;
+    assertThat(duplicates === already, `${duplicates} messages were refused as duplicates, ${already} had settled`);
+    const wanted = backup.opening - BigInt(backup.messages * paymentsPerMessage);
+    const balance = await balanceOf(devnet, payer.debtor);
+    assertThat(balance === wanted, `the payer has ${balance}, not ${wanted}: a payment was lost or made twice`);
+    const joined = await testJoinAfterRestore(devnet, directory);
+    const trusted = trustGenesis(Buffer.from(backup.genesis).toString("utf8"));
+    const verdict = trusted.kind === "trusted" ? verifyOffline(backup.proof, trusted.genesis) : trusted;
+    assertThat(verdict.kind === "settled", "the proof of a payment below the checkpoint does not verify any more");
+    return `restored in ${up} ms on 4 new validators, root ${stateRoot.slice(0, 16)}… on each; ${duplicates} messages refused as duplicates, ${backup.messages - duplicates} settled again, once; ${joined}; an old proof still verifies`;
   } finally {
-    await fleet.close();
+    await devnet.close();
   }
 }
 
 /** Waits until every message has settled on every validator, which the payer's balance shows. */
-async function allPaid(
-  fleet: Fleet,
-  { messages, opening }: Survived,
+async function waitUntilAllPaid(
+  devnet: Devnet,
+  { messages, opening }: BackupState,
   payer: { readonly debtor: number },
 ): Promise<void> {
-  const until = machineTime() + settledBound;
+  const until = scaledNow() + settleTimeoutMs;
   const wanted = opening - BigInt(messages * paymentsPerMessage);
-  while (machineTime() < until) {
-    const balances = await Promise.all(fleet.view.links.map(({ settlement }) => balanceAt(settlement, payer.debtor)));
+  while (scaledNow() < until) {
+    const balances = await Promise.all(devnet.view.links.map(({ settlement }) => balanceAt(settlement, payer.debtor)));
     if (balances.every((balance) => balance === wanted)) return;
     await delay(250);
   }
-  throw new Error(`not every payment settled after ${settledBound} ms`);
+  throw new Error(`not every payment settled after ${settleTimeoutMs} ms`);
 }
 
 /** A new seat has only the genesis document and fetches a peer's checkpoint; a restarted one has its own. */
-async function joins(fleet: Fleet, directory: string): Promise<string> {
+async function testJoinAfterRestore(devnet: Devnet, directory: string): Promise<string> {
   const began = performance.now();
   const [one = ""] = podsOf(directory);
-  fleet.hold([one])();
-  await fleet.change({ replicas: 5 });
-  const until = machineTime() + joinedBound;
+  devnet.killAndHold([one])();
+  await devnet.patchSpec({ replicas: 5 });
+  const until = scaledNow() + joinTimeoutMs;
   const holds = (type: string, wanted: string) =>
-    fleet.status()?.conditions.some((each) => each.type === type && each.status === wanted) ?? false;
-  while (machineTime() < until) {
-    if (holds("Ready", "True") && holds("Progressing", "False") && fleet.status()?.seats.length === 5)
+    devnet.status()?.conditions.some((each) => each.type === type && each.status === wanted) ?? false;
+  while (scaledNow() < until) {
+    if (holds("Ready", "True") && holds("Progressing", "False") && devnet.status()?.seats.length === 5)
       return `${one} killed and a fifth seat joined in ${Math.round(performance.now() - began)} ms`;
     await delay(200);
   }
-  throw new Error(`no fifth seat after ${joinedBound} ms: ${JSON.stringify(fleet.status()?.conditions)}`);
+  throw new Error(`no fifth seat after ${joinTimeoutMs} ms: ${JSON.stringify(devnet.status()?.conditions)}`);
 }
 
-const must = (holds: boolean, what: string): void => {
+const assertThat = (holds: boolean, what: string): void => {
   if (!holds) throw new Error(what);
 };
 
-async function start(
+async function startQuickstart(
   directory: string,
   portBase: number,
   spec: object,
-  prepare: (world: EmbeddedWorld) => Promise<void>,
-): Promise<Fleet> {
+  prepare: (world: EmbeddedCluster) => Promise<void>,
+): Promise<Devnet> {
   const document = parse(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
   document.spec = { ...document.spec, ...spec, gateway: { replicas: 0 } };
   document.spec.consensus.checkpointInterval = 20;
   const manifest = parseValidatorSwarm(stringify(document));
   if (manifest.kind !== "ok") throw new Error(`the manifest is not valid: ${JSON.stringify(manifest)}`);
   mkdirSync(directory, { recursive: true });
-  const started = await startFleet(manifest.swarm, { portBase, directory, direct: true, prepare, signal });
+  const started = await startDevnet(manifest.swarm, { portBase, directory, direct: true, prepare, signal });
   if (started.kind === "failed") throw new Error(started.reason);
-  return started.fleet;
+  return started.devnet;
 }
 
 const bucketOf = ({ endpoint, region }: ObjectStoreServer) => ({
@@ -336,43 +350,53 @@ function storeOf({ endpoint, region, credentials }: ObjectStoreServer): ObjectSt
   return openS3Store({ bucket, prefix: "", endpoint, region, credentials, now: Date.now });
 }
 
-async function post(world: EmbeddedWorld, kind: Kind, value: Readonly<Record<string, unknown>>): Promise<void> {
+async function createObject(
+  world: EmbeddedCluster,
+  kind: Kind,
+  value: Readonly<Record<string, unknown>>,
+): Promise<void> {
   const body = { type: "application/json", value } as const;
   const path = pathOf(kind, world.namespace);
   const answer = await world.api("e2e").request({ method: "POST", path, body, signal, deadlineMs });
   if (answer.kind === "failed") throw new Error(answer.failure.message);
 }
 
-function makeSecret(world: EmbeddedWorld, secret: string, texts: Readonly<Record<string, string>>): Promise<void> {
+function createSecret(world: EmbeddedCluster, secret: string, texts: Readonly<Record<string, string>>): Promise<void> {
   const data = Object.fromEntries(
     Object.entries(texts).map(([key, text]) => [key, Buffer.from(text).toString("base64")]),
   );
-  return post(world, secrets, { apiVersion: "v1", kind: "Secret", metadata: { name: secret }, type: "Opaque", data });
+  return createObject(world, secrets, {
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: secret },
+    type: "Opaque",
+    data,
+  });
 }
 
 /** Resolves with the checkpoint's status once it is verified. */
-async function verified(fleet: Fleet): Promise<SwarmCheckpointStatus> {
-  const path = pathOf(swarmCheckpoints, fleet.world.namespace, name);
-  const until = machineTime() + verifiedBound;
+async function waitForVerifiedCheckpoint(devnet: Devnet): Promise<SwarmCheckpointStatus> {
+  const path = pathOf(swarmCheckpoints, devnet.cluster.namespace, name);
+  const until = scaledNow() + verifyTimeoutMs;
   let last: unknown;
-  while (machineTime() < until) {
-    const answer = await fleet.world.api("e2e").request({ method: "GET", path, signal, deadlineMs });
+  while (scaledNow() < until) {
+    const answer = await devnet.cluster.api("e2e").request({ method: "GET", path, signal, deadlineMs });
     last = answer.kind === "ok" ? answer.body["status"] : answer.failure.message;
     const status = checkpointStatus.safeParse(last).data;
     if (status?.conditions.some(({ type, status: holds }) => type === "Verified" && holds === "True")) return status;
     await delay(200);
   }
-  throw new Error(`not verified after ${verifiedBound} ms: ${JSON.stringify(last)}`);
+  throw new Error(`not verified after ${verifyTimeoutMs} ms: ${JSON.stringify(last)}`);
 }
 
-async function genesisOf(world: EmbeddedWorld): Promise<Uint8Array> {
+async function genesisOf(world: EmbeddedCluster): Promise<Uint8Array> {
   const path = pathOf(configMaps, world.namespace, genesisName(swarm));
   const answer = await world.api("e2e").request({ method: "GET", path, signal, deadlineMs });
   if (answer.kind === "failed") throw new Error(answer.failure.message);
   return Buffer.from(textAt(answer.body["data"], "genesis.json"), "utf8");
 }
 
-const balanceOf = (fleet: Fleet, account: number) => balanceAt(settlementOf(fleet), account);
+const balanceOf = (devnet: Devnet, account: number) => balanceAt(settlementOf(devnet), account);
 
 async function balanceAt(settlement: ReturnType<typeof settlementOf>, account: number): Promise<bigint> {
   const { accounts } = await settlement.getDirectory({});
@@ -380,8 +404,8 @@ async function balanceAt(settlement: ReturnType<typeof settlementOf>, account: n
   return states.accounts.find(({ index }) => index === account)?.balance ?? 0n;
 }
 
-async function proofOf(fleet: Fleet, institution: number, uetr: Uint8Array): Promise<Uint8Array> {
-  for (const { settlement } of fleet.view.links) {
+async function proofOf(devnet: Devnet, institution: number, uetr: Uint8Array): Promise<Uint8Array> {
+  for (const { settlement } of devnet.view.links) {
     const { state } = await settlement.getPayment({ institution, uetr });
     if (state !== State.SETTLED) continue;
     return (await settlement.getProof({ institution, uetr })).proof;
@@ -390,13 +414,13 @@ async function proofOf(fleet: Fleet, institution: number, uetr: Uint8Array): Pro
 }
 
 async function manifestOf(store: ObjectStore, key: string): Promise<Manifest> {
-  const read = decodeManifest((await store.get(key, largestManifest)) ?? new Uint8Array());
+  const read = decodeManifest((await store.get(key, maxManifestBytes)) ?? new Uint8Array());
   if (read.kind === "failed") throw new Error(read.message);
   return read.manifest;
 }
 
 /** Runs the program; returns `verified`, or the reason why it refuses the checkpoint. */
-async function verifyWith(folder: string, config: object): Promise<string> {
+async function runCheckpointVerify(folder: string, config: object): Promise<string> {
   const file = `${folder}.json`;
   const result = `${folder}.result`;
   writeFileSync(

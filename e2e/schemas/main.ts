@@ -7,13 +7,13 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { parseCreditTransfer } from "../../gateway/iso20022/parse.ts";
-import { documentOf } from "./documents.ts";
-import { installJudge, judge, judgeWritten } from "./judge.ts";
-import { mutate } from "./mutations.ts";
-import { outputs } from "./outputs.ts";
-import { taken } from "./packages.ts";
-import { numbers } from "./random.ts";
-import { tablesFile, writeTables } from "./tables.ts";
+import { generateDocument } from "./document-generator.ts";
+import { collectGatewayOutputs } from "./gateway-outputs.ts";
+import { mutateDocument } from "./mutations.ts";
+import { supportedMessages } from "./official-schemas.ts";
+import { createSeededRandom } from "./random.ts";
+import { renderTables, tablesFile } from "./table-generator.ts";
+import { installXmllint, validateGatewayOutput, validateWithXmllint } from "./xmllint.ts";
 
 const { values } = parseArgs({
   options: { write: { type: "boolean", default: false }, documents: { type: "string", default: "2000" } },
@@ -26,37 +26,38 @@ const check = (what: string, faults: readonly string[]): void => {
   if (faults.length > 0) failed += 1;
 };
 
-const tables = writeTables();
+const tables = renderTables();
 if (values.write) writeFileSync(join(root, tablesFile), tables);
 const isCurrent = readFileSync(join(root, tablesFile), "utf8") === tables;
 check("the tables are those of the schemas", isCurrent ? [] : ["node e2e/schemas/main.ts --write"]);
 
-installJudge();
-for (const message of taken.filter((name) => name.startsWith("pacs."))) compare(message, Number(values.documents));
+installXmllint();
+for (const message of supportedMessages.filter((name) => name.startsWith("pacs.")))
+  compareWithXmllint(message, Number(values.documents));
 
-for (const [message, written] of await outputs(numbers(1), 600)) {
-  check(`${written.length} of what a gateway wrote are valid ${message}`, judgeWritten(message, written));
+for (const [message, written] of await collectGatewayOutputs(createSeededRandom(1), 600)) {
+  check(`${written.length} of what a gateway wrote are valid ${message}`, validateGatewayOutput(message, written));
 }
 
 console.log(`${failed === 0 ? "everything" : "not everything"} holds`);
 process.exitCode = failed === 0 ? 0 : 1;
 
 /** The gateway has to refuse whatever the schema refuses; it may refuse more only by rules that no schema contains. */
-function compare(message: string, count: number): void {
-  const random = numbers(Number(message.slice(-2)));
+function compareWithXmllint(message: string, count: number): void {
+  const random = createSeededRandom(Number(message.slice(-2)));
   const documents = Array.from({ length: count }, (_, at) => {
-    const valid = documentOf(message, random);
-    return at % 8 === 0 ? valid : mutate(valid, random);
+    const valid = generateDocument(message, random);
+    return at % 8 === 0 ? valid : mutateDocument(valid, random);
   });
-  const verdicts = judge(message, documents);
+  const verdicts = validateWithXmllint(message, documents);
   const faults = documents.flatMap((document, at) => {
     const own = faultOf(document);
-    const judged = verdicts[at];
-    if ((own === undefined) === (judged === undefined)) return [];
-    return [`${judged === undefined ? `refused without need: ${own}` : `let through: ${judged}`}\n${document}`];
+    const reference = verdicts[at];
+    if ((own === undefined) === (reference === undefined)) return [];
+    return [`${reference === undefined ? `wrongly rejected: ${own}` : `wrongly accepted: ${reference}`}\n${document}`];
   });
   const refused = verdicts.filter((verdict) => verdict !== undefined).length;
-  check(`${message}: ${count} documents, ${refused} of them invalid, are judged as libxml2 does`, faults);
+  check(`${message}: ${count} documents, ${refused} of them invalid, get the same result as in libxml2`, faults);
 }
 
 /** The gateway's fault for a document, if a schema could express it. */
@@ -65,7 +66,7 @@ function faultOf(document: string): string | undefined {
   if (parsed.kind !== "parsed") return parsed.kind === "refused" ? parsed.finding.message : "another message";
   const { findings, transactions } = parsed.transfer;
   const all = [...findings, ...transactions.flatMap((transaction) => transaction.findings)];
-  const beyond = /^(the IBAN is wrong|the BIC is wrong|the amount is finer|the payment's details are longer)/;
-  const found = all.find((finding) => !beyond.test(finding.message));
+  const nonSchemaErrors = /^(the IBAN is wrong|the BIC is wrong|the amount is finer|the payment's details are longer)/;
+  const found = all.find((finding) => !nonSchemaErrors.test(finding.message));
   return found && `${found.element}: ${found.message}`;
 }

@@ -37,18 +37,19 @@ const TEXTS = [
   "&amp;",
 ];
 
-interface Part {
+interface ElementRange {
   readonly start: number;
   readonly end: number;
 }
 
 /** Returns the document with one change; `random` returns numbers below its argument. */
-export function mutate(document: string, random: (below: number) => number): string {
-  const elements = partsOf(document);
-  const pick = (): Part => elements[random(elements.length)]!;
+export function mutateDocument(document: string, random: (below: number) => number): string {
+  const elements = findElements(document);
+  const pick = (): ElementRange => elements[random(elements.length)]!;
   const one = pick();
   const text = document.slice(one.start, one.end);
-  const replace = (part: Part, by: string): string => document.slice(0, part.start) + by + document.slice(part.end);
+  const replace = (part: ElementRange, by: string): string =>
+    document.slice(0, part.start) + by + document.slice(part.end);
   switch (random(7)) {
     case 0:
       return replace(one, "");
@@ -79,9 +80,9 @@ export function mutate(document: string, random: (below: number) => number): str
 }
 
 /** Every element below the message's root. */
-function partsOf(document: string): readonly Part[] {
+function findElements(document: string): readonly ElementRange[] {
   const open: number[] = [];
-  const parts: Part[] = [];
+  const parts: ElementRange[] = [];
   for (const { 0: tag, index } of document.matchAll(/<(\/?)\w[^>]*>/g)) {
     if (!tag.startsWith("</")) open.push(index);
     const isClosed = tag.startsWith("</") || tag.endsWith("/>");

@@ -35,7 +35,7 @@ export function addSchema(tables: Tables, text: string): void {
     if (before !== undefined) return before;
     const node = types.get(name);
     if (node === undefined) throw new Error(`no type ${name}`);
-    const index = add(node.name === "simpleType" ? simple(node) : complex(node));
+    const index = add(node.name === "simpleType" ? convertSimpleType(node) : complex(node));
     known.set(name, index);
     return index;
   };
@@ -80,12 +80,12 @@ export function addSchema(tables: Tables, text: string): void {
 
 /** `?` none or one, `*` any number, `+` at least one, `{2}` up to two, nothing: exactly one. */
 function occurrence({ attributes }: Node): string {
-  const least = attributes.get("minOccurs") ?? "1";
-  const most = attributes.get("maxOccurs") ?? "1";
-  if (least === "1" && most === "1") return "";
-  if (most === "unbounded") return least === "0" ? "*" : "+";
-  if (most === "1") return "?";
-  return least === "0" ? `?{${most}}` : `{${most}}`;
+  const min = attributes.get("minOccurs") ?? "1";
+  const max = attributes.get("maxOccurs") ?? "1";
+  if (min === "1" && max === "1") return "";
+  if (max === "unbounded") return min === "0" ? "*" : "+";
+  if (max === "1") return "?";
+  return min === "0" ? `?{${max}}` : `{${max}}`;
 }
 
 const facets: Readonly<Record<string, readonly string[]>> = {
@@ -100,7 +100,7 @@ const facets: Readonly<Record<string, readonly string[]>> = {
   gYearMonth: [],
 };
 
-function simple(node: Node): string {
+function convertSimpleType(node: Node): string {
   const restriction = node.children.find(({ name }) => name === "restriction")!;
   const base = attribute(restriction, "base").replace(/^.*:/, "");
   const given = restriction.children.filter(({ name }) => name !== "annotation" && name !== "whiteSpace");

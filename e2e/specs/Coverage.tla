@@ -16,7 +16,7 @@ CONSTANT Mutant \* "none", or the rule that is broken
 Regions == 1..3
 Faulty == {1, 2}
 Correct == Regions \ Faulty
-Quorum == IF Mutant = "one-word-takes-a-region-off" THEN 1 ELSE 5
+Quorum == IF Mutant = "one-vote-degrades-a-region" THEN 1 ELSE 5
 (* Number of final blocks after which a region counts as silent, or as present again. *)
 Enough == 2
 (* Most final blocks until one is settled. *)
@@ -49,12 +49,12 @@ Next ==
   /\ Newest < Blocks
   /\ \E signing \in SUBSET Faulty, named \in SUBSET Regions :
        LET off == (Off(Newest) \cup (IF Mutant = "silent-regions-are-waited-for" THEN {} ELSE Silent(named)))
-                    \ (IF Mutant = "regions-stay-off" THEN {} ELSE Back(named))
+                    \ (IF Mutant = "regions-stay-degraded" THEN {} ELSE Back(named))
        IN chain' = Append(chain, [signers |-> Correct \cup signing, off |-> off])
 
 (* Settlement always waits for a region that signs, so nothing settles without its knowledge. *)
-NobodyIsTakenOffByLiars == Off(Newest) \subseteq Faulty
+NoDegradationByByzantineVotes == Off(Newest) \subseteq Faulty
 NothingWaitsForLong == \A height \in 1..(Newest - Wait) : IsSettled(height)
-WhoeverIsBackIsRequired ==
+RecoveredRegionIsRequired ==
   Newest > Enough /\ (\A signers \in Last(Enough + 1) : Faulty \subseteq signers) => Off(Newest) = {}
 ===============================================================================

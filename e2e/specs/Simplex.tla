@@ -7,7 +7,7 @@
 (* is the most that they can do. So the votes of correct members are the   *)
 (* only state, and certificates follow from them.                          *)
 (*                                                                         *)
-(* The module World is written for each check and each trace (worlds.ts):  *)
+(* The module World is written for each check and each trace (model-instances.ts):  *)
 (*   Correct, Faulty   sets of members                                     *)
 (*   Power             [epoch -> [member -> power]]                        *)
 (*   Quorum            [epoch -> power]                                    *)

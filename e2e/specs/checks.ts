@@ -1,24 +1,24 @@
 /** The checks of the models, each with its expected result. A model that lacks a rule must fail. */
-import { blocksOf, type World } from "./worlds.ts";
+import { enumerateBlocks, type ModelInstance } from "./model-instances.ts";
 
 export interface Check {
   readonly model: "Simplex" | "Progress" | "Coverage";
   readonly what: string;
   /** The rule that correct members break in this check. */
   readonly mutant?: string;
-  readonly world?: World;
+  readonly world?: ModelInstance;
 }
 
-const alike = { correct: ["m1", "m2", "m3"], faulty: ["m4"] };
+const fourMembers = { correct: ["m1", "m2", "m3"], faulty: ["m4"] };
 const equal = { m1: 1, m2: 1, m3: 1, m4: 1 };
 
 /** Both leaders propose two blocks each wherever they can. */
-const twoViews: World = {
-  ...alike,
+const twoViews: ModelInstance = {
+  ...fourMembers,
   powers: [equal],
   quorums: [3],
   views: [2],
-  headers: blocksOf([
+  headers: enumerateBlocks([
     [
       ["block", "rival"],
       ["block", "rival"],
@@ -27,29 +27,32 @@ const twoViews: World = {
 };
 
 /** The first epoch closes in its first view or, if that view fails, in its second. */
-const twoEpochs: World = {
-  ...alike,
+const twoEpochs: ModelInstance = {
+  ...fourMembers,
   powers: [equal, equal],
   quorums: [3, 3],
   views: [2, 1],
-  headers: blocksOf([[["closing"], ["block", "closing"]], [["block"]]]),
+  headers: enumerateBlocks([[["closing"], ["block", "closing"]], [["block"]]]),
 };
 
 /** W = 8, F = 2, Q = 6. The faulty member has power 2. */
-const powers: World = {
+const powers: ModelInstance = {
   correct: ["m1", "m2", "m3", "m4"],
   faulty: ["m5"],
   powers: [{ m1: 2, m2: 2, m3: 1, m4: 1, m5: 2 }],
   quorums: [6],
   views: [2],
-  headers: blocksOf([[["block", "rival"], ["block"]]]),
+  headers: enumerateBlocks([[["block", "rival"], ["block"]]]),
 };
 
-const mutantsOf = (model: Check["model"], world: World | undefined, names: readonly string[]): readonly Check[] =>
-  names.map((mutant) => ({ model, what: mutant, mutant, ...(world ? { world } : {}) }));
+const mutantsOf = (
+  model: Check["model"],
+  world: ModelInstance | undefined,
+  names: readonly string[],
+): readonly Check[] => names.map((mutant) => ({ model, what: mutant, mutant, ...(world ? { world } : {}) }));
 
 export const checks: readonly Check[] = [
-  { model: "Simplex", what: "two views, leaders that contradict themselves", world: twoViews },
+  { model: "Simplex", what: "two views with equivocating leaders", world: twoViews },
   { model: "Simplex", what: "members of different power", world: powers },
   { model: "Simplex", what: "two epochs, and what follows a closing block", world: twoEpochs },
   ...mutantsOf("Simplex", twoViews, [
@@ -71,9 +74,9 @@ export const checks: readonly Check[] = [
   ]),
   { model: "Coverage", what: "a region is lost, and comes back" },
   ...mutantsOf("Coverage", undefined, [
-    "one-word-takes-a-region-off",
+    "one-vote-degrades-a-region",
     "silent-regions-are-waited-for",
     "silence-counts-in-a-row",
-    "regions-stay-off",
+    "regions-stay-degraded",
   ]),
 ];

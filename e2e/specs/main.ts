@@ -7,19 +7,19 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { complete } from "../../lib/testing/completed.ts";
-import { onEveryCore } from "../../operator/plan/exploration/child.ts";
+import { runProcess } from "../../lib/testing/run-process.ts";
+import { runOnAllCores } from "../../operator/plan/model-checker/child-process.ts";
 import type { History } from "../../validator/simulator/history.ts";
-import { runSeed } from "../../validator/simulator/hostile-world.ts";
-import { installPackages } from "../cluster/packages.ts";
+import { runSeed } from "../../validator/simulator/run-seed.ts";
+import { installPackages } from "../cluster/apt-packages.ts";
 import { type Check, checks } from "./checks.ts";
-import { check } from "./tlc.ts";
-import { type Step, traceModule, traceOf } from "./traces.ts";
-import { membersOf, type World, worldModule } from "./worlds.ts";
+import { type ModelInstance, renderMemberConstants, renderWorldModule } from "./model-instances.ts";
+import { runTlc } from "./tlc.ts";
+import { buildTrace, renderTraceModule, type Step } from "./traces.ts";
 
 const help = `npm run specs -- [--seeds N] [--from K]
 
-  --seeds N   how many simulated worlds are held against the model (default 200)
+  --seeds N   how many simulation runs are checked against the model (default 200)
   --from K    the first one (default 1)
 `;
 
@@ -37,7 +37,7 @@ if (values.help) {
 
 let [passed, failed] = [0, 0];
 
-async function judge(name: string, run: () => Promise<string>): Promise<void> {
+async function runCheck(name: string, run: () => Promise<string>): Promise<void> {
   const started = performance.now();
   let line: string;
   try {
@@ -53,42 +53,43 @@ async function judge(name: string, run: () => Promise<string>): Promise<void> {
 const configurations = {
   Simplex: "SYMMETRY Alike\nINIT Init\nNEXT Next\nINVARIANT Safety\n",
   Progress: "SPECIFICATION Spec\nPROPERTY PaymentBecomesFinal\n",
-  Coverage: "INIT Init\nNEXT Next\nINVARIANTS NobodyIsTakenOffByLiars NothingWaitsForLong WhoeverIsBackIsRequired\n",
+  Coverage:
+    "INIT Init\nNEXT Next\nINVARIANTS NoDegradationByByzantineVotes NothingWaitsForLong RecoveredRegionIsRequired\n",
 };
 
 async function checkModel({ model, mutant = "none", world }: Check): Promise<string> {
-  const constants = world ? membersOf(world) : `CONSTANT Mutant = "${mutant}"\n`;
-  const modules = world ? { World: worldModule(world, mutant) } : {};
-  const { verdict, states, depth, output } = await check(model, constants + configurations[model], modules);
+  const constants = world ? renderMemberConstants(world) : `CONSTANT Mutant = "${mutant}"\n`;
+  const modules = world ? { World: renderWorldModule(world, mutant) } : {};
+  const { verdict, states, depth, output } = await runTlc(model, constants + configurations[model], modules);
   const wanted = mutant === "none" ? "holds" : model === "Progress" ? "property" : "invariant";
   if (verdict !== wanted) throw new Error(`${verdict} instead of ${wanted}\n${output}`);
   return mutant === "none" ? `${states} states, ${depth} steps deep` : `found out after ${states} states`;
 }
 
 /** Returns the first step that the model does not allow; undefined if there is none. */
-async function refusedStep(world: World, steps: readonly Step[]): Promise<Step | undefined> {
-  const modules = { World: worldModule(world), Trace: traceModule(steps) };
-  const config = `${membersOf(world)}INIT ReplayInit\nNEXT ReplayNext\n`;
-  const { verdict, states } = await check("Replay", config, modules, { deadlocks: true });
+async function findRefusedStep(world: ModelInstance, steps: readonly Step[]): Promise<Step | undefined> {
+  const modules = { World: renderWorldModule(world), Trace: renderTraceModule(steps) };
+  const config = `${renderMemberConstants(world)}INIT ReplayInit\nNEXT ReplayNext\n`;
+  const { verdict, states } = await runTlc("Replay", config, modules, { deadlocks: true });
   return verdict === "holds" ? undefined : steps[states - 1];
 }
 
-async function replay(seed: number): Promise<{ readonly world: World; readonly steps: readonly Step[] }> {
+async function traceSeed(seed: number): Promise<{ readonly world: ModelInstance; readonly steps: readonly Step[] }> {
   const histories: History[] = [];
-  await runSeed(seed, { hear: (history) => histories.push(history) });
+  await runSeed(seed, { onHistory: (history) => histories.push(history) });
   const [history] = histories;
   if (!history) throw new Error(`seed ${seed} has no history`);
-  return traceOf(history);
+  return buildTrace(history);
 }
 
 async function replayAll(first: number, count: number): Promise<string> {
   const refused: string[] = [];
   let total = 0;
-  await onEveryCore([...Array(count).keys()], async (index) => {
+  await runOnAllCores([...Array(count).keys()], async (index) => {
     const seed = first + index;
-    const { world, steps } = await replay(seed);
+    const { world, steps } = await traceSeed(seed);
     total += steps.length;
-    const step = await refusedStep(world, steps);
+    const step = await findRefusedStep(world, steps);
     if (step) refused.push(`seed ${seed}: the model does not allow ${JSON.stringify(step)}`);
     if ((index + 1) % 50 === 0) console.log(`        ${index + 1} of ${count} worlds`);
   });
@@ -98,21 +99,21 @@ async function replayAll(first: number, count: number): Promise<string> {
 
 /** Appends a nullify vote by a member that has finalized in the same view, and expects the model to refuse it. */
 async function refusesWrongVotes(seed: number): Promise<string> {
-  const { world, steps } = await replay(seed);
+  const { world, steps } = await traceSeed(seed);
   const last = steps.findLast(({ rule }) => rule === "finalize");
   const header = world.headers[Number(last?.of) - 1];
   if (!last || !header) throw new Error(`nothing is final in seed ${seed}`);
   const wrong: Step = { rule: "nullify", member: last.member, of: [header.epoch, header.view] };
-  if ((await refusedStep(world, [...steps, wrong])) !== wrong) throw new Error("the model allows it");
+  if ((await findRefusedStep(world, [...steps, wrong])) !== wrong) throw new Error("the model allows it");
   return "refused";
 }
 
-async function prove(): Promise<string> {
+async function checkTheorems(): Promise<string> {
   installPackages(["coq"], console.log);
   const folder = mkdtempSync(join(tmpdir(), "specs-"));
   try {
     const theorems = join(import.meta.dirname, "Quorums.v");
-    const { code, stdout, stderr } = await complete("coqc", ["-o", join(folder, "Quorums.vo"), theorems], {
+    const { code, stdout, stderr } = await runProcess("coqc", ["-o", join(folder, "Quorums.vo"), theorems], {
       cwd: folder,
     });
     const closed = stdout.match(/^Closed under the global context$/gm)?.length ?? 0;
@@ -123,11 +124,11 @@ async function prove(): Promise<string> {
   }
 }
 
-await judge("theorems on quorums and certificates", prove);
-await onEveryCore(checks, (each) =>
-  judge(`${each.model}: ${each.mutant ? "without a rule, " : ""}${each.what}`, () => checkModel(each)),
+await runCheck("theorems on quorums and certificates", checkTheorems);
+await runOnAllCores(checks, (each) =>
+  runCheck(`${each.model}: ${each.mutant ? "without a rule, " : ""}${each.what}`, () => checkModel(each)),
 );
-await judge("a wrong vote in a trace", () => refusesWrongVotes(1));
-await judge("traces", () => replayAll(Number(values.from), Number(values.seeds)));
+await runCheck("a wrong vote in a trace", () => refusesWrongVotes(1));
+await runCheck("traces", () => replayAll(Number(values.from), Number(values.seeds)));
 console.log(`${passed} passed, ${failed} failed`);
 process.exit(failed === 0 ? 0 : 1);

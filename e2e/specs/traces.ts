@@ -1,7 +1,7 @@
 /** Converts the votes of correct members in a simulated world into steps of the model. */
 import type { Block, Digest } from "../../protocol/consensus/types.ts";
 import type { Fact, History } from "../../validator/simulator/history.ts";
-import { type Header, term, type World } from "./worlds.ts";
+import { type Header, type ModelInstance, toTlaValue } from "./model-instances.ts";
 
 export interface Step {
   readonly rule: "notarize" | "nullify" | "finalize";
@@ -10,30 +10,30 @@ export interface Step {
   readonly of: number | readonly [epoch: number, view: number];
 }
 
-type SaidVote = Extract<Fact, { kind: "said-vote" }>;
+type SentVote = Extract<Fact, { kind: "sent-vote" }>;
 
 /** Returns the world in which the votes were cast, and each vote once, because members repeat votes after a restart. */
-export function traceOf(history: History): { readonly world: World; readonly steps: readonly Step[] } {
-  const said = new Map<string, SaidVote>();
+export function buildTrace(history: History): { readonly world: ModelInstance; readonly steps: readonly Step[] } {
+  const sent = new Map<string, SentVote>();
   for (const fact of history.facts) {
-    if (fact.kind !== "said-vote" || !isStep(fact.ballot.kind)) continue;
+    if (fact.kind !== "sent-vote" || !isStep(fact.ballot.kind)) continue;
     const { kind, epoch, view, block } = fact.ballot;
     const key = `${fact.node} ${kind} ${epoch} ${view} ${block}`;
-    if (!said.has(key)) said.set(key, fact);
+    if (!sent.has(key)) sent.set(key, fact);
   }
-  const votes = [...said.values()];
-  const blocks = numbered(history, votes);
+  const votes = [...sent.values()];
+  const blocks = numberBlocks(history, votes);
   const steps = votes.map(({ node, ballot: { kind, epoch, view, block } }): Step => {
     const of = kind === "nullify" ? ([epoch + 1, view] as const) : (blocks.get(block) ?? 0);
     return { rule: kind as Step["rule"], member: `m${node}`, of };
   });
-  return { world: worldOf(history, votes, blocks), steps };
+  return { world: buildInstance(history, votes, blocks), steps };
 }
 
 const isStep = (kind: string) => kind === "notarize" || kind === "nullify" || kind === "finalize";
 
 /** Numbers the blocks that votes name, with all their ancestors, from 1 in order of epoch and view. */
-function numbered({ blocks }: History, votes: readonly SaidVote[]): ReadonlyMap<Digest, number> {
+function numberBlocks({ blocks }: History, votes: readonly SentVote[]): ReadonlyMap<Digest, number> {
   const found = new Map<Digest, Block>();
   for (const { ballot } of votes)
     for (let at = blocks.get(ballot.block); at && !found.has(at.hash); at = blocks.get(at.header.parent))
@@ -42,7 +42,11 @@ function numbered({ blocks }: History, votes: readonly SaidVote[]): ReadonlyMap<
   return new Map(order.map(({ hash }, index) => [hash, index + 1]));
 }
 
-function worldOf(history: History, votes: readonly SaidVote[], numbers: ReadonlyMap<Digest, number>): World {
+function buildInstance(
+  history: History,
+  votes: readonly SentVote[],
+  numbers: ReadonlyMap<Digest, number>,
+): ModelInstance {
   const headers = [...numbers.keys()].flatMap((hash): Header[] => {
     const header = history.blocks.get(hash)?.header;
     if (!header) return [];
@@ -50,7 +54,7 @@ function worldOf(history: History, votes: readonly SaidVote[], numbers: Readonly
     return [{ epoch: epoch + 1, view, parent: numbers.get(parent) ?? 0, height, closing }];
   });
   const epochs = [...history.electorates].sort(([a], [b]) => a - b).map(([, electorate]) => electorate);
-  const seats = epochs.reduce((most, { powers }) => Math.max(most, powers.length), 0);
+  const seats = epochs.reduce((max, { powers }) => Math.max(max, powers.length), 0);
   const members = Array.from({ length: seats }, (_, seat) => seat);
   const lastView = (epoch: number) =>
     votes.reduce((last, { ballot }) => (ballot.epoch === epoch ? Math.max(last, ballot.view) : last), 1);
@@ -65,7 +69,7 @@ function worldOf(history: History, votes: readonly SaidVote[], numbers: Readonly
 }
 
 /** Returns the TLA+ module `Trace`. */
-export function traceModule(steps: readonly Step[]): string {
-  const line = ({ rule, member, of }: Step) => `[rule |-> "${rule}", member |-> ${member}, of |-> ${term(of)}]`;
+export function renderTraceModule(steps: readonly Step[]): string {
+  const line = ({ rule, member, of }: Step) => `[rule |-> "${rule}", member |-> ${member}, of |-> ${toTlaValue(of)}]`;
   return `---- MODULE Trace ----\nEXTENDS World\nSteps == <<\n${steps.map(line).join(",\n")}\n>>\n====\n`;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { testDirectory } from "../testing/swarm.ts";
-import { type Agreement, agreement } from "./block-quorum.ts";
+import { testDirectory } from "../testing/fake-swarm.ts";
+import { type BlockQuorum, createBlockQuorum } from "./block-quorum.ts";
 import { agreeOnDirectory } from "./directory.ts";
 
 const four = new Map([
@@ -10,40 +10,40 @@ const four = new Map([
   ["d", 1],
 ]);
 
-function start(powers: ReadonlyMap<string, number> = four, faultPower = 1): Agreement<string> {
-  const agreed = agreement<string>(0);
-  agreed.weigh(powers, faultPower);
+function start(powers: ReadonlyMap<string, number> = four, faultPower = 1): BlockQuorum<string> {
+  const agreed = createBlockQuorum<string>(0);
+  agreed.setPowers(powers, faultPower);
   return agreed;
 }
 
-function say(agreed: Agreement<string>, seat: string, height: number, block: string): string | undefined {
+function reportBlock(agreed: BlockQuorum<string>, seat: string, height: number, block: string): string | undefined {
   agreed.report({ seat, height, identity: block, block });
   return agreed.next();
 }
 
-test("one report is not enough, two alike are, the third is late", () => {
+test("one report is not enough, two matching ones are, and a third is ignored", () => {
   const agreed = start();
-  expect(say(agreed, "a", 1, "x")).toBeUndefined();
-  expect(say(agreed, "a", 1, "x")).toBeUndefined();
-  expect(say(agreed, "b", 1, "x")).toBe("x");
-  expect(say(agreed, "c", 1, "y")).toBeUndefined();
+  expect(reportBlock(agreed, "a", 1, "x")).toBeUndefined();
+  expect(reportBlock(agreed, "a", 1, "x")).toBeUndefined();
+  expect(reportBlock(agreed, "b", 1, "x")).toBe("x");
+  expect(reportBlock(agreed, "c", 1, "y")).toBeUndefined();
   expect(agreed.height).toBe(1);
   expect(agreed.pending).toBe(0);
 });
 
-test("a liar neither makes an outcome nor stops one", () => {
+test("a Byzantine validator can neither forge nor block an outcome", () => {
   const agreed = start();
-  expect(say(agreed, "a", 1, "lie")).toBeUndefined();
-  expect(say(agreed, "b", 1, "x")).toBeUndefined();
-  expect(say(agreed, "c", 1, "x")).toBe("x");
+  expect(reportBlock(agreed, "a", 1, "lie")).toBeUndefined();
+  expect(reportBlock(agreed, "b", 1, "x")).toBeUndefined();
+  expect(reportBlock(agreed, "c", 1, "x")).toBe("x");
 });
 
-test("strangers have no power", () => {
+test("non-members have no voting power", () => {
   const agreed = start();
-  for (const seat of ["x", "y", "z"]) expect(say(agreed, seat, 1, "x")).toBeUndefined();
+  for (const seat of ["x", "y", "z"]) expect(reportBlock(agreed, seat, 1, "x")).toBeUndefined();
 });
 
-test("power counts, not heads", () => {
+test("reports are weighted by power, not counted by seat", () => {
   const agreed = start(
     new Map([
       ["big", 4],
@@ -53,48 +53,48 @@ test("power counts, not heads", () => {
     ]),
     2,
   );
-  expect(say(agreed, "s1", 1, "x")).toBeUndefined();
-  expect(say(agreed, "s2", 1, "x")).toBeUndefined();
-  expect(say(agreed, "s3", 1, "x")).toBe("x");
-  expect(say(agreed, "big", 2, "y")).toBe("y");
+  expect(reportBlock(agreed, "s1", 1, "x")).toBeUndefined();
+  expect(reportBlock(agreed, "s2", 1, "x")).toBeUndefined();
+  expect(reportBlock(agreed, "s3", 1, "x")).toBe("x");
+  expect(reportBlock(agreed, "big", 2, "y")).toBe("y");
 });
 
 test("a height that one honest seat has reported is waited for", () => {
   const agreed = start();
-  expect(say(agreed, "b", 1, "one")).toBeUndefined();
-  expect(say(agreed, "a", 2, "two")).toBeUndefined();
-  expect(say(agreed, "b", 2, "two")).toBeUndefined();
-  expect(say(agreed, "c", 1, "one")).toBe("one");
+  expect(reportBlock(agreed, "b", 1, "one")).toBeUndefined();
+  expect(reportBlock(agreed, "a", 2, "two")).toBeUndefined();
+  expect(reportBlock(agreed, "b", 2, "two")).toBeUndefined();
+  expect(reportBlock(agreed, "c", 1, "one")).toBe("one");
   expect(agreed.next()).toBe("two");
 });
 
-test("blocks without messages are left out, and the heights between are none", () => {
+test("heights of blocks without messages are skipped", () => {
   const agreed = start();
   for (const seat of ["a", "b"]) agreed.report({ seat, height: 7, identity: "x", block: "x" });
   expect(agreed.next()).toBe("x");
   expect(agreed.height).toBe(7);
 });
 
-test("a height that a liar made up is passed over once more than the faulty power is past it", () => {
+test("a height that a Byzantine validator invented is skipped once more than F power is past it", () => {
   const agreed = start();
   agreed.report({ seat: "a", height: 3, identity: "lie", block: "lie" });
   agreed.report({ seat: "a", height: 5, identity: "x", block: "x" });
-  expect(say(agreed, "b", 5, "x")).toBeUndefined();
-  expect(say(agreed, "c", 5, "x")).toBe("x");
+  expect(reportBlock(agreed, "b", 5, "x")).toBeUndefined();
+  expect(reportBlock(agreed, "c", 5, "x")).toBe("x");
 });
 
-test("what too few have is missing, whatever one of them says", () => {
+test("blocks that too few validators retain are missing, whatever one of them claims", () => {
   const agreed = start();
-  agreed.keepsFrom("a", 50);
-  agreed.keepsFrom("b", 70);
+  agreed.setRetainedFrom("a", 50);
+  agreed.setRetainedFrom("b", 70);
   expect(agreed.missingUpTo()).toBeUndefined();
-  agreed.keepsFrom("c", 60);
+  agreed.setRetainedFrom("c", 60);
   expect(agreed.missingUpTo()).toBe(49);
-  agreed.leaveOut(49);
+  agreed.skipTo(49);
   expect([agreed.height, agreed.missingUpTo()]).toEqual([49, undefined]);
 });
 
-test("a directory is believed when more than the faulty power says it, not only by its own account", () => {
+test("a directory needs more than F configured power, not only the power that it claims itself", () => {
   const honest = testDirectory();
   const forged = testDirectory();
   forged.institutions[0]!.bic = "DEUTDEFFXXX";
@@ -113,7 +113,7 @@ test("a directory is believed when more than the faulty power says it, not only 
   expect(said(["a", alone], ["b", honest], ["c", honest])?.powers.size).toBe(4);
 });
 
-test("light seats do not agree on a directory against the heavy ones, though they are more", () => {
+test("a majority of low-power seats cannot outvote high-power seats on the directory", () => {
   const powers = { a: 4, b: 4, c: 4, d: 1, e: 1, f: 1, g: 1 };
   const seats = Object.keys(powers);
   const [honest, forged] = [testDirectory(seats), testDirectory(seats)];

@@ -1,39 +1,39 @@
 /**
- * Decides when a settled block counts: once validators with more than the faulty power report it with the same content.
- * Pure. Validators report in chain order and may leave out blocks without messages, so a seat that is past a height
- * without having reported it testifies that the block there was empty.
+ * Accepts a settled block once validators with more than F voting power report the same content. Pure. Validators
+ * report in chain order and may omit blocks without messages, so a seat that passes a height without reporting it
+ * attests that the block was empty.
  */
 
 /** One validator's report of a settled block. */
 interface Report<Block> {
   readonly seat: string;
   readonly height: number;
-  /** Digest of everything in the report that is believed: equal for equal reports. */
+  /** Digest of all fields that the gateway relies on: equal for matching reports. */
   readonly identity: string;
   readonly block: Block;
 }
 
-export interface Agreement<Block> {
+export interface BlockQuorum<Block> {
   /** The newest height agreed on. */
   readonly height: number;
-  /** Takes a report. Reports at or below `height` are ignored; a newer one of a seat for a height replaces the old. */
+  /** Adds a report. Reports at or below `height` are ignored; a seat's newer report for a height replaces the old. */
   report(report: Report<Block>): void;
   /** Returns the lowest reported block above `height` once agreed on, and moves on to it; undefined until then. */
   next(): Block | undefined;
-  /** Notes that the seat has no blocks below this height. */
-  keepsFrom(seat: string, height: number): void;
+  /** Records that the seat has no blocks below this height. */
+  setRetainedFrom(seat: string, height: number): void;
   /** Returns the last height above `height` that too few validators still have; undefined when enough have the next. */
   missingUpTo(): number | undefined;
   /** Skips every height up to and including this one. */
-  leaveOut(upTo: number): void;
+  skipTo(upTo: number): void;
   /** Sets the voting powers, which may change with each epoch. */
-  weigh(powers: ReadonlyMap<string, number>, faultPower: number): void;
+  setPowers(powers: ReadonlyMap<string, number>, faultPower: number): void;
   /** Number of reported heights that are not agreed on yet. */
   readonly pending: number;
 }
 
-/** Creates an agreement that starts above the given height. */
-export function agreement<Block>(above: number): Agreement<Block> {
+/** Creates a block quorum that starts above the given height. */
+export function createBlockQuorum<Block>(above: number): BlockQuorum<Block> {
   let height = above;
   let powers: ReadonlyMap<string, number> = new Map();
   let faultPower = Number.POSITIVE_INFINITY;
@@ -42,7 +42,7 @@ export function agreement<Block>(above: number): Agreement<Block> {
   const passed = new Map<string, number>();
 
   /** The lowest height that each seat still has; 0 when it has all. */
-  const kept = new Map<string, number>();
+  const retainedFrom = new Map<string, number>();
 
   const lowest = (): number | undefined => {
     let found: number | undefined;
@@ -63,7 +63,7 @@ export function agreement<Block>(above: number): Agreement<Block> {
     return undefined;
   };
   /** True when more than the faulty power is past the height without a report: the block is invented, or was empty. */
-  const denied = (at: number, bySeat: ReadonlyMap<string, Report<Block>>): boolean => {
+  const isSkippedByQuorum = (at: number, bySeat: ReadonlyMap<string, Report<Block>>): boolean => {
     let denying = 0;
     for (const [seat, power] of powers) if (!bySeat.has(seat) && (passed.get(seat) ?? 0) > at) denying += power;
     return denying > faultPower;
@@ -87,29 +87,29 @@ export function agreement<Block>(above: number): Agreement<Block> {
       for (let at = lowest(); at !== undefined; at = lowest()) {
         const bySeat = reports.get(at)!;
         const report = agreedAt(bySeat);
-        if (report === undefined && !denied(at, bySeat)) return undefined;
+        if (report === undefined && !isSkippedByQuorum(at, bySeat)) return undefined;
         advance(at);
         if (report !== undefined) return report.block;
       }
       return undefined;
     },
-    keepsFrom: (seat, from) => void kept.set(seat, from),
+    setRetainedFrom: (seat, from) => void retainedFrom.set(seat, from),
     missingUpTo() {
       let power = 0;
-      const byReach = [...powers].sort(([a], [b]) => (kept.get(a) ?? 0) - (kept.get(b) ?? 0));
+      const byReach = [...powers].sort(([a], [b]) => (retainedFrom.get(a) ?? 0) - (retainedFrom.get(b) ?? 0));
       for (const [seat, units] of byReach) {
         power += units;
         if (power <= faultPower) continue;
-        const last = (kept.get(seat) ?? 0) - 1;
+        const last = (retainedFrom.get(seat) ?? 0) - 1;
         return last > height ? last : undefined;
       }
       return undefined;
     },
-    leaveOut(upTo) {
+    skipTo(upTo) {
       for (const reported of [...reports.keys()]) if (reported <= upTo) reports.delete(reported);
       height = Math.max(height, upTo);
     },
-    weigh(newPowers, newFaultPower) {
+    setPowers(newPowers, newFaultPower) {
       powers = newPowers;
       faultPower = newFaultPower;
     },

@@ -1,35 +1,35 @@
-/** Asks validators for the chain's directory again and again, and notices when they are of another chain. */
+/** Polls validators for the chain's directory, and detects when they have moved to another chain. */
 import type { Logger } from "pino";
-import { pause } from "../../lib/async/sleep.ts";
-import type { Records } from "../store/chain-folders.ts";
-import { fetchDirectory, type Validator } from "./client.ts";
+import { sleep } from "../../lib/async/sleep.ts";
+import type { ChainFolders } from "../store/chain-folders.ts";
 import type { Directory } from "./directory.ts";
+import { fetchDirectory, type Validator } from "./validator-client.ts";
 
 export interface DirectoryWatch {
   /** The newest directory that enough validators agreed on; undefined until then. */
   readonly newest: Directory | undefined;
-  /** The same, but undefined once validators are of another chain: nobody is served from this one's records. */
+  /** The same, but undefined once validators are on another chain: stale records must not be served. */
   readonly served: Directory | undefined;
   /** True when enough validators agreed at the last request. */
   readonly isReachable: boolean;
-  /** Resolves when the validators are of another chain than the records. */
+  /** Resolves when the validators are on a different chain than the records. */
   readonly outdated: Promise<void>;
   readonly running: Promise<void>;
 }
 
 export interface DirectoryWatchOptions {
   readonly validators: readonly Validator[];
-  readonly records: Pick<Records, "accept">;
+  readonly records: Pick<ChainFolders, "accept">;
   readonly log: Logger;
   /** Timeout of one request, ms. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
   /** Called after each request. */
-  readonly onLook: () => void;
+  readonly onPoll: () => void;
 }
 
-const INTERVAL = 5_000;
-const RETRY = 300;
+const POLL_INTERVAL_MS = 5_000;
+const RETRY_DELAY_MS = 300;
 
 export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
   const { validators, records, log, timeoutMs, signal } = options;
@@ -41,15 +41,18 @@ export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
     while (!signal.aborted) {
       const found = await fetchDirectory(validators, timeoutMs);
       if (found && !(await records.accept(found))) {
-        log.warn({ restored: found.restored?.height }, "the validators are of another chain than the records in use");
+        log.warn(
+          { restored: found.restored?.height },
+          "the validators are on a different chain than the records in use",
+        );
         isOutdated = true;
         return outdated.resolve();
       }
       if (found && !newest) log.info({ institutions: found.institutions.size }, "directory agreed");
       isReachable = found !== undefined;
       newest = found ?? newest;
-      options.onLook();
-      await pause(isReachable ? INTERVAL : RETRY, signal);
+      options.onPoll();
+      await sleep(isReachable ? POLL_INTERVAL_MS : RETRY_DELAY_MS, signal);
     }
   };
   return {

@@ -1,4 +1,4 @@
-/** The chain's directory, as agreed by validators with more than the faulty power. */
+/** The chain's directory, as agreed by more than F voting power. */
 import type { GetDirectoryResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { normalizeBic } from "../iso20022/fields.ts";
 import type { Participants } from "../iso20022/validate.ts";
@@ -10,7 +10,7 @@ interface DirectoryInstitution {
   readonly key: Uint8Array;
   readonly certificateSubject: string;
   readonly suspended: boolean;
-  /** The key that signs sheets for the institution, and the largest payment it may sign, in minor units by currency. */
+  /** The key that signs bundles for the institution, and the largest payment it may sign, in minor units by currency. */
   readonly delegate: { readonly key: Uint8Array; readonly limits: ReadonlyMap<string, bigint> } | undefined;
   /** Agents that are paid through the institution: BICs, and members of clearing systems such as `USABA/021000021`. */
   readonly reachableParties: readonly string[];
@@ -33,45 +33,44 @@ export interface Directory extends Participants {
   readonly powers: ReadonlyMap<string, number>;
   /** Residency zones by seat: a payment of a zone goes to validators of that zone only. */
   readonly zonesOf: ReadonlyMap<string, readonly string[]>;
-  /** Voting power that may be faulty (F): an answer is believed when more than this agrees on it. */
+  /** Voting power that may be faulty (F): a reply is trusted when more than this agrees on it. */
   readonly faultPower: number;
   /** The chain that this one continues, and the newest block that both have; undefined if it began empty. */
   readonly restored: { readonly chainId: Uint8Array; readonly height: number } | undefined;
 }
 
-/** Returns why no payment can be kept in the residency zone; undefined if the chain has it, or none is asked for. */
-export function missingZone({ zones }: Pick<Directory, "zones">, zone: string | undefined): string | undefined {
+/** Returns an error if the chain lacks the residency zone; undefined if it has it, or none is requested. */
+export function missingZoneError({ zones }: Pick<Directory, "zones">, zone: string | undefined): string | undefined {
   if (zone === undefined || zones.includes(zone)) return undefined;
   return `the chain has no residency zone ${zone}, which the gateway's configuration names`;
 }
 
-export interface DirectoryAnswer {
+export interface DirectoryReply {
   readonly seat: string;
   readonly response: GetDirectoryResponse;
 }
 
 /**
- * Returns the directory that validators with more than the faulty power agree on; undefined while too few do. The powers
- * are those that the directory itself claims, and a faulty validator could claim all power, and name other keys and
- * chains. So they must also have more than a third of the power that the gateway's configuration gives to each seat
- * (`configured`); of several such directories the one with the most of it counts. Without powers in the configuration
- * seats count alike. That is enough where they have the same power; elsewhere many light seats could agree on a lie,
- * though together they have less than the faulty power.
+ * Returns the directory on which more than F voting power agrees; undefined without a quorum. The directory itself
+ * states the powers, so a Byzantine validator could claim all power and name other keys and chains. The agreeing seats
+ * must therefore also hold more than a third of the power in the gateway's configuration (`configured`); of several
+ * such directories, the one with the most wins. Without configured powers all seats weigh the same. That is safe if
+ * their real powers are equal; otherwise many low-power seats with less than F in total could agree on a forgery.
  */
 export function agreeOnDirectory(
-  answers: readonly DirectoryAnswer[],
+  answers: readonly DirectoryReply[],
   configured: ReadonlyMap<string, number>,
 ): Directory | undefined {
   const groups = Map.groupBy(answers, ({ response }) => identityOf(response));
   const total = powerOf(configured.keys(), configured);
-  let most = total / 3;
+  let bestPower = total / 3;
   let agreed: Directory | undefined;
   for (const group of groups.values()) {
     const directory = readDirectory(group[0]!.response);
     const seats = new Set(group.map(({ seat }) => seat));
     const power = powerOf(seats, configured);
-    if (power <= most || powerOf(seats, directory.powers) <= directory.faultPower) continue;
-    most = power;
+    if (power <= bestPower || powerOf(seats, directory.powers) <= directory.faultPower) continue;
+    bestPower = power;
     agreed = directory;
   }
   return agreed;
@@ -106,7 +105,7 @@ function identityOf(response: GetDirectoryResponse): string {
   ]);
 }
 
-/** Converts one validator's answer, without deciding whether to believe it. */
+/** Converts one validator's reply, without verifying it. */
 export function readDirectory(response: GetDirectoryResponse): Directory {
   const institutions = new Map<number, DirectoryInstitution>();
   const byBic = new Map<string, number>();

@@ -16,7 +16,7 @@ import {
 } from "../../protocol/codec/payment-message.ts";
 import {
   encodePrivatePayload,
-  maxPrivateContent,
+  maxPrivateContentBytes,
   type PrivateItem,
   privateLeaf,
 } from "../../protocol/codec/private-payload.ts";
@@ -34,7 +34,7 @@ export interface UnsignedMessage {
   /** SHA-256 of MsgId and part number: identifies the message within its institution. */
   readonly key: Uint8Array;
   readonly count: number;
-  /** `paidBy` of the message. */
+  /** `paymentsDigest` of the message. */
   readonly paid: string;
   /** ms since the Unix epoch: later blocks do not settle the message. */
   readonly expiry: number;
@@ -44,9 +44,9 @@ export interface UnsignedMessage {
 }
 
 export interface SignedMessage extends UnsignedMessage {
-  /** Identifies the message in settlements: its hash, or its name as a row. */
+  /** Identifies the message in settlements: its hash, or its name as a bundle entry. */
   readonly hash: Uint8Array;
-  /** The message as a row of a sheet, which is signed in its place. */
+  /** The message as a bundle entry; the bundle is signed instead of the message. */
   readonly row?: Uint8Array | undefined;
 }
 
@@ -60,7 +60,7 @@ export interface BuildOptions {
   readonly salts: Salts;
 }
 
-/** Most private bytes of one message: the message and its private payload reach the zone's members in one push. */
+/** Maximum private bytes per message: the message and its private payload reach the zone's members in one push. */
 export const maxPrivateBytes = 2 * 1024 * 1024;
 
 const utf8 = new TextEncoder();
@@ -74,8 +74,11 @@ export function fitsPrivateContent(
 ): boolean {
   const { paymentType, terms, parties } = transaction;
   // Shortcut: a UTF-16 unit takes at most three bytes, or two as an escaped quote, and the references are short.
-  if (paymentType.length + groupPaymentType.length + terms.length + parties.length < maxPrivateContent / 4) return true;
-  return utf8.encode(writePrivateFields(version, messageId, groupPaymentType, transaction)).length <= maxPrivateContent;
+  if (paymentType.length + groupPaymentType.length + terms.length + parties.length < maxPrivateContentBytes / 4)
+    return true;
+  return (
+    utf8.encode(writePrivateFields(version, messageId, groupPaymentType, transaction)).length <= maxPrivateContentBytes
+  );
 }
 
 /** Builds the messages of a file, payment by payment. The same input gives the same bytes. */
@@ -94,9 +97,9 @@ export function* buildMessages(
       writePrivateFields(transfer.version, messageId, transfer.group.paymentType, payment.transaction),
     );
     // A message expires as a whole, so payments with different deadlines go into different messages.
-    const isOther = !options.atomic && payment.expiry !== chunk[0]?.expiry;
+    const hasOtherExpiry = !options.atomic && payment.expiry !== chunk[0]?.expiry;
     const isFull = chunk.length === maxMessagePayments || bytes + content.length > maxPrivateBytes;
-    if (chunk.length > 0 && (isFull || isOther)) {
+    if (chunk.length > 0 && (isFull || hasOtherExpiry)) {
       messages.push(yield* buildPart(messageId, messages.length + 1, chunk, contents, options));
       chunk = [];
       contents = [];
@@ -156,7 +159,7 @@ function* buildPart(
   return {
     key,
     count: payments.length,
-    paid: paidBy(records, items),
+    paid: paymentsDigest(records, items),
     expiry: fields.expiry,
     message,
     privatePayload: encodePrivatePayload(items),
@@ -164,15 +167,15 @@ function* buildPart(
 }
 
 /**
- * Returns two digests, hexadecimal: of who pays whom how much under which reference, and of the creditors' accounts.
- * Dates and other private content are left out, because a resent file may word them differently.
+ * Returns two digests, hexadecimal: of debtors, creditors, amounts and references, and of the creditors' accounts.
+ * Dates and other private content are excluded, because they may differ in a retried file.
  */
-export function paidBy(records: Uint8Array, items: readonly Pick<PrivateItem, "content">[] = []): string {
+export function paymentsDigest(records: Uint8Array, items: readonly Pick<PrivateItem, "content">[] = []): string {
   const digest = createHash("sha256");
   for (let at = 0; at < records.length; at += recordLength)
     digest.update(records.subarray(at, at + recordOffset.purpose));
   const payments = digest.digest("hex");
-  // The references come first, so that nobody finds payments to one account by equal digests.
+  // The references are hashed first, so that equal digests do not reveal payments to the same account.
   const accounts = createHash("sha256").update(payments);
   for (const { content } of items) {
     const xml = Buffer.from(content.buffer, content.byteOffset, content.length);

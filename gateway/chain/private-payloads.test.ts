@@ -1,22 +1,22 @@
 /** Payments of a block are fetched together, from any validators that serve them correctly. */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test } from "vitest";
+import { hashEntry } from "../../protocol/codec/bundle.ts";
 import { bytesEqual, toHex } from "../../protocol/codec/bytes.ts";
-import { rowLength, writeRecord } from "../../protocol/codec/payment-message.ts";
+import { entryLength, writeRecord } from "../../protocol/codec/payment-message.ts";
 import { encodePrivatePayload, privateLeaf } from "../../protocol/codec/private-payload.ts";
-import { rowName } from "../../protocol/codec/sheet.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { GetPrivateResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { Validator } from "./client.ts";
 import { fetchMessages } from "./private-payloads.ts";
+import type { Validator } from "./validator-client.ts";
 
 const payments = Array.from({ length: 5 }, (_, amount) => {
   const item = { salt: new Uint8Array(16), content: Buffer.from(`payment ${amount}`) };
-  const row = new Uint8Array(rowLength);
+  const row = new Uint8Array(entryLength);
   const commitment = privateLeaf(item, sha256).subarray(0, 24);
   const accounts = { debtor: 0, creditor: 1, amount, currency: 978, purpose: 0, valueDate: 0 };
   writeRecord(row, 0, { uetr: new Uint8Array(16), ...accounts, commitment });
-  return { message: rowName(row), signed: row, content: encodePrivatePayload([item]) };
+  return { message: hashEntry(row), signed: row, content: encodePrivatePayload([item]) };
 });
 type Payment = (typeof payments)[number];
 
@@ -39,14 +39,14 @@ async function fetched(...validators: readonly Validator[]) {
 }
 const all = payments.map((_, at) => `payment ${at}`);
 
-test("one request for all; what does not fit into its answer is asked for again, also of a release that serves one at a time", async () => {
+test("one request fetches all; messages that do not fit the response are requested again, even one at a time", async () => {
   expect((await fetched(validator("a", (held) => held))).contents).toEqual(all);
   expect(asked).toEqual([5]);
   expect((await fetched(validator("a", (held) => held.slice(-1)))).contents).toEqual(all);
   expect(asked).toEqual([5, 4, 3, 2, 1]);
 });
 
-test("a seat that changes hands denies a message only when both of its validators do", async () => {
+test("a seat with two validators denies a message only if both do", async () => {
   const [away, empty] = [Code.Unavailable, Code.NotFound].map((code) =>
     validator("a", () => {
       throw new ConnectError("none of it here", code);
@@ -56,7 +56,7 @@ test("a seat that changes hands denies a message only when both of its validator
   expect((await fetched(empty!, empty!)).absentAt).toEqual(["a"]);
 });
 
-test("what one lacks or forges another serves; who denies what is missing in the end is named", async () => {
+test("a missing or forged message is fetched from another validator; seats that deny the rest are listed", async () => {
   const [first, second] = payments as [Payment, Payment];
   const forging = validator("forging", (held) =>
     held.map((one) => (one === first ? { ...one, content: second.content } : one)),
@@ -74,7 +74,7 @@ test("what one lacks or forges another serves; who denies what is missing in the
   ).toEqual(all);
 });
 
-test("only one request waits for a validator that does not answer: the next ones go to the others first", async () => {
+test("only one request waits for an unresponsive validator: later ones try the others first", async () => {
   const silent = validator("silent", () => {
     throw new ConnectError("no answer", Code.DeadlineExceeded);
   });

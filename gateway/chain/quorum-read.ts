@@ -1,41 +1,41 @@
-/** Asks every validator the same question at once and believes the answer that enough of them give. */
+/** Quorum read: queries all validators in parallel and accepts a reply once F + 1 voting power returns it. */
 
-import type { Validator } from "./client.ts";
 import type { Directory } from "./directory.ts";
+import type { Validator } from "./validator-client.ts";
 
-/** The seats that gave each answer, by the answer's identity. Kept between rounds, it lets a late answer count. */
-export type Said = Map<string, Set<string>>;
+/** The seats behind each reply, by the reply's identity. Reuse it across rounds so that late replies count. */
+export type ReplyTally = Map<string, Set<string>>;
 
 /**
- * Returns the answer that validators with more than the faulty power agree on; undefined when there is none. `ask`
- * resolves with undefined for an answer that says nothing; `identityOf` is equal for equal answers. Resolves as soon as
- * no outstanding answer can matter, so a validator that hangs delays nobody.
+ * Returns the reply on which more than F voting power agrees; undefined if there is none. `query` resolves with
+ * undefined to abstain; `identityOf` is equal for matching replies. Resolves as soon as no outstanding reply can
+ * matter, so a hung validator causes no delay.
  */
-export function askAlike<T>(
+export function quorumRead<T>(
   validators: readonly Validator[],
   { powers, faultPower }: Pick<Directory, "powers" | "faultPower">,
-  ask: (client: Validator["client"]) => Promise<T | undefined>,
+  query: (client: Validator["client"]) => Promise<T | undefined>,
   identityOf: (answer: T) => string,
-  said: Said = new Map(),
+  tally: ReplyTally = new Map(),
 ): Promise<T | undefined> {
-  // Power counts by seat: while a seat changes hands, two validators may speak for it.
+  // Power counts by seat: during a seat's replacement, two validators may reply for it.
   const powerOf = (seats: Iterable<string>) =>
     Iterator.from(seats).reduce((sum, seat) => sum + (powers.get(seat) ?? 0), 0);
   const total = powerOf(powers.keys());
-  const heard = new Set<string>();
+  const responded = new Set<string>();
   const { promise, resolve } = Promise.withResolvers<T | undefined>();
-  const asked = validators.map(async ({ seat, client }) => {
-    const answer = await ask(client);
-    heard.add(seat);
-    if (answer !== undefined) {
-      const identity = identityOf(answer);
-      const seats = (said.get(identity) ?? new Set()).add(seat);
-      said.set(identity, seats);
-      if (powerOf(seats) > faultPower) return resolve(answer);
+  const requests = validators.map(async ({ seat, client }) => {
+    const reply = await query(client);
+    responded.add(seat);
+    if (reply !== undefined) {
+      const identity = identityOf(reply);
+      const seats = (tally.get(identity) ?? new Set()).add(seat);
+      tally.set(identity, seats);
+      if (powerOf(seats) > faultPower) return resolve(reply);
     }
     // Every validator that is not faulty may have answered by now.
-    if (powerOf(heard) >= total - faultPower) resolve(undefined);
+    if (powerOf(responded) >= total - faultPower) resolve(undefined);
   });
-  void Promise.allSettled(asked).then(() => resolve(undefined));
+  void Promise.allSettled(requests).then(() => resolve(undefined));
   return promise;
 }

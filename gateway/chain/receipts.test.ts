@@ -15,13 +15,13 @@ function sources(): string {
     .map((name) => join(root, "gateway", name));
   const others = [
     "protocol/ledger/receipts.ts",
-    "validator/driver/mempool/ingress.ts",
-    "validator/driver/mempool/payload.ts",
+    "validator/driver/mempool/submission-validation.ts",
+    "validator/driver/mempool/submit-handler.ts",
   ].map((path) => join(root, path));
   return [...gateway, ...others].map((path) => readFileSync(path, "utf8")).join("\n");
 }
 
-test("every receipt of the ledger but the settled one has a reason of the table, and institutions are told it", () => {
+test("every ledger receipt except settled has a reason in the table, which is reported to institutions", () => {
   for (const { code, name, reason, help } of receiptTable) {
     if (name === "settled") continue;
     expect(isReasonCode(reason), `${name}: ${reason}`).toBe(true);
@@ -32,13 +32,13 @@ test("every receipt of the ledger but the settled one has a reason of the table,
   expect(reasonOf(receiptTable.length).code).toBe("NARR");
 });
 
-test("every code that a validator refuses a message with is of the table", () => {
+test("every validator refusal code is in the table", () => {
   const codes = [...sources().matchAll(/(?:refuse\(|code: )"([A-Z]{2}[A-Z0-9]{2})"/g)].map(([, code]) => code ?? "");
   expect(codes).toContain("DS17");
   expect(codes.filter((code) => !isReasonCode(code))).toEqual([]);
 });
 
-test("every code of the table is given out by something", () => {
+test("every code in the table is used", () => {
   const text = sources();
   const unused = Object.keys(REASONS).filter(
     (code) => !text.includes(`"${code}"`) && !text.includes(`REASONS.${code}`),

@@ -5,8 +5,8 @@ import { pino } from "pino";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Keyring } from "../../lib/keys/keyring.ts";
 import { createKeyring } from "../../lib/keys/keyring.ts";
-import { type Signed, seedSigner } from "../../lib/keys/signer.ts";
-import { followKeys, type Keys } from "./signing.ts";
+import { type SignResult, seedSigner } from "../../lib/keys/signer.ts";
+import { type Keys, watchKeyFile } from "./signing.ts";
 
 const seeds = [1, 2].map((fill) => Buffer.alloc(32, fill));
 const publicKeys = seeds.map((seed) => seedSigner(seed).publicKey);
@@ -20,7 +20,7 @@ const put = (text: string) => writeFileSync(file, text);
 const held = () => keys?.all().map(({ signer }) => signer.publicKey);
 const follow = async (keyring: Keyring) => {
   const log = pino({}, { write: (line: string) => void said.push(line) });
-  const followed = await followKeys(file, keyring, log, times);
+  const followed = await watchKeyFile(file, keyring, log, times);
   if (followed.kind === "invalid") throw new Error(followed.message);
   keys = followed.keys;
 };
@@ -35,7 +35,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-test("a key that takes another's place is used, and the one before is remembered; what is no key changes nothing", async () => {
+test("a rotated key is used and the previous one is retained; an invalid key file changes nothing", async () => {
   put(seeds[0]!.toString("hex"));
   await follow(createKeyring());
   put("half of a k");
@@ -49,14 +49,14 @@ test("a key that takes another's place is used, and the one before is remembered
 });
 
 /** A keyring with one key in AWS KMS, which signs with the given function. */
-const device = (sign: (bytes: Uint8Array) => Promise<Signed>): Keyring => ({
+const device = (sign: (bytes: Uint8Array) => Promise<SignResult>): Keyring => ({
   open: async () => ({ kind: "opened", signer: { publicKey: publicKeys[0]!, sign } }),
-  openTyped: () => Promise.reject(new Error("nobody types here")),
+  openArgument: () => Promise.reject(new Error("nobody types here")),
   close: () => {},
 });
 const arn = "arn:aws:kms:eu-central-1:111122223333:key/1234abcd";
 
-test("a device that fails is told once and known at once; so is its return", async () => {
+test("a device's failure and recovery are each detected at once and logged once", async () => {
   put(arn);
   let away = true;
   const signer = seedSigner(seeds[0]!);
@@ -72,7 +72,7 @@ test("a device that fails is told once and known at once; so is its return", asy
   expect(said.filter((line) => line.includes("it is away"))).toHaveLength(2);
 });
 
-test("a device that signs the same bytes differently each time is refused: a file that is sent again would be another", async () => {
+test("a device with non-deterministic signatures is refused, because a retried file would differ", async () => {
   put(arn);
   let time = 0;
   await follow(device(async () => ({ kind: "signed", signature: new Uint8Array(64).fill(time++) })));
@@ -82,7 +82,7 @@ test("a device that signs the same bytes differently each time is refused: a fil
 
 test("a check that ends after closing logs nothing", async () => {
   put(arn);
-  const answer = Promise.withResolvers<Signed>();
+  const answer = Promise.withResolvers<SignResult>();
   await follow(device(() => answer.promise));
   keys?.close();
   answer.resolve({ kind: "failed", reason: "it is away" });

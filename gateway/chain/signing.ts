@@ -1,4 +1,4 @@
-/** The institutions' ed25519 keys, and the salts of private payloads, which a gateway must be able to make again. */
+/** The institutions' ed25519 keys, and the salts of private payloads, which must be reproducible. */
 import { createCipheriv, createHmac, createSecretKey } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { sha256 } from "@noble/hashes/sha2.js";
@@ -21,8 +21,8 @@ export interface Salts {
   for(institution: number, messageKey: Uint8Array, count: number): Uint8Array;
 }
 
-/** Derives salts from a secret: everyone who has it gets the same ones. */
-export function saltsFrom(secret: Uint8Array): Salts {
+/** Derives salts deterministically from a secret. */
+export function deriveSalts(secret: Uint8Array): Salts {
   const own = createSecretKey(createHmac("sha256", secret).update("salts of private payloads").digest());
   return {
     for(institution, messageKey, count) {
@@ -34,13 +34,13 @@ export function saltsFrom(secret: Uint8Array): Salts {
   };
 }
 
-/** Bytes that a device's key signs for the secret of its salts. They are no payment, and the signature stays here. */
+/** A device signs these bytes to derive the salt secret. They are not a payment, and the signature is never sent. */
 const saltsBytes = sha256(domain("salts"));
 
-/** How many of a file's keys are remembered: a retry needs the key that signed the first attempt. */
+/** Keys retained per key file: a retry needs the key that signed the first attempt. */
 const KEPT_KEYS = 4;
 /** Intervals between checks of a key, and of one that cannot be used. */
-const TIMES = { lookMs: 60_000, retryMs: 5_000 };
+const KEY_CHECK_INTERVALS = { lookMs: 60_000, retryMs: 5_000 };
 
 export interface Keys {
   /** Returns the last keys that the file named, newest first; none until a device has shown its key. */
@@ -66,37 +66,42 @@ async function readKeyFile(file: string): Promise<FileRead> {
 }
 
 /**
- * Follows a key file, so that replacing the file changes the institution's key. An invalid file leaves the old key in
- * use, and is logged. An unreachable device is asked again until it answers, and delays nobody.
+ * Watches a key file, so that replacing it rotates the institution's key. An invalid file is logged and leaves the old
+ * key in use. An unreachable device is retried in the background.
  */
-export async function followKeys(file: string, keyring: Keyring, log: Logger, times = TIMES): Promise<KeysResult> {
+export async function watchKeyFile(
+  file: string,
+  keyring: Keyring,
+  log: Logger,
+  intervals = KEY_CHECK_INTERVALS,
+): Promise<KeysResult> {
   const first = await readKeyFile(file);
   if (first.kind === "invalid") return first;
   let keys: readonly InstitutionKey[] = [];
   let usable = false;
-  let said = "";
-  let looking: NodeJS.Timeout | undefined;
+  let lastReason = "";
+  let timer: NodeJS.Timeout | undefined;
   let closed = false;
 
-  const tell = (reason: string) => {
-    if (reason !== said && reason !== "") log.warn({ file, reason }, "an institution's key cannot be used");
-    if (reason === "" && said !== "") log.info({ file }, "an institution's key can be used again");
-    said = reason;
+  const logTransition = (reason: string) => {
+    if (reason !== lastReason && reason !== "") log.warn({ file, reason }, "an institution's key cannot be used");
+    if (reason === "" && lastReason !== "") log.info({ file }, "an institution's key can be used again");
+    lastReason = reason;
   };
   /** Updates `usable` when the newest key signs or fails to, without waiting for the next check. */
-  const watched = (signer: Signer): Signer => ({
+  const withHealthTracking = (signer: Signer): Signer => ({
     ...signer,
     async sign(bytes) {
       const signed = await signer.sign(bytes);
       const works = signed.kind === "signed";
       if (keys[0]?.signer.publicKey === signer.publicKey && usable !== works) {
         usable = works;
-        tell(works ? "" : signed.reason);
+        logTransition(works ? "" : signed.reason);
       }
       return signed;
     },
   });
-  const use = async (reference: KeyReference): Promise<string> => {
+  const loadKey = async (reference: KeyReference): Promise<string> => {
     const opened = await keyring.open(reference);
     if (opened.kind === "failed") return opened.reason;
     const same = ({ signer }: InstitutionKey) => bytesEqual(signer.publicKey, opened.signer.publicKey);
@@ -104,23 +109,26 @@ export async function followKeys(file: string, keyring: Keyring, log: Logger, ti
     const salts = await saltsOf(reference, opened.signer);
     if (salts.kind === "failed") return salts.reason;
     if (keys.length > 0) log.info({ file }, "an institution signs with another key");
-    keys = [{ signer: watched(opened.signer), salts: salts.salts }, ...keys.filter((key) => !same(key))].slice(
-      0,
-      KEPT_KEYS,
-    );
+    keys = [
+      { signer: withHealthTracking(opened.signer), salts: salts.salts },
+      ...keys.filter((key) => !same(key)),
+    ].slice(0, KEPT_KEYS);
     return "";
   };
-  const look = async (read: FileRead) => {
+  const checkKey = async (read: FileRead) => {
     if (closed) return;
-    const reason = read.kind === "invalid" ? read.message : await use(read.reference);
+    const reason = read.kind === "invalid" ? read.message : await loadKey(read.reference);
     if (closed) return;
     // After an invalid file the previous key continues to sign.
     if (read.kind === "ok") usable = reason === "";
-    tell(reason);
-    looking = setTimeout(async () => look(await readKeyFile(file)), reason === "" ? times.lookMs : times.retryMs);
+    logTransition(reason);
+    timer = setTimeout(
+      async () => checkKey(await readKeyFile(file)),
+      reason === "" ? intervals.lookMs : intervals.retryMs,
+    );
   };
-  const looked = look(first);
-  if (first.reference.kind === "seed") await looked;
+  const firstCheck = checkKey(first);
+  if (first.reference.kind === "seed") await firstCheck;
   return {
     kind: "ok",
     keys: {
@@ -128,7 +136,7 @@ export async function followKeys(file: string, keyring: Keyring, log: Logger, ti
       usable: () => usable,
       close() {
         closed = true;
-        clearTimeout(looking);
+        clearTimeout(timer);
       },
     },
   };
@@ -139,16 +147,16 @@ type SaltsResult =
   | { readonly kind: "failed"; readonly reason: string };
 
 /**
- * Derives salts from the institution's key, so that all its gateways make the same messages of the same file. A device
- * whose signatures differ each time is refused, because a resent file would become other messages.
+ * Derives salts from the institution's key, so that all its gateways build the same messages for a file. A device with
+ * non-deterministic signatures is refused, because a retried file would yield different messages.
  */
 async function saltsOf(reference: KeyReference, { sign }: Signer): Promise<SaltsResult> {
-  if (reference.kind === "seed") return { kind: "ok", salts: saltsFrom(reference.seed) };
+  if (reference.kind === "seed") return { kind: "ok", salts: deriveSalts(reference.seed) };
   const signed = await sign(saltsBytes);
   const again = await sign(saltsBytes);
   if (signed.kind === "failed") return signed;
   if (again.kind === "failed") return again;
   return bytesEqual(signed.signature, again.signature)
-    ? { kind: "ok", salts: saltsFrom(signed.signature) }
+    ? { kind: "ok", salts: deriveSalts(signed.signature) }
     : { kind: "failed", reason: "the device gives the same bytes another signature each time, against RFC 8032" };
 }

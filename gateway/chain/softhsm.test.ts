@@ -26,7 +26,7 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
   };
   const file = () => writeFile({ creationTime: new Date().toISOString() });
 
-  test("while it is away its institution cannot send, and health says so; the others can; nobody starts anything again", async () => {
+  test("while it is unreachable only its institution cannot send, health reports that, and no restart is needed", async () => {
     await restart();
     expect((await it.post(file())).status).toBe(503);
     const ready = await it.get("/readyz");

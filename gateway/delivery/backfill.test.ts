@@ -1,13 +1,13 @@
-/** A bank that gateways with a record serve only later, or not for a while, misses no payment. */
+/** A bank that is added to an existing gateway, or returns to it, misses no payment. */
 import { symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { parseStoredMessage } from "../testing/fake-ledger.ts";
+import { BANKS } from "../testing/fake-swarm.ts";
 import { uetrAt, writeFile } from "../testing/files.ts";
 import { harness, until } from "../testing/harness.ts";
-import { read } from "../testing/held.ts";
-import { BANKS } from "../testing/swarm.ts";
 
 const it = harness();
 const newcomer = "QSWDSESSXXX";
@@ -21,7 +21,7 @@ const serve = (bics: readonly string[]) => it.serve(bics, { dataDir: join(it.fol
 
 const heights = async (bic: string, feed?: "reports") => (await it.feedOf(bic, "", feed)).map(({ height }) => height);
 
-/** Pays the newcomer in a block of its own, which is done at once. */
+/** Pays the new bank in a block of its own, which is processed at once. */
 async function pay(height: number): Promise<void> {
   const file = writeFile({ messageId: `FILE-${height}`, payments: [{ uetr: uetrAt(height) }] });
   expect((await it.post(file)).status).toBe(202);
@@ -29,9 +29,9 @@ async function pay(height: number): Promise<void> {
   await until(() => it.settledHeight() === height);
 }
 
-/** Has the newcomer send a file that validators accept and no block ever has. */
-async function sendInVain(): Promise<void> {
-  const isTheirs = (message: Uint8Array) => BANKS[read(message).header.institution] === newcomer;
+/** Has the new bank send a file that validators accept and no block ever includes. */
+async function sendDroppedFile(): Promise<void> {
+  const isTheirs = (message: Uint8Array) => BANKS[parseStoredMessage(message).header.institution] === newcomer;
   for (const { seat } of it.swarm.validators)
     it.swarm.scripts.set(seat, {
       submit: (message) => (isTheirs(message) ? { outcome: Outcome.ACCEPTED, message } : undefined),
@@ -47,7 +47,7 @@ async function expire(height: number): Promise<void> {
   await until(() => it.settledHeight() === height);
 }
 
-test("it gets what it was paid before and between, once and in order, and the others get nothing twice", async () => {
+test("a new bank gets earlier payments once and in order, and the others get no duplicates", async () => {
   await serve(others);
   await pay(1);
   await serve(BANKS);
@@ -60,7 +60,7 @@ test("it gets what it was paid before and between, once and in order, and the ot
   expect(await heights("QSWADEFFXXX", "reports")).toEqual([1, 2, 3, 4]);
 });
 
-test("without newcomers a gateway starts on a full volume, too, and lets banks read", async () => {
+test("without a backfill, a gateway starts on a full volume and serves reads", async () => {
   await pay(1);
   await it.stop();
   await symlink("/dev/full", join(it.folder, "data", "served.json.new"));
@@ -68,7 +68,7 @@ test("without newcomers a gateway starts on a full volume, too, and lets banks r
   expect(await it.feedOf(newcomer)).toHaveLength(1);
 });
 
-test("a gateway that stops before that begins again", async () => {
+test("an interrupted backfill starts over", async () => {
   await serve(others);
   await pay(1);
   await pay(2);
@@ -80,13 +80,13 @@ test("a gateway that stops before that begins again", async () => {
   await expect.poll(() => heights(newcomer)).toEqual([1, 2, 3]);
 });
 
-test("nobody waits while it cannot read what came before; it gets that later, and reports that no other gateway has", async () => {
+test("a stalled backfill blocks no other bank, and later delivers payments and gateway-local reports", async () => {
   await serve(others);
   await pay(1);
   it.swarm.forgePrivate = unavailable;
   await serve(BANKS);
   await pay(2);
-  await sendInVain();
+  await sendDroppedFile();
   await expire(3);
   expect(await heights(newcomer)).toEqual([]);
   it.swarm.forgePrivate = undefined;
@@ -98,7 +98,7 @@ test("nobody waits while it cannot read what came before; it gets that later, an
   expect(await heights(newcomer, "reports")).toEqual([3]);
 });
 
-test("when it comes back and no validator has all blocks since, it is told so before it reads on", async () => {
+test("a returning bank is notified of a gap if no validator has all the blocks since", async () => {
   await serve(BANKS);
   await pay(1);
   const [last] = await it.feedOf(newcomer);
@@ -116,9 +116,9 @@ test("when it comes back and no validator has all blocks since, it is told so be
   expect(await it.feedOf(newcomer, `?from=${told.from}`)).toMatchObject([{ height: 3 }]);
 });
 
-test("when it comes back, it learns of its files that expired meanwhile", async () => {
+test("a returning bank gets reports for files that expired meanwhile", async () => {
   await serve(BANKS);
-  await sendInVain();
+  await sendDroppedFile();
   await serve(others);
   await expire(1);
   await serve(BANKS);

@@ -4,26 +4,26 @@ import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
 import type { MessageOutcome, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Directory } from "../chain/directory.ts";
-import type { OpenedMessage } from "../chain/private-payloads.ts";
+import type { MessageWithPayload } from "../chain/private-payloads.ts";
 import { type SettledPayment, writeDelivery } from "../iso20022/deliver.ts";
-import { nameOf } from "../iso20022/message.ts";
+import { messageNameOf } from "../iso20022/message.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { uuidFromBytes } from "../iso20022/uetr.ts";
 import type { FeedEntry } from "./feed.ts";
 
-/** A message's place in the chain. */
-export interface Place {
+/** A message's position in the chain. */
+export interface ChainPosition {
   readonly block: Pick<SettledBlock, "height" | "time">;
-  /** Position of the message in its block; what follows from the block's time comes after its messages. */
+  /** Position of the message in its block; expiries caused by the block's time come after its messages. */
   readonly position: number;
 }
 
 /** Makes the feed entry of one credited institution, in the version of pacs.008 that the payments came in. */
-export function* deliveryEntry(
+export function* buildDeliveryEntry(
   outcome: MessageOutcome,
-  opened: OpenedMessage,
+  opened: MessageWithPayload,
   creditor: number,
-  place: Place,
+  location: ChainPosition,
   directory: Directory,
 ): Generator<void, FeedEntry | undefined> {
   const payments = yield* paymentsTo(outcome, opened, creditor, directory);
@@ -31,7 +31,7 @@ export function* deliveryEntry(
   const bicOf = (institution: number): string => directory.institutions.get(institution)?.bic ?? "";
   const messageId = deliveryId(outcome.message, creditor);
   const version = payments[0]?.fields?.version ?? 8;
-  const time = Number(place.block.time);
+  const time = Number(location.block.time);
   const xml = writeDelivery({
     messageId,
     time,
@@ -42,9 +42,9 @@ export function* deliveryEntry(
   });
   return {
     kind: "pacs.008",
-    height: Number(place.block.height),
-    position: place.position,
-    name: nameOf(version),
+    height: Number(location.block.height),
+    position: location.position,
+    name: messageNameOf(version),
     messageId,
     from: bicOf(outcome.institution),
     settled: new Date(time).toISOString(),
@@ -55,7 +55,7 @@ export function* deliveryEntry(
 
 function* paymentsTo(
   outcome: MessageOutcome,
-  { message, items }: OpenedMessage,
+  { message, items }: MessageWithPayload,
   creditor: number,
   directory: Directory,
 ): Generator<void, readonly SettledPayment[]> {

@@ -7,13 +7,13 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { serveFeed } from "../http/feeds.ts";
 import type { Journal } from "../store/journal.ts";
-import { openHook } from "../testing/hook.ts";
-import { afterBlock, type Feed, openFeed } from "./feed.ts";
+import { startWebhookServer } from "../testing/webhook-server.ts";
+import { type Feed, lastCursorOfBlock, openFeed } from "./feed.ts";
 import { runWebhook } from "./webhook.ts";
 
 const head = { kind: "pacs.008", name: "pacs.008.001.08", messageId: "D", from: "QSWADEFFXXX", settled: "" } as const;
 
-test("a long feed opens without being read, goes on after its last entry, and finds each", async () => {
+test("a long feed opens without a full scan, appends after its last entry, and finds every entry", async () => {
   const folder = mkdtempSync(join(tmpdir(), "feed-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const add = (feed: Feed, height: number) =>
@@ -27,21 +27,21 @@ test("a long feed opens without being read, goes on after its last entry, and fi
   // Each segment has sixteen entries: this one those from 33 to 48, and the newest the others.
   const path = join(folder, readdirSync(folder).sort().at(-2)!);
   const bytes = readFileSync(path);
-  // Only who reads this entry can notice.
+  // Only a read of this entry can detect it.
   writeFileSync(path, bytes.fill("X", bytes.length - 100, bytes.length - 50));
   const feed = await openFeed(folder, 2 ** 20);
   expect(await add(feed, 60)).toBe(false);
   expect(await add(feed, 61)).toBe(true);
   await feed.flush();
   const found = async (height: number) => {
-    const [next] = (await feed.read(await feed.after(afterBlock(height - 1)), 1)) ?? [];
+    const [next] = (await feed.read(await feed.offsetAfter(lastCursorOfBlock(height - 1)), 1)) ?? [];
     return next?.cursor;
   };
-  for (const height of [2, 17, 20, 32, 50, 60, 61]) expect(await found(height)).toBe(afterBlock(height - 1) + 1);
+  for (const height of [2, 17, 20, 32, 50, 60, 61]) expect(await found(height)).toBe(lastCursorOfBlock(height - 1) + 1);
   await feed.close();
 });
 
-test("a reader who is far behind waits for few reads of the disk, after a restart too", async () => {
+test("a reader that is far behind needs few disk reads, also after a restart", async () => {
   const folder = mkdtempSync(join(tmpdir(), "feed-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const first = await openFeed(folder, 2 ** 20);
@@ -53,13 +53,13 @@ test("a reader who is far behind waits for few reads of the disk, after a restar
   const feed = await openFeed(folder, 2 ** 20);
   const read = vi.spyOn((feed as unknown as { journal: Journal }).journal, "read");
   // The last entries of the first segment, which has 256 KiB.
-  const offset = await feed.after(afterBlock(200));
+  const offset = await feed.offsetAfter(lastCursorOfBlock(200));
   expect(read.mock.calls.length).toBeLessThan(8);
-  expect((await feed.read(offset, 1))?.[0]?.cursor).toBe(afterBlock(200) + 1);
+  expect((await feed.read(offset, 1))?.[0]?.cursor).toBe(lastCursorOfBlock(200) + 1);
   await feed.close();
 });
 
-test("a feed takes no more than a quarter above what it is to keep, however little that is", async () => {
+test("a feed exceeds its retention size by at most a quarter, however small that is", async () => {
   const folder = mkdtempSync(join(tmpdir(), "feed-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const [kept, entry] = [2 ** 20, 2 ** 16];
@@ -74,7 +74,7 @@ test("a feed takes no more than a quarter above what it is to keep, however litt
   expect(bytes).toBeLessThan(1.25 * kept + 2 * entry);
 });
 
-test("who leaves before the feed is opened for them leaves no stream behind", async () => {
+test("a client that disconnects before its feed is opened leaks no stream", async () => {
   const folder = mkdtempSync(join(tmpdir(), "feed-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const feed = await openFeed(folder, 2 ** 20);
@@ -95,7 +95,7 @@ test("who leaves before the feed is opened for them leaves no stream behind", as
   await feed.close();
 });
 
-test("a webhook that needs longer for an entry than it has at first gets more time, and then the next entry", async () => {
+test("a webhook that times out on an entry gets a longer timeout, and then the next entry", async () => {
   const folder = mkdtempSync(join(tmpdir(), "feed-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const feed = await openFeed(join(folder, "feed"), 2 ** 20);
@@ -111,7 +111,7 @@ test("a webhook that needs longer for an entry than it has at first gets more ti
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     feed,
     cursorText: String,
-    last: afterBlock(2),
+    last: lastCursorOfBlock(2),
     offsetFile: join(folder, "offset"),
     signal: new AbortController().signal,
     retry: { first: 1, last: 60_000 },
@@ -126,7 +126,7 @@ test("a webhook that needs longer for an entry than it has at first gets more ti
   await feed.close();
 });
 
-test("it is told when a feed has deleted what its webhook had not taken", async () => {
+test("entries deleted before the webhook acknowledged them are reported", async () => {
   const folder = mkdtempSync(join(tmpdir(), "feed-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const feed = await openFeed(join(folder, "feed"), 2 ** 20);
@@ -156,7 +156,7 @@ test("it is told when a feed has deleted what its webhook had not taken", async 
   await feed.close();
 });
 
-/** Pushes an entry to a webhook at this address; returns the reason if it does not take it. */
+/** Pushes an entry to a webhook at this address; returns the reason if delivery fails. */
 async function push(url: string): Promise<unknown> {
   const folder = mkdtempSync(join(tmpdir(), "feed-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -169,7 +169,7 @@ async function push(url: string): Promise<unknown> {
     url,
     feed,
     cursorText: String,
-    last: afterBlock(1),
+    last: lastCursorOfBlock(1),
     offsetFile: join(folder, "offset"),
     signal: stop.signal,
     retry: { first: 1, last: 2 },
@@ -185,15 +185,15 @@ async function push(url: string): Promise<unknown> {
   return reason;
 }
 
-test("it is told why a webhook does not take an entry", async () => {
-  const { url, close } = await openHook(() => 404);
+test("the reason for a failed webhook delivery is reported", async () => {
+  const { url, close } = await startWebhookServer(() => 404);
   expect(await push(url)).toEqual(new Error("the answer is 404"));
   close();
 });
 
-test("a webhook gets the user name and password that its address has", async () => {
+test("a webhook gets the credentials from its URL", async () => {
   const seen: unknown[] = [];
-  const { url, close } = await openHook(({ headers }) => {
+  const { url, close } = await startWebhookServer(({ headers }) => {
     seen.push(headers.authorization);
     return 204;
   });

@@ -1,13 +1,13 @@
 /**
- * One institution's feed: its settlements in chain order, each message once. A cursor is an entry's place in the chain,
- * so a reader that continues from it at any gateway misses nothing and sees nothing twice.
+ * One institution's feed: its settlements in chain order, each message once. A cursor is an entry's position in the
+ * chain, so a reader can resume at any gateway without gaps or duplicates.
  */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { replaceFile } from "../../lib/fs/durable-files.ts";
-import { encode, inTurns } from "../runtime/scheduler.ts";
+import { encodeChunks, runCooperatively } from "../runtime/scheduler.ts";
 import { type Journal, linesFrom, openJournal, SEGMENT_BYTES } from "../store/journal.ts";
 
 const headSchema = z.object({
@@ -52,40 +52,40 @@ export interface Feed {
   readonly end: number;
   /** First and last heights of blocks that this feed lacks, though others here may have them. */
   readonly gaps: Gaps;
-  /** Notes such a gap. */
-  leaveOut(first: number, last: number): Promise<void>;
-  /** Adds an entry, in chain order. Returns false, and adds nothing, when the feed already reaches its place. */
+  /** Records such a gap. */
+  recordGap(first: number, last: number): Promise<void>;
+  /** Adds an entry, in chain order. Idempotent: returns false if the feed has already reached its position. */
   add(entry: FeedEntry): Promise<boolean>;
   /** Resolves once all added entries are durable, which is when readers see them. */
   flush(): Promise<void>;
   /** Reads about `maxBytes` of entries from an offset on; undefined when none begins there, or it is no longer kept. */
   read(offset: number, maxBytes: number): Promise<readonly FeedItem[] | undefined>;
   /** Returns the offset of the first entry after a cursor. */
-  after(cursor: number): Promise<number>;
+  offsetAfter(cursor: number): Promise<number>;
   /** Returns the lowest cursor after which no entry is missing. */
-  oldest(): Promise<number>;
+  oldestCursor(): Promise<number>;
   /** Resolves when there is an entry at the offset, or the signal aborts. */
-  grown(offset: number, signal: AbortSignal): Promise<void>;
+  waitForAppend(offset: number, signal: AbortSignal): Promise<void>;
   close(): Promise<void>;
 }
 
 const gapsSchema = z.array(z.tuple([z.int(), z.int()])).readonly();
 type Gaps = z.infer<typeof gapsSchema>;
 
-/** Cursors between one height and the next: room for a block's messages and for what follows from its time. */
-const PLACES_OF_A_BLOCK = 2 ** 20;
+/** Cursors per height: enough for a block's messages and for the expiries caused by its time. */
+const CURSORS_PER_BLOCK = 2 ** 20;
 
 /** Returns the last cursor that an entry of this block can have. */
-export const afterBlock = (height: number): number => (height + 1) * PLACES_OF_A_BLOCK - 1;
+export const lastCursorOfBlock = (height: number): number => (height + 1) * CURSORS_PER_BLOCK - 1;
 
-const cursorOf = ({ height, position }: Pick<FeedHead, "height" | "position">) => height * PLACES_OF_A_BLOCK + position;
+const cursorOf = ({ height, position }: Pick<FeedHead, "height" | "position">) => height * CURSORS_PER_BLOCK + position;
 
-/** Index entry, one for every `MARK_BYTES` of the feed. */
-interface Mark {
+/** Sparse index entry, one for every `INDEX_INTERVAL_BYTES` of the feed. */
+interface IndexEntry {
   readonly cursor: number;
   readonly offset: number;
 }
-const MARK_BYTES = 16 * 1024;
+const INDEX_INTERVAL_BYTES = 16 * 1024;
 
 /** Entries are written together, and searched together, up to this many bytes. */
 const WRITE_BYTES = 1024 * 1024;
@@ -96,16 +96,16 @@ export async function openFeed(folder: string, keepBytes: number): Promise<Feed>
   const gapsFile = join(folder, "gaps.json");
   const gaps = existsSync(gapsFile) ? gapsSchema.parse(JSON.parse(await readFile(gapsFile, "utf8"))) : [];
   const feed = new JournalledFeed(journal, keepBytes, gapsFile, gaps);
-  // A gateway serves nobody before its feeds are open, and they may have many gigabytes. So only the first entry of
-  // older segments is read, and `after` searches from there. The very last segment may be empty.
+  // Startup waits for the feeds, which may be many gigabytes. So only the first entry of each older segment is read,
+  // and `offsetAfter` scans from there. The last segment may be empty.
   const newest = journal.starts.findLastIndex((start) => start < journal.end);
   const older = journal.starts.slice(0, Math.max(newest, 0));
   for (const start of older) {
     const [first] = (await journal.read(start, 1)) ?? [];
-    if (first) feed.note(cursorOf(headOf(first.json)), start);
+    if (first) feed.indexExisting(cursorOf(headOf(first.json)), start);
   }
   for await (const { json, position } of linesFrom(journal, journal.starts[older.length]!))
-    feed.note(cursorOf(headOf(json)), position);
+    feed.indexExisting(cursorOf(headOf(json)), position);
   return feed;
 }
 
@@ -117,7 +117,7 @@ function headOf(json: Buffer): FeedHead {
   return headSchema.parse(JSON.parse(`${json.toString("utf8", 0, json.indexOf(UETRS))}}`));
 }
 
-function* jsonOf({ uetrs, xml, ...head }: FeedEntry): Generator<string> {
+function* serializeEntry({ uetrs, xml, ...head }: FeedEntry): Generator<string> {
   yield `${JSON.stringify(head).slice(0, -1)}${UETRS}`;
   let comma = "";
   for (const uetr of uetrs) {
@@ -130,10 +130,10 @@ function* jsonOf({ uetrs, xml, ...head }: FeedEntry): Generator<string> {
 }
 
 /** Bytes of an entry's XML that are read at once, extended to the next tag. */
-const PIECE = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 
 /** Returns an entry's message: its name and id, and its XML in pieces of UTF-8. */
-export function* messageOf(
+export function* extractMessage(
   json: Buffer,
 ): Generator<
   void,
@@ -144,7 +144,7 @@ export function* messageOf(
   const end = json.length - 2;
   for (let from = json.indexOf(XML) + XML.length; from < end; ) {
     // Cutting before a `<` never splits an escape sequence, since none contains one.
-    const tag = json.indexOf("<", from + PIECE);
+    const tag = json.indexOf("<", from + CHUNK_BYTES);
     const to = tag < 0 ? end : tag;
     const text: string = JSON.parse(`"${json.toString("utf8", from, to)}"`);
     xml.push(Buffer.from(text));
@@ -161,10 +161,10 @@ class JournalledFeed implements Feed {
   gaps: Gaps;
   /** Cursor of the newest entry, written or not. */
   private newest = 0;
-  private added: { readonly cursor: number; readonly json: readonly Buffer[] }[] = [];
-  private addedBytes = 0;
+  private buffered: { readonly cursor: number; readonly json: readonly Buffer[] }[] = [];
+  private bufferedBytes = 0;
   /** Oldest first. */
-  private marks: Mark[] = [];
+  private index: IndexEntry[] = [];
 
   constructor(journal: Journal, keepBytes: number, gapsFile: string, gaps: Gaps) {
     this.journal = journal;
@@ -181,41 +181,42 @@ class JournalledFeed implements Feed {
     return this.journal.end;
   }
 
-  async leaveOut(first: number, last: number): Promise<void> {
+  async recordGap(first: number, last: number): Promise<void> {
     this.gaps = [...this.gaps, [first, last]];
     await replaceFile(this.gapsFile, JSON.stringify(this.gaps));
   }
 
   /** Indexes an entry that was in the journal at the start. */
-  note(cursor: number, offset: number): void {
+  indexExisting(cursor: number, offset: number): void {
     this.newest = cursor;
-    this.mark(cursor, offset);
+    this.addToIndex(cursor, offset);
   }
 
-  private mark(cursor: number, offset: number): void {
-    if (offset >= (this.marks.at(-1)?.offset ?? -MARK_BYTES) + MARK_BYTES) this.marks.push({ cursor, offset });
+  private addToIndex(cursor: number, offset: number): void {
+    if (offset >= (this.index.at(-1)?.offset ?? -INDEX_INTERVAL_BYTES) + INDEX_INTERVAL_BYTES)
+      this.index.push({ cursor, offset });
   }
 
   async add(entry: FeedEntry): Promise<boolean> {
     const cursor = cursorOf(entry);
     if (cursor <= this.newest) return false;
     this.newest = cursor;
-    const json = await inTurns(encode(jsonOf(entry)));
-    this.added.push({ cursor, json });
-    this.addedBytes += json.reduce((sum, { length }) => sum + length, 0);
-    if (this.addedBytes >= WRITE_BYTES) await this.flush();
+    const json = await runCooperatively(encodeChunks(serializeEntry(entry)));
+    this.buffered.push({ cursor, json });
+    this.bufferedBytes += json.reduce((sum, { length }) => sum + length, 0);
+    if (this.bufferedBytes >= WRITE_BYTES) await this.flush();
     return true;
   }
 
   async flush(): Promise<void> {
-    const [first, ...others] = this.added;
+    const [first, ...others] = this.buffered;
     if (first === undefined) return;
-    this.added = [];
-    this.addedBytes = 0;
+    this.buffered = [];
+    this.bufferedBytes = 0;
     const { start } = this.journal;
-    this.mark(first.cursor, await this.journal.append([first, ...others].map(({ json }) => json)));
+    this.addToIndex(first.cursor, await this.journal.append([first, ...others].map(({ json }) => json)));
     await this.journal.dropBefore(this.journal.end - this.keepBytes);
-    if (this.journal.start > start) this.marks = this.marks.filter(({ offset }) => offset >= this.journal.start);
+    if (this.journal.start > start) this.index = this.index.filter(({ offset }) => offset >= this.journal.start);
   }
 
   async read(offset: number, maxBytes: number): Promise<readonly FeedItem[] | undefined> {
@@ -223,10 +224,10 @@ class JournalledFeed implements Feed {
     return lines?.map(({ json, next }) => ({ cursor: cursorOf(headOf(json)), next, json }));
   }
 
-  async after(cursor: number): Promise<number> {
-    let offset = this.marks.findLast((mark) => mark.cursor <= cursor)?.offset ?? this.start;
-    // The mark may be far away: an older segment has only one after a restart.
-    for (let bytes = MARK_BYTES; ; bytes = Math.min(2 * bytes, WRITE_BYTES)) {
+  async offsetAfter(cursor: number): Promise<number> {
+    let offset = this.index.findLast((mark) => mark.cursor <= cursor)?.offset ?? this.start;
+    // The index entry may be far away: after a restart an older segment has only one.
+    for (let bytes = INDEX_INTERVAL_BYTES; ; bytes = Math.min(2 * bytes, WRITE_BYTES)) {
       const items = (await this.read(offset, bytes)) ?? [];
       for (const item of items) {
         if (item.cursor > cursor) return offset;
@@ -236,14 +237,14 @@ class JournalledFeed implements Feed {
     }
   }
 
-  async oldest(): Promise<number> {
+  async oldestCursor(): Promise<number> {
     if (this.start === 0) return 0;
     const [first] = (await this.read(this.start, 1)) ?? [];
     return first === undefined ? this.newest : first.cursor - 1;
   }
 
-  grown(offset: number, signal: AbortSignal): Promise<void> {
-    return this.journal.grown(offset, signal);
+  waitForAppend(offset: number, signal: AbortSignal): Promise<void> {
+    return this.journal.waitForAppend(offset, signal);
   }
 
   close(): Promise<void> {

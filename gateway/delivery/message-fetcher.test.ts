@@ -1,19 +1,19 @@
 /** A settled message is delivered unless every validator that may hold it says that it does not. */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test } from "vitest";
-import { rowLength } from "../../protocol/codec/payment-message.ts";
-import { rowName } from "../../protocol/codec/sheet.ts";
+import { hashEntry } from "../../protocol/codec/bundle.ts";
+import { entryLength } from "../../protocol/codec/payment-message.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readDirectory } from "../chain/directory.ts";
-import { testDirectory } from "../testing/swarm.ts";
-import { createSearch } from "./message-fetcher.ts";
+import { testDirectory } from "../testing/fake-swarm.ts";
+import { createMessageFetcher } from "./message-fetcher.ts";
 
-const row = new Uint8Array(rowLength);
-const outcome = { message: rowName(row), settled: 1, rejected: 0 } as MessageOutcome;
+const row = new Uint8Array(entryLength);
+const outcome = { message: hashEntry(row), settled: 1, rejected: 0 } as MessageOutcome;
 /** Seat d alone is in a residency zone. */
 const directory = readDirectory(testDirectory());
 
-/** Looks for the message at validators of which each answers its n-th request with an error, or else serves it. */
+/** Fetches the message from validators that each fail their n-th request with the given error, or else serve it. */
 async function search(answer: (seat: string, request: number) => Code | undefined) {
   const lost: string[] = [];
   const waiting: number[] = [];
@@ -27,14 +27,14 @@ async function search(answer: (seat: string, request: number) => Code | undefine
     return { seat, client: { getPrivate } as never };
   });
   const { signal } = new AbortController();
-  const options = { validators, directory: () => directory, submitTimeout: 1_000, retryMs: 0, signal };
+  const options = { validators, directory: () => directory, submitTimeoutMs: 1_000, retryMs: 0, signal };
   const onLost = (message: string) => void lost.push(message);
   const onWaiting = (messages: number) => void waiting.push(messages);
-  const [opened] = await createSearch({ ...options, onLost, onWaiting }).open([outcome], 1n);
+  const [opened] = await createMessageFetcher({ ...options, onLost, onWaiting }).acquire([outcome], 1n);
   return { isFound: opened !== undefined, lost: lost.length, waiting };
 }
 
-test("a message is found however long all validators are away", async () => {
+test("a message is found however long all validators are unreachable", async () => {
   const found = await search((_, request) => (request <= 61 ? Code.Unavailable : undefined));
   expect(found).toEqual({ isFound: true, lost: 0, waiting: [1] });
 });
@@ -47,7 +47,7 @@ test("seats outside a residency zone cannot deny its payments", async () => {
   expect(found).toEqual({ isFound: true, lost: 0, waiting: [] });
 });
 
-test("a message is lost once those who may hold it deny it, whoever else is away", async () => {
+test("a message is lost once its possible holders deny it, even if other validators are unreachable", async () => {
   const found = await search((seat) => (seat === "a" ? Code.Unavailable : Code.NotFound));
   expect(found).toEqual({ isFound: false, lost: 1, waiting: [] });
 });

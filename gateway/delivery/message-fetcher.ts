@@ -1,27 +1,27 @@
 /** Fetches settled messages once for all feeds that need them, and retries while no validator serves them. */
 
-import { pause } from "../../lib/async/sleep.ts";
+import { sleep } from "../../lib/async/sleep.ts";
 import { toHex } from "../../protocol/codec/bytes.ts";
 import type { MessageOutcome } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { Validator } from "../chain/client.ts";
 import type { Directory } from "../chain/directory.ts";
-import { FETCHED_AT_ONCE, fetchMessages, type OpenedMessage } from "../chain/private-payloads.ts";
+import { fetchMessages, MAX_FETCH_MESSAGES, type MessageWithPayload } from "../chain/private-payloads.ts";
+import type { Validator } from "../chain/validator-client.ts";
 
-/** The pause between rounds over all validators grows up to this many times the first. */
-const LONGEST_PAUSE = 20;
-/** Messages are lost after this many rounds in a row in which those who may hold them denied it. */
+/** The delay between rounds over all validators grows to this multiple of the first. */
+const MAX_BACKOFF_FACTOR = 20;
+/** A message is lost after its possible holders deny it in this many consecutive rounds. */
 const DENIED_ROUNDS = 4;
-/** The log tells after this many rounds, about a minute, that feeds wait. */
-const LOGGED_ROUND = 20;
-/** Most payments that one feed has open, unless one message has more; also the most that are fetched ahead in all. */
-const MOST_OPEN = 20_000;
+/** Rounds, about a minute, after which a warning reports that feeds are stalled. */
+const WARN_AFTER_ROUNDS = 20;
+/** Maximum payments that one feed holds, unless one message has more; also the total prefetch limit. */
+const MAX_HELD_PAYMENTS = 20_000;
 
-export interface SearchOptions {
+export interface MessageFetcherOptions {
   readonly validators: readonly Validator[];
   readonly directory: () => Directory | undefined;
   /** Milliseconds. */
-  readonly submitTimeout: number;
-  /** Pause before validators are asked again, ms; it grows with each round. */
+  readonly submitTimeoutMs: number;
+  /** Delay before validators are queried again; it grows with each round. */
   readonly retryMs: number;
   readonly signal: AbortSignal;
   /** Reports a message (hexadecimal name) that no validator has any more: it is not delivered. */
@@ -30,31 +30,31 @@ export interface SearchOptions {
   readonly onWaiting: (messages: number, height: bigint) => void;
 }
 
-/** Rejection of a search when the gateway stops; the block is taken again after the restart. */
-export class Stopped extends Error {}
+/** Rejects a fetch when the gateway stops; the block is reapplied after the restart. */
+export class StoppedError extends Error {}
 
 /** A message, or undefined if it is lost. */
-type Found = OpenedMessage | undefined;
+type FetchedMessage = MessageWithPayload | undefined;
 
-export interface Search {
-  /** Opens up to one group of `groupsOf`, from the block at this height. Rejects with `Stopped`. */
-  open(outcomes: readonly MessageOutcome[], height: bigint): Promise<readonly Found[]>;
+export interface MessageFetcher {
+  /** Fetches up to one group of `groupMessages`, from the block at this height. Rejects with `StoppedError`. */
+  acquire(outcomes: readonly MessageOutcome[], height: bigint): Promise<readonly FetchedMessage[]>;
   /** Releases messages that the feed no longer needs. */
-  close(outcomes: readonly MessageOutcome[]): void;
-  /** Fetches ahead what a feed will open, unless too much is fetched already. Call the result once the feed is done. */
-  ahead(outcomes: readonly MessageOutcome[], height: bigint): () => void;
+  release(outcomes: readonly MessageOutcome[]): void;
+  /** Prefetches messages for a feed, within the limit. Call the result once the feed is done. */
+  prefetch(outcomes: readonly MessageOutcome[], height: bigint): () => void;
 }
 
-export function createSearch(options: SearchOptions): Search {
-  const shared = new Map<string, { readonly opened: Promise<Found>; feeds: number }>();
-  let paymentsAhead = 0;
-  const search: Search = {
-    open(outcomes, height) {
+export function createMessageFetcher(options: MessageFetcherOptions): MessageFetcher {
+  const shared = new Map<string, { readonly opened: Promise<FetchedMessage>; feeds: number }>();
+  let prefetchedPayments = 0;
+  const fetcher: MessageFetcher = {
+    acquire(outcomes, height) {
       const missing = outcomes.filter(({ message }) => !shared.has(toHex(message)));
-      const sought = new Map(missing.map(({ message }) => [toHex(message), Promise.withResolvers<Found>()]));
-      for (const [name, { promise }] of sought) shared.set(name, { opened: promise, feeds: 0 });
-      fetchAll(options, missing, height, (name, found) => sought.get(name)?.resolve(found)).catch((error) => {
-        for (const { reject } of sought.values()) reject(error);
+      const pending = new Map(missing.map(({ message }) => [toHex(message), Promise.withResolvers<FetchedMessage>()]));
+      for (const [name, { promise }] of pending) shared.set(name, { opened: promise, feeds: 0 });
+      fetchAll(options, missing, height, (name, found) => pending.get(name)?.resolve(found)).catch((error) => {
+        for (const { reject } of pending.values()) reject(error);
       });
       return Promise.all(
         outcomes.map(({ message }) => {
@@ -64,38 +64,38 @@ export function createSearch(options: SearchOptions): Search {
         }),
       );
     },
-    close(outcomes) {
+    release(outcomes) {
       for (const name of outcomes.map(({ message }) => toHex(message))) {
         const one = shared.get(name);
         if (one !== undefined && --one.feeds === 0) shared.delete(name);
       }
     },
-    ahead(outcomes, height) {
+    prefetch(outcomes, height) {
       const payments = outcomes.reduce((sum, outcome) => sum + paymentsOf(outcome), 0);
-      if (paymentsAhead + payments > MOST_OPEN) return () => {};
-      paymentsAhead += payments;
-      // Errors reach the feed when it opens the messages itself.
-      search.open(outcomes, height).catch(() => {});
+      if (prefetchedPayments + payments > MAX_HELD_PAYMENTS) return () => {};
+      prefetchedPayments += payments;
+      // Errors reach the feed when it acquires the messages itself.
+      fetcher.acquire(outcomes, height).catch(() => {});
       return () => {
-        paymentsAhead -= payments;
-        search.close(outcomes);
+        prefetchedPayments -= payments;
+        fetcher.release(outcomes);
       };
     },
   };
-  return search;
+  return fetcher;
 }
 
 const paymentsOf = ({ settled, rejected }: MessageOutcome): number => settled + rejected;
 
-/** Splits messages into the groups that a feed opens at once: many small messages, or few large ones. */
-export function* groupsOf<Item extends { readonly outcome: MessageOutcome }>(
+/** Splits messages into the groups that a feed acquires at once: many small messages, or few large ones. */
+export function* groupMessages<Item extends { readonly outcome: MessageOutcome }>(
   items: readonly Item[],
 ): Generator<readonly Item[]> {
   let group: Item[] = [];
   let payments = 0;
   for (const item of items) {
     payments += paymentsOf(item.outcome);
-    if (group.length === FETCHED_AT_ONCE || (group.length > 0 && payments > MOST_OPEN)) {
+    if (group.length === MAX_FETCH_MESSAGES || (group.length > 0 && payments > MAX_HELD_PAYMENTS)) {
       yield group;
       group = [];
       payments = paymentsOf(item.outcome);
@@ -106,30 +106,30 @@ export function* groupsOf<Item extends { readonly outcome: MessageOutcome }>(
 }
 
 /**
- * Fetches messages of one block, asking all validators again and again: they may be away for long, and what is not
- * delivered now never will be. Only messages that validators deny having are lost.
+ * Fetches one block's messages, retrying all validators indefinitely: an outage may be long, and a skipped message is
+ * never delivered. Only messages that validators deny having are lost.
  */
 async function fetchAll(
-  { validators, submitTimeout, retryMs, signal, directory, onLost, onWaiting }: SearchOptions,
+  { validators, submitTimeoutMs, retryMs, signal, directory, onLost, onWaiting }: MessageFetcherOptions,
   outcomes: readonly MessageOutcome[],
   height: bigint,
-  found: (name: string, message: Found) => void,
+  onResult: (name: string, message: FetchedMessage) => void,
 ): Promise<void> {
   let missing = outcomes;
   let denied = 0;
   for (let round = 1; denied < DENIED_ROUNDS; round++) {
-    const { opened, absentAt } = await fetchMessages(validators, missing, height, submitTimeout);
-    for (const [name, message] of opened) found(name, message);
+    const { opened, absentAt } = await fetchMessages(validators, missing, height, submitTimeoutMs);
+    for (const [name, message] of opened) onResult(name, message);
     missing = missing.filter(({ message }) => !opened.has(toHex(message)));
     if (missing.length === 0) return;
     denied = isDenied(directory(), absentAt) ? denied + 1 : 0;
-    if (round === LOGGED_ROUND) onWaiting(missing.length, height);
-    await pause(Math.min(round, LONGEST_PAUSE) * retryMs, signal);
-    if (signal.aborted) throw new Stopped();
+    if (round === WARN_AFTER_ROUNDS) onWaiting(missing.length, height);
+    await sleep(Math.min(round, MAX_BACKOFF_FACTOR) * retryMs, signal);
+    if (signal.aborted) throw new StoppedError();
   }
   for (const name of missing.map(({ message }) => toHex(message))) {
     onLost(name);
-    found(name, undefined);
+    onResult(name, undefined);
   }
 }
 

@@ -1,33 +1,33 @@
 /**
- * Reports that a bank gets later, because this gateway does not serve it now, or its feeds still lack earlier blocks.
- * They are on messages that the gateway took and no block has. So the chain does not tell of them, and the gateway's
- * record does so only once.
+ * Reports held for a bank that this gateway does not serve now, or whose feeds are being backfilled. They concern
+ * messages that the gateway accepted and no block included. The chain has no trace of these, and the store yields them
+ * only once.
  */
 import { existsSync } from "node:fs";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { replaceFile } from "../../lib/fs/durable-files.ts";
-import type { Part } from "../store/file-states.ts";
-import type { PartState } from "../store/message-state.ts";
-import type { Intake } from "../store/store.ts";
+import type { FilePart } from "../store/file-states.ts";
+import type { MessageState } from "../store/message-state.ts";
+import type { Store } from "../store/store.ts";
 
-/** A message of this gateway that became final with a block that does not have it. */
-export interface Unsettled {
-  readonly part: Part;
+/** A message of this gateway that reached its final state at a block that does not include it. */
+export interface UnsettledMessage {
+  readonly part: FilePart;
   /** Position of its report: after those of the block's own messages. */
   readonly position: number;
   /** Returns its state; undefined if it is not final after all. */
-  readonly judge: () => Promise<PartState | undefined>;
+  readonly resolveState: () => Promise<MessageState | undefined>;
 }
 
-export interface Owed {
-  /** Keeps what an institution is to be told of the block at this height; resolves once that is durable. */
-  keep(bic: string, height: bigint, messages: readonly Unsettled[]): Promise<void>;
-  /** Returns what these institutions are to be told of a block, once the intake has taken it. */
-  of(bics: Iterable<string>, height: bigint): Promise<readonly Unsettled[]>;
-  /** Forgets what these institutions were told. */
-  forget(bics: Iterable<string>): Promise<void>;
+export interface PendingReports {
+  /** Saves an institution's reports for the block at this height; resolves once they are durable. */
+  save(bic: string, height: bigint, messages: readonly UnsettledMessage[]): Promise<void>;
+  /** Loads these institutions' reports for a block that the store has applied. */
+  load(bics: Iterable<string>, height: bigint): Promise<readonly UnsettledMessage[]>;
+  /** Deletes these institutions' reports after delivery. */
+  clear(bics: Iterable<string>): Promise<void>;
 }
 
 const schema = z.array(
@@ -44,40 +44,40 @@ const schema = z.array(
 );
 
 /** Keeps a small file for each institution and block, beside the institution's reports. */
-export function createOwed(folder: string, intake: Pick<Intake, "part">): Owed {
+export function createPendingReports(folder: string, intake: Pick<Store, "part">): PendingReports {
   const folderOf = (bic: string) => join(folder, "reports", bic, "owed");
   const fileOf = (bic: string, height: bigint) => join(folderOf(bic), String(height));
 
-  async function write(file: string, messages: readonly Unsettled[]): Promise<void> {
-    const owed: z.input<typeof schema> = [];
-    for (const { part, position, judge } of messages) {
-      const state = await judge();
+  async function write(file: string, messages: readonly UnsettledMessage[]): Promise<void> {
+    const reports: z.input<typeof schema> = [];
+    for (const { part, position, resolveState } of messages) {
+      const state = await resolveState();
       if (state?.kind === "expired" || state?.kind === "refused")
-        owed.push({ institution: part.institution, key: part.key, position, state });
+        reports.push({ institution: part.institution, key: part.key, position, state });
     }
-    if (owed.length > 0) await replaceFile(file, JSON.stringify(owed));
+    if (reports.length > 0) await replaceFile(file, JSON.stringify(reports));
   }
 
   let written = Promise.resolve();
   return {
-    keep(bic, height, messages) {
+    save(bic, height, messages) {
       const done = write(fileOf(bic, height), messages);
       written = written.then(() => done);
-      // An error reaches who asks for the reports. If nobody does, it must not crash the process.
+      // `load` surfaces the error. This avoids an unhandled rejection if it is never called.
       written.catch(() => {});
       return done;
     },
-    async of(bics, height) {
+    async load(bics, height) {
       await written;
-      const owed: Unsettled[] = [];
+      const reports: UnsettledMessage[] = [];
       for (const file of Array.from(bics, (bic) => fileOf(bic, height)).filter((each) => existsSync(each)))
         for (const { institution, key, position, state } of schema.parse(JSON.parse(await readFile(file, "utf8")))) {
           const part = await intake.part(institution, key);
-          if (part !== undefined) owed.push({ part, position, judge: async () => state });
+          if (part !== undefined) reports.push({ part, position, resolveState: async () => state });
         }
-      return owed;
+      return reports;
     },
-    async forget(bics) {
+    async clear(bics) {
       for (const bic of bics) await rm(folderOf(bic), { recursive: true, force: true });
     },
   };

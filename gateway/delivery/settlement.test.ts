@@ -1,4 +1,4 @@
-/** The life of accepted files: agreement, deliveries, feeds and webhooks. */
+/** Lifecycle of accepted files: block quorum, deliveries, feeds and webhooks. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { clone } from "@bufbuild/protobuf";
@@ -11,11 +11,11 @@ import {
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type TestFile, uetrAt, writeFile } from "../testing/files.ts";
 import { harness, until } from "../testing/harness.ts";
-import { openHook } from "../testing/hook.ts";
+import { startWebhookServer } from "../testing/webhook-server.ts";
 
 const it = harness();
 
-test("an outcome counts only when more validators than may be faulty report it alike", async () => {
+test("an outcome counts only when F + 1 validators report the same", async () => {
   const forged = (code: number): { report: (block: (typeof it.swarm.blocks)[0]) => (typeof it.swarm.blocks)[0] } => ({
     report(block) {
       const copy = clone(SettledBlockSchema, block);
@@ -23,7 +23,7 @@ test("an outcome counts only when more validators than may be faulty report it a
       return copy;
     },
   });
-  // One validator lies and two say nothing: a single honest report is not enough.
+  // One validator is Byzantine and two are silent: a single honest report is not enough.
   it.swarm.scripts.set("a", forged(9));
   it.swarm.scripts.set("b", { report: () => undefined });
   it.swarm.scripts.set("c", { report: () => undefined });
@@ -31,7 +31,7 @@ test("an outcome counts only when more validators than may be faulty report it a
   it.swarm.settle();
   await until(() => it.gateway.institutions.get("QSWDSESSXXX")!.feed.end === 0 && it.swarm.blocks.length === 1);
   expect(it.settledHeight()).toBe(0);
-  // The silent ones return: two honest reports agree, and the lie never counted.
+  // The silent ones return: two honest reports agree, and the forged one never counted.
   it.swarm.scripts.delete("b");
   it.swarm.scripts.delete("c");
   it.swarm.disconnect();
@@ -76,7 +76,7 @@ test("a feed is resumed by its cursor and survives restarts without repeating", 
   expect(await it.feedOf("QSWDSESSXXX")).toEqual(all);
 });
 
-test("a cursor of one gateway is one of any other, also of one that is behind", async () => {
+test("a cursor of one gateway is valid at any other, also at one that is behind", async () => {
   for (let file = 1; file <= 3; file++) {
     await it.post(writeFile({ messageId: `FILE-${file}`, payments: [{ uetr: uetrAt(file) }] }));
     it.swarm.settle();
@@ -96,7 +96,7 @@ test("a cursor of one gateway is one of any other, also of one that is behind", 
   expect(await it.feedOf("QSWDSESSXXX")).toEqual(all);
 });
 
-test("who follows a feed slower than it forgets is sent away, and told so when coming back", async () => {
+test("a reader that falls behind the feed's retention is disconnected, and gets an error on resuming", async () => {
   const { feed } = it.gateway.institutions.get("QSWDSESSXXX")!;
   Object.assign(feed, { read: async () => undefined, after: async () => 0, oldest: async () => 7 });
   expect(await it.feedOf("QSWDSESSXXX", "?follow=true")).toEqual([]);
@@ -110,10 +110,10 @@ test("a long poll answers when something settles", async () => {
   expect(await poll).toHaveLength(1);
 });
 
-test("a webhook gets each delivery until it takes it, and goes on after a restart", async () => {
+test("a webhook gets each delivery until it acknowledges it, also across a restart", async () => {
   const taken: string[] = [];
   let failures = 2;
-  const { url, close } = await openHook(({ headers }) => {
+  const { url, close } = await startWebhookServer(({ headers }) => {
     if (failures-- > 0) return 500;
     taken.push(String(headers["x-message-name"]));
     return 204;
@@ -133,8 +133,10 @@ test("a webhook gets each delivery until it takes it, and goes on after a restar
   close();
 });
 
-test("what a webhook does not take is behind, though it takes everything of the other feed", async () => {
-  const { url, close } = await openHook(({ headers }) => (headers["x-message-name"] === "pacs.002.001.10" ? 204 : 500));
+test("unacknowledged entries count as webhook lag, even if the other feed is up to date", async () => {
+  const { url, close } = await startWebhookServer(({ headers }) =>
+    headers["x-message-name"] === "pacs.002.001.10" ? 204 : 500,
+  );
   await it.stop();
   await it.start({}, url);
   await it.post(writeFile());
@@ -158,7 +160,7 @@ test("a report on one payment of a file is a message of its own, not a repetitio
   expect(new Set(await Promise.all(ids)).size).toBe(3);
 });
 
-test("a message that no block takes in time is reported as expired", async () => {
+test("a message that no block includes in time is reported as expired", async () => {
   // Validators accept the message and never order it.
   for (const { seat } of it.swarm.validators)
     it.swarm.scripts.set(seat, { submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
@@ -178,7 +180,7 @@ test("a message that no block takes in time is reported as expired", async () =>
   ]);
 });
 
-test("a payment that nobody took holds up no other when it expires, and who sends it again hears of that", async () => {
+test("an unaccepted payment delays no other when it expires, and a retry learns of the expiry", async () => {
   const submit = () => {
     throw new ConnectError("full", Code.ResourceExhausted);
   };
@@ -208,7 +210,7 @@ test("a payment that is accepted while it expires is reported", async () => {
   expect(report?.xml).toContain("<Cd>AB03</Cd>");
 });
 
-test("a payment that another gateway has settled is never told to have expired, whatever validators hide", async () => {
+test("a payment that another gateway has settled is never reported as expired, whatever validators hide", async () => {
   const file = writeFile({ creationTime: new Date().toISOString() });
   await it.post(file);
   it.swarm.settle();
@@ -225,7 +227,7 @@ test("a payment that another gateway has settled is never told to have expired, 
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
 
-test("what settled while the gateway was away never expires, though validators no longer keep the block, or do not answer", async () => {
+test("a payment that settled while the gateway was down never expires, even if validators pruned the block or do not reply", async () => {
   await it.post(writeFile({ payments: [{}, { uetr: uetrAt(2) }] }));
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(3) }] }));
   await it.stop();
@@ -247,7 +249,7 @@ test("what settled while the gateway was away never expires, though validators n
   expect(await it.feedOf("QSWADEFFXXX", "", "reports")).toEqual([]);
 });
 
-test("what validators have forgotten is never told to have expired: it may have settled while the gateway was away", async () => {
+test("a pruned message is never reported as expired: it may have settled while the gateway was down", async () => {
   await it.post(writeFile());
   await it.stop();
   it.swarm.settle();
@@ -266,7 +268,7 @@ test("what validators have forgotten is never told to have expired: it may have 
   expect(await it.feedOf("QSWADEFFXXX", "", "reports")).toEqual([]);
 });
 
-test("a message that nobody has a private payload of holds nothing else up", async () => {
+test("a message whose private payload is lost blocks nothing else", async () => {
   it.swarm.forgePrivate = () => {
     throw new ConnectError("none of it here", Code.NotFound);
   };

@@ -2,10 +2,10 @@
 import { readFile } from "node:fs/promises";
 import { unescape as unescaped } from "node:querystring";
 import { deadline } from "../../lib/async/deadline.ts";
-import { pause } from "../../lib/async/sleep.ts";
+import { sleep } from "../../lib/async/sleep.ts";
 import { replaceFile } from "../../lib/fs/durable-files.ts";
-import { inTurns } from "../runtime/scheduler.ts";
-import { type Feed, type FeedItem, messageOf } from "./feed.ts";
+import { runCooperatively } from "../runtime/scheduler.ts";
+import { extractMessage, type Feed, type FeedItem } from "./feed.ts";
 
 export interface WebhookOptions {
   readonly url: string;
@@ -29,7 +29,10 @@ export interface WebhookOptions {
   readonly onLost: (bytes: number) => void;
 }
 
-/** Runs until aborted, or until the last entry was taken. An answer of 2xx accepts the entry; receivers recognise repeats by `x-feed-cursor`. */
+/**
+ * Runs until aborted, or until the last entry is delivered. A 2xx response acknowledges an entry; receivers deduplicate
+ * by `x-feed-cursor`.
+ */
 export async function runWebhook(options: WebhookOptions): Promise<void> {
   const { feed, signal, last = Number.POSITIVE_INFINITY } = options;
   let offset = await readOffset(options.offsetFile);
@@ -44,7 +47,7 @@ export async function runWebhook(options: WebhookOptions): Promise<void> {
     }
     for (const item of items) {
       if (item.cursor > last) return;
-      await deliver(options, item, offset);
+      await deliverEntry(options, item, offset);
       if (signal.aborted) return;
       offset = item.next;
       await replaceFile(options.offsetFile, String(offset));
@@ -52,14 +55,14 @@ export async function runWebhook(options: WebhookOptions): Promise<void> {
     }
     if (items.length > 0) continue;
     if (options.last !== undefined) return;
-    await feed.grown(offset, signal);
+    await feed.waitForAppend(offset, signal);
   }
 }
 
-async function deliver(options: WebhookOptions, { cursor, json }: FeedItem, offset: number): Promise<void> {
+async function deliverEntry(options: WebhookOptions, { cursor, json }: FeedItem, offset: number): Promise<void> {
   const { signal, retry, timeout } = options;
-  const [url, credentials] = addressOf(options.url);
-  const { name, messageId, xml } = await inTurns(messageOf(json));
+  const [url, credentials] = splitCredentials(options.url);
+  const { name, messageId, xml } = await runCooperatively(extractMessage(json));
   // Each piece becomes a blob of its own, from which it is sent bit by bit.
   const body = new Blob(xml.map((piece) => new Blob([piece])));
   const headers = {
@@ -90,12 +93,12 @@ async function deliver(options: WebhookOptions, { cursor, json }: FeedItem, offs
     if (signal.aborted) return;
     options.onResult("failed", options.feed.end - offset);
     if (delay < retry.last && 2 * delay >= retry.last) options.onStuck(failure);
-    await pause(delay, signal);
+    await sleep(delay, signal);
   }
 }
 
 /** Returns an address without the user name and password in it, which `fetch` refuses, and a header that has them. */
-function addressOf(text: string): readonly [url: string, credentials: Readonly<Record<string, string>>] {
+function splitCredentials(text: string): readonly [url: string, credentials: Readonly<Record<string, string>>] {
   const url = URL.parse(text);
   if (url === null || url.username + url.password === "") return [text, {}];
   const credentials = Buffer.from(`${unescaped(url.username)}:${unescaped(url.password)}`).toString("base64");

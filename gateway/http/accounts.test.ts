@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
+import { testAccounts } from "../testing/fake-swarm.ts";
 import { harness } from "../testing/harness.ts";
-import { testAccounts } from "../testing/swarm.ts";
 
 const it = harness();
 
-test("a bank sees its balances and limits as of a block, whatever one validator says", async () => {
+test("a bank sees its balances and limits as of a block, despite one Byzantine validator", async () => {
   it.swarm.scripts.set("a", { accounts: () => ({ height: 9n, accounts: [{ currency: "EUR", balance: 1_000_000n }] }) });
   const answer = await it.get("/accounts");
   expect([answer.status, await answer.json()]).toEqual([
@@ -36,7 +36,7 @@ test("a bank sees its balances and limits as of a block, whatever one validator 
   ]);
 });
 
-test("validators that are asked at different heights are asked again", async () => {
+test("the read is retried while validators are at different heights", async () => {
   for (const [at, seat] of ["a", "b", "c", "d"].entries()) {
     let asked = 0;
     // Each validator is one block further every time it is asked, and no two are ever at the same height.

@@ -1,4 +1,4 @@
-/** Identifies the institution that sends a request: by its client certificate, or in development by a header. */
+/** Authenticates the institution that sends a request: by client certificate, or in development by a header. */
 import type { IncomingMessage } from "node:http";
 import type { TLSSocket } from "node:tls";
 import type { Gateway, Institution } from "../gateway.ts";
@@ -8,15 +8,16 @@ export type Caller =
   | { readonly kind: "institution"; readonly institution: Institution; readonly index: number }
   | { readonly kind: "refused"; readonly status: 401 | 403 | 503; readonly reason: string };
 
-const SEVERAL = "this certificate speaks for several institutions: name one by its BIC, in the header x-institution";
+const AMBIGUOUS_CERTIFICATE =
+  "this certificate speaks for several institutions: name one by its BIC, in the header x-institution";
 
-/** `ofFeed`: the institution whose feed is asked for. This names the caller as well as the header does. */
-export function callerOf(gateway: Gateway, request: IncomingMessage, ofFeed: string | undefined): Caller {
+/** `feedBic`: the institution whose feed is requested. It selects the caller as the header does. */
+export function authenticateCaller(gateway: Gateway, request: IncomingMessage, feedBic: string | undefined): Caller {
   const directory = gateway.directory();
   if (directory === undefined)
     return { kind: "refused", status: 503, reason: "the gateway does not know the participants yet; try again" };
   const subject = certificateSubject(request);
-  const named = request.headers["x-institution"] ?? (subject === undefined ? undefined : ofFeed);
+  const named = request.headers["x-institution"] ?? (subject === undefined ? undefined : feedBic);
   const bic = typeof named === "string" ? normalizeBic(named) : undefined;
   if (subject === undefined && !gateway.config.allowInsecureInstitutionHeader) {
     return { kind: "refused", status: 401, reason: "a client certificate is needed" };
@@ -26,17 +27,17 @@ export function callerOf(gateway: Gateway, request: IncomingMessage, ofFeed: str
   let caller: Caller | undefined;
   let unserved: string | undefined;
   for (const { index, bic: one, certificateSubject: registered } of directory.institutions.values()) {
-    // A certificate registered for several institutions speaks for the one that the header names.
-    const speaks =
+    // A certificate registered for several institutions authenticates the one that the header names.
+    const matches =
       subject === undefined
         ? one === bic
         : registered !== "" && registered === subject && (bic === undefined || bic === one);
-    if (!speaks) continue;
+    if (!matches) continue;
     const institution = gateway.institutions.get(one);
     if (institution === undefined) unserved = one;
     else if (caller === undefined) caller = { kind: "institution", institution, index };
-    // The first of them would be as good as any, and the caller would take its data for another's.
-    else return { kind: "refused", status: 401, reason: SEVERAL };
+    // Choosing one arbitrarily could make the caller mistake one institution's data for another's.
+    else return { kind: "refused", status: 401, reason: AMBIGUOUS_CERTIFICATE };
   }
   if (caller !== undefined) return caller;
   // 503 rather than 403: while gateways are replaced to serve a new bank, another one may have its key already.

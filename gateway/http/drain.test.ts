@@ -17,7 +17,7 @@ async function serve(path: (url: string, answer: (text: string) => void) => void
   return { drain, ask };
 }
 
-test("who is being answered gets the answer, and is told that it was the last on this connection", async () => {
+test("an in-flight request gets its response, with connection: close", async () => {
   let answer = (_: string) => {};
   const asked = Promise.withResolvers<void>();
   const { drain, ask } = await serve((url, respond) => {
@@ -27,7 +27,7 @@ test("who is being answered gets the answer, and is told that it was the last on
   });
   const slow = ask("/slow");
   await asked.promise;
-  // The connection is idle afterwards and delays nobody.
+  // The connection is idle afterwards and does not delay the shutdown.
   expect((await ask("/quick")).headers.connection).toBe("keep-alive");
   const told = Promise.withResolvers<void>();
   const ended = drain.end(new AbortController().signal, told.promise);
@@ -40,7 +40,7 @@ test("who is being answered gets the answer, and is told that it was the last on
   await ended;
 });
 
-test("a reader whose news do not come in time is told to leave, and not cut off", async () => {
+test("a stream whose entries do not arrive in time is ended cleanly, not cut off", async () => {
   const asked = Promise.withResolvers<void>();
   let leave = () => {};
   const { drain, ask } = await serve((_, respond) => {
@@ -57,7 +57,7 @@ test("a reader whose news do not come in time is told to leave, and not cut off"
   await ended;
 });
 
-test("who takes longer than the grace is cut off", async () => {
+test("a request that exceeds the grace period is cut off", async () => {
   const asked = Promise.withResolvers<void>();
   const { drain, ask } = await serve(() => asked.resolve());
   const never = ask("/");

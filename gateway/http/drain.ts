@@ -1,49 +1,50 @@
-/** Stops a server gracefully: requests under way are answered, and their clients are told to connect anew. */
+/** Drains a server: in-flight requests complete, with `connection: close` so that their clients reconnect. */
 import type { Server, ServerResponse } from "node:http";
 
 export interface Drain {
-  /** Aborted to end responses that would otherwise last as long as their reader likes. */
+  /** Aborted to end long polls and streams. */
   readonly stopping: AbortSignal;
   /**
-   * Accepts no new connections and resolves when the last one has ended. `told` resolves when readers of such responses
-   * have nothing left to wait for. When `grace` aborts, they are sent away all the same, and soon after it all are cut.
+   * Stops accepting connections and resolves when the last one has closed. `flushed` resolves when long polls and
+   * streams have nothing left to wait for. When `grace` aborts they are ended anyway, and soon afterwards all
+   * connections are cut.
    */
-  end(grace: AbortSignal, told?: Promise<void>): Promise<void>;
+  end(grace: AbortSignal, flushed?: Promise<void>): Promise<void>;
 }
 
-/** Time in which readers that are sent away get their last entries, ms. */
-const LAST_MS = 1_000;
+/** Time for ending streams to send their last entries. */
+const FINAL_FLUSH_MS = 1_000;
 
 export function createDrain(server: Server): Drain {
   const stopping = new AbortController();
   let isEnding = false;
-  const answers = new Set<ServerResponse>();
-  const isLast = (response: ServerResponse) => {
+  const inFlight = new Set<ServerResponse>();
+  const setConnectionClose = (response: ServerResponse) => {
     if (!response.headersSent) response.setHeader("connection", "close");
   };
 
   server.prependListener("request", (_, response) => {
-    answers.add(response);
-    if (isEnding) isLast(response);
+    inFlight.add(response);
+    if (isEnding) setConnectionClose(response);
     response.once("close", () => {
-      answers.delete(response);
-      // A client whose headers were sent before the stop was not told to reconnect, so its idle connection is closed.
+      inFlight.delete(response);
+      // A response whose headers were sent before the stop lacks `connection: close`, so close its idle connection.
       if (isEnding) server.closeIdleConnections();
     });
   });
 
   return {
     stopping: stopping.signal,
-    async end(grace, told) {
+    async end(grace, flushed) {
       isEnding = true;
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
-      for (const answer of answers) isLast(answer);
-      const late = () => {
+      for (const answer of inFlight) setConnectionClose(answer);
+      const onGraceExpired = () => {
         stopping.abort();
-        setTimeout(() => server.closeAllConnections(), LAST_MS).unref();
+        setTimeout(() => server.closeAllConnections(), FINAL_FLUSH_MS).unref();
       };
-      grace.addEventListener("abort", late, { once: true });
-      await told;
+      grace.addEventListener("abort", onGraceExpired, { once: true });
+      await flushed;
       stopping.abort();
       await closed;
     },

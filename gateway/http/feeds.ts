@@ -1,12 +1,19 @@
-/** Serves a feed over HTTP as newline-delimited JSON from a cursor on: what is there, the next entries, or a stream. */
+/** Serves a feed over HTTP as newline-delimited JSON from a cursor: as a page, a long poll or a stream. */
 import type { ServerResponse } from "node:http";
-import { cursorText, type FeedOfChain, gapBetween, lostFrom, type Reading, readingFrom } from "../delivery/cursor.ts";
+import {
+  type ChainFeed,
+  checkForGap,
+  type FeedRange,
+  formatCursor,
+  resolveCursor,
+  resolveLostRange,
+} from "../delivery/cursor.ts";
 import type { FeedItem } from "../delivery/feed.ts";
-import { type Answer, problem, send, whenRead, write } from "../runtime/responses.ts";
+import { type HttpResponse, onResponseClosed, problem, sendResponse, writeChunks } from "../runtime/responses.ts";
 
-const CHUNK = 1024 * 1024;
-const MAX_WAIT = 60;
-const HEARTBEAT = 15_000;
+const CHUNK_BYTES = 1024 * 1024;
+const MAX_WAIT_SECONDS = 60;
+const HEARTBEAT_MS = 15_000;
 
 /**
  * Query parameters:
@@ -19,8 +26,8 @@ const HEARTBEAT = 15_000;
  * The response ends normally when `stopping` is aborted: the reader continues from its cursor at another gateway.
  */
 export async function serveFeed(
-  source: FeedOfChain,
-  former: () => Promise<FeedOfChain | undefined>,
+  source: ChainFeed,
+  former: () => Promise<ChainFeed | undefined>,
   parameters: URLSearchParams,
   response: ServerResponse,
   stopping: AbortSignal,
@@ -29,42 +36,43 @@ export async function serveFeed(
   const limit = Number(parameters.get("limit") ?? "1000");
   const wait = Number(parameters.get("wait") ?? "0");
   if (!Number.isInteger(limit) || limit < 1 || limit > 1000)
-    return send(response, problem(400, "`limit` is 1 to 1000"));
-  if (!(wait >= 0 && wait <= MAX_WAIT)) return send(response, problem(400, "`wait` is 0 to 60 seconds"));
-  const reading =
+    return sendResponse(response, problem(400, "`limit` is 1 to 1000"));
+  if (!(wait >= 0 && wait <= MAX_WAIT_SECONDS))
+    return sendResponse(response, problem(400, "`wait` is 0 to 60 seconds"));
+  const range =
     parameters.get("lost") === "true"
-      ? await lostFrom(from, source.chain, former)
-      : await readingFrom(from, source, former);
-  if ("status" in reading) return send(response, reading);
+      ? await resolveLostRange(from, source.chain, former)
+      : await resolveCursor(from, source, former);
+  if ("status" in range) return sendResponse(response, range);
   // Nothing is added to the feed of a chain that was restored.
-  const isOpen = reading.feed === source.feed;
+  const isOpen = range.feed === source.feed;
   const follow = isOpen && parameters.get("follow") === "true";
 
-  const gone = new AbortController();
-  whenRead(response, () => gone.abort());
-  const ended = AbortSignal.any([gone.signal, stopping]);
-  const entries = await entriesOf(reading);
+  const disconnected = new AbortController();
+  onResponseClosed(response, () => disconnected.abort());
+  const ended = AbortSignal.any([disconnected.signal, stopping]);
+  const entries = await openFeedIterator(range);
   let items = await entries.next();
   if (isOpen && !follow && wait > 0) {
     const waited = AbortSignal.any([ended, AbortSignal.timeout(wait * 1000)]);
-    for (; items?.length === 0 && !waited.aborted; items = await entries.next()) await entries.grown(waited);
+    for (; items?.length === 0 && !waited.aborted; items = await entries.next()) await entries.waitForAppend(waited);
   }
   const gap = items === undefined ? entries.gap() : undefined;
-  if (gap) return send(response, gap);
+  if (gap) return sendResponse(response, gap);
 
   response.writeHead(200, { "content-type": "application/x-ndjson", "cache-control": "no-store" });
   response.flushHeaders();
   // No heartbeat while the response is buffered: a slow reader may be in the middle of a line.
   const beat = () => response.writableNeedDrain || response.write("\n");
-  const heartbeat = follow ? setInterval(beat, HEARTBEAT) : undefined;
+  const heartbeat = follow ? setInterval(beat, HEARTBEAT_MS) : undefined;
   try {
     for (let left = limit, isLast = false; items !== undefined; ) {
       for (const item of items) {
         if (!follow && left-- <= 0) break;
-        await write(response, lineOf(reading, item));
+        await writeChunks(response, formatFeedLine(range, item));
       }
       if (isLast || (!follow && (left <= 0 || items.length === 0))) break;
-      if (items.length === 0) await entries.grown(ended);
+      if (items.length === 0) await entries.waitForAppend(ended);
       // What was added just before the end is read, too.
       isLast = ended.aborted;
       items = await entries.next();
@@ -75,29 +83,29 @@ export async function serveFeed(
   }
 }
 
-interface Entries {
-  /** Returns the next entries, none if there are none yet; undefined if the next one cannot follow. */
+interface FeedIterator {
+  /** Returns the next entries, empty if there are none yet; undefined if the reader cannot continue. */
   next(): Promise<readonly FeedItem[] | undefined>;
-  /** Returns why the next one cannot follow, if blocks are missing before it. */
-  gap(): Answer | undefined;
-  grown(signal: AbortSignal): Promise<void>;
+  /** Returns the error response if blocks are missing before the next entry. */
+  gap(): HttpResponse | undefined;
+  waitForAppend(signal: AbortSignal): Promise<void>;
 }
 
-async function entriesOf(reading: Reading): Promise<Entries> {
-  const { feed, last } = reading;
-  let { cursor } = reading;
-  let offset = await feed.after(cursor);
-  let gap: Answer | undefined;
+async function openFeedIterator(range: FeedRange): Promise<FeedIterator> {
+  const { feed, last } = range;
+  let { cursor } = range;
+  let offset = await feed.offsetAfter(cursor);
+  let gap: HttpResponse | undefined;
   return {
     async next() {
       for (;;) {
-        const read = await feed.read(offset, CHUNK);
+        const read = await feed.read(offset, CHUNK_BYTES);
         if (read === undefined) return undefined;
         // The reader's cursor may be from a gateway further ahead.
         const unread = read.filter((item) => item.cursor > cursor && item.cursor <= last);
         const items: FeedItem[] = [];
         for (const item of unread) {
-          gap = gapBetween(reading, cursor, item.cursor);
+          gap = checkForGap(range, cursor, item.cursor);
           // What comes before the gap is sent first; the reader learns of the gap when it continues.
           if (gap) return items.length > 0 ? items : undefined;
           items.push(item);
@@ -108,11 +116,11 @@ async function entriesOf(reading: Reading): Promise<Entries> {
       }
     },
     gap: () => gap,
-    grown: (signal) => feed.grown(offset, signal),
+    waitForAppend: (signal) => feed.waitForAppend(offset, signal),
   };
 }
 
 /** Puts the cursor in front of the stored entry. */
-function lineOf({ chain }: Reading, { cursor, json }: FeedItem): readonly Buffer[] {
-  return [Buffer.from(`{"cursor":"${cursorText(chain, cursor)}",`), json.subarray(1), Buffer.from("\n")];
+function formatFeedLine({ chain }: FeedRange, { cursor, json }: FeedItem): readonly Buffer[] {
+  return [Buffer.from(`{"cursor":"${formatCursor(chain, cursor)}",`), json.subarray(1), Buffer.from("\n")];
 }

@@ -3,7 +3,7 @@ import { harness } from "../testing/harness.ts";
 
 const it = harness();
 
-test("a bank reads who takes part, and who is paid through whom", async () => {
+test("a bank reads the participants and the parties reachable through each", async () => {
   const answer = await it.get("/institutions");
   expect([answer.status, await answer.json()]).toEqual([
     200,

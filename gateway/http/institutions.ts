@@ -1,14 +1,18 @@
 /** The chain's directory as banks read it: the participants, and the agents that are paid through each. */
 import type { Directory } from "../chain/directory.ts";
-import { type Answer, problem } from "../runtime/responses.ts";
-import { encode, inTurns } from "../runtime/scheduler.ts";
+import { type HttpResponse, problem } from "../runtime/responses.ts";
+import { encodeChunks, runCooperatively } from "../runtime/scheduler.ts";
 
-export async function institutionsAnswer(directory: Directory | undefined): Promise<Answer> {
+export async function getInstitutionsResponse(directory: Directory | undefined): Promise<HttpResponse> {
   if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");
-  return { status: 200, type: "application/json", body: await inTurns(encode(write(directory))) };
+  return {
+    status: 200,
+    type: "application/json",
+    body: await runCooperatively(encodeChunks(serializeInstitutions(directory))),
+  };
 }
 
-function* write({ institutions, accounts }: Directory): Generator<string> {
+function* serializeInstitutions({ institutions, accounts }: Directory): Generator<string> {
   const currencies = new Map<number, string[]>();
   for (const { institution, currency } of accounts.values()) {
     const own = currencies.get(institution);

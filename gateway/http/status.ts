@@ -1,124 +1,151 @@
-/** Answers for the status of a file by message id and of a payment by UETR. */
+/** Status queries: of a file by message id, and of a payment by UETR. */
 import { createHash } from "node:crypto";
 import { recordLength } from "../../protocol/codec/payment-message.ts";
 import {
   type GetPaymentResponse,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { askAny, type Validator } from "../chain/client.ts";
 import type { Directory } from "../chain/directory.ts";
-import { askAlike } from "../chain/quorum-read.ts";
+import { quorumRead } from "../chain/quorum-read.ts";
 import { reasonOf } from "../chain/receipts.ts";
-import { afterBlock } from "../delivery/feed.ts";
+import { readFromAny, type Validator } from "../chain/validator-client.ts";
+import { lastCursorOfBlock } from "../delivery/feed.ts";
 import type { Gateway } from "../gateway.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/pacs002.ts";
 import { normalizeUuid, uuidToBytes } from "../iso20022/uetr.ts";
-import { type Answer, jsonReport, problem, retryLater, type TakeRoom, xmlReport } from "../runtime/responses.ts";
-import { inTurns } from "../runtime/scheduler.ts";
+import {
+  type HttpResponse,
+  jsonReport,
+  problem,
+  type ReserveCapacity,
+  retryLater,
+  xmlReport,
+} from "../runtime/responses.ts";
+import { runCooperatively } from "../runtime/scheduler.ts";
 import type { FileState } from "../store/file-states.ts";
 import type { FileRecord } from "../store/records.ts";
-import { type FileOnChain, fileOnChain, settledMessage } from "../submission/rebuild.ts";
-import { judged } from "../submission/reconciliation.ts";
-import { groupStatus, reportOn } from "../submission/status.ts";
+import { type RebuiltFile, rebuildFile, rebuildSettledMessage } from "../submission/rebuild.ts";
+import { reconcileAbandoned } from "../submission/reconciliation.ts";
+import { buildStatusReport, groupStatus } from "../submission/status.ts";
 
-/** Most messages of a file that validators are asked about in one query. */
-const MAX_ASKED = 8;
-const ASK_TIMEOUT = 2_000;
+/** Maximum messages of a file that are looked up at validators per query. */
+const MAX_LOOKUPS = 8;
+const QUERY_TIMEOUT_MS = 2_000;
 
 /** Returns the status of a file that the institution sent. */
-export async function messageStatus(
+export async function getFileStatus(
   gateway: Gateway,
   institution: number,
   messageId: string,
   xml: boolean,
-  takeRoom: TakeRoom,
-): Promise<Answer> {
-  const own = await reportOnRecord(gateway, institution, messageId, takeRoom);
-  if (own === "full") return UNREAD;
+  reserveCapacity: ReserveCapacity,
+): Promise<HttpResponse> {
+  const own = await reportFromStore(gateway, institution, messageId, reserveCapacity);
+  if (own === "full") return TOO_MANY_UNREAD;
   if (own === undefined) {
-    const told = await statusOnChain(gateway, institution, messageId, xml, takeRoom);
-    return orUnaccepted(gateway, institution, messageId, told);
+    const response = await fileStatusFromChain(gateway, institution, messageId, xml, reserveCapacity);
+    return overrideNotFound(gateway, institution, messageId, response);
   }
   return xml ? xmlReport(200, own.report) : jsonReport(200, own.report, settledAt(own.state));
 }
 
-const UNREAD = retryLater(429, 1000, "too many answers have not been read");
-const UNACCEPTED = retryLater(503, 1000, "the file has come, but is not accepted yet: send it again, unchanged");
+const TOO_MANY_UNREAD = retryLater(429, 1000, "too many answers have not been read");
+const NOT_ACCEPTED_YET = retryLater(503, 1000, "the file has come, but is not accepted yet: send it again, unchanged");
 
-/** Corrects "there is none" for a file that is here: its sender could pay again, under another message id. */
-function orUnaccepted({ intake }: Gateway, institution: number, messageId: string, told: Answer): Answer {
-  return told.status === 404 && intake.isOpen(institution, messageId) ? UNACCEPTED : told;
+/** Replaces a 404 for a file that is in the store: its sender might pay again under another message id. */
+function overrideNotFound(
+  { intake }: Gateway,
+  institution: number,
+  messageId: string,
+  response: HttpResponse,
+): HttpResponse {
+  return response.status === 404 && intake.isOpen(institution, messageId) ? NOT_ACCEPTED_YET : response;
 }
 
-/** Returns the present report on a file that this gateway took; `full` without room for its payments. */
-async function reportOnRecord(
+/** Returns the current report on a file in this gateway's store; `full` without capacity for its payments. */
+async function reportFromStore(
   gateway: Gateway,
   institution: number,
   messageId: string,
-  takeRoom: TakeRoom,
+  reserveCapacity: ReserveCapacity,
 ): Promise<{ readonly state: FileState; readonly report: StatusReport } | "full" | undefined> {
   const found = await gateway.intake.find(institution, messageId);
-  const state = found && (await judged({ ...gateway, submitTimeout: ASK_TIMEOUT }, found, Date.now()));
+  const state =
+    found && (await reconcileAbandoned({ ...gateway, submitTimeoutMs: QUERY_TIMEOUT_MS }, found, Date.now()));
   if (state === undefined) return undefined;
-  // Whoever hears "accepted" does not send it again. Only the chain can tell whether another gateway took it.
+  // A sender that sees "accepted" does not retry. Only the chain shows whether another gateway submitted the file.
   if (!state.answered && state.parts.every(({ kind }) => kind === "pending")) return undefined;
-  if (!takeRoom(state.payments)) return "full";
-  const record = await gateway.intake.record(state);
+  if (!reserveCapacity(state.payments)) return "full";
+  const record = await gateway.intake.loadRecord(state);
   if (record === undefined) return undefined;
-  return { state, report: await inTurns(reportOn(record, state, "now", await orderedParts(gateway, record, state))) };
+  return {
+    state,
+    report: await runCooperatively(
+      buildStatusReport(record, state, "now", await findOrderedParts(gateway, record, state)),
+    ),
+  };
 }
 
 /** Returns the status of a file of another gateway: settled messages as on the chain, pending ones as accepted. */
-async function statusOnChain(
+async function fileStatusFromChain(
   gateway: Gateway,
   institution: number,
   messageId: string,
   xml: boolean,
-  takeRoom: TakeRoom,
-): Promise<Answer> {
+  reserveCapacity: ReserveCapacity,
+): Promise<HttpResponse> {
   const directory = gateway.directory();
   if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");
-  const file = await fileOnChain(gateway.validators, directory, institution, messageId, ASK_TIMEOUT, takeRoom);
+  const file = await rebuildFile(
+    gateway.validators,
+    directory,
+    institution,
+    messageId,
+    QUERY_TIMEOUT_MS,
+    reserveCapacity,
+  );
   if (file === undefined) return problem(404, "no file of this message id came from you");
-  if (file === "full") return UNREAD;
-  if (file === "missing") return problem(503, "too few validators can tell of the file now; try again");
-  const report = await inTurns(reportOn(file.record, file, "now"));
+  if (file === "full") return TOO_MANY_UNREAD;
+  if (file === "missing") return problem(503, "too few validators can report on the file now; try again");
+  const report = await runCooperatively(buildStatusReport(file.record, file, "now"));
   const waiting = file.parts.flatMap(({ kind }) => (kind === "pending" ? [{ status: "ACTC" as const }] : []));
   const whole = { ...report, time: Date.now(), status: groupStatus([...report.transactions, ...waiting]) };
   return xml ? xmlReport(200, whole) : jsonReport(200, whole, settledAt(file));
 }
 
 /** Returns the status of a payment that the institution sent or received. */
-export async function paymentStatus(
+export async function getPaymentStatus(
   gateway: Gateway,
   institution: number,
   text: string,
   xml: boolean,
-  takeRoom: TakeRoom,
-): Promise<Answer> {
+  reserveCapacity: ReserveCapacity,
+): Promise<HttpResponse> {
   const uetr = normalizeUuid(text);
   if (uetr === undefined) return problem(400, "this is not a UETR");
   const found = gateway.intake.findByUetr(uetr);
   if (found?.institution === institution) {
-    const own = await reportOnRecord(gateway, institution, found.messageId, takeRoom);
-    if (own === "full") return UNREAD;
+    const own = await reportFromStore(gateway, institution, found.messageId, reserveCapacity);
+    if (own === "full") return TOO_MANY_UNREAD;
     const isRejected = own?.report.transactions[found.payment]?.status === "RJCT";
     // Another file may have made the payment: before this one, or since then and through any gateway.
-    if (own && !(isRejected && (await isMade(gateway, institution, uetr))))
+    if (own && !(isRejected && (await isPaymentSettled(gateway, institution, uetr))))
       return singleReport(own.report, found.payment, { uetr, ...settledAt(own.state) }, xml);
   }
-  const told = await ledgerStatus(gateway, institution, uetr, xml, takeRoom);
-  return found?.institution === institution ? orUnaccepted(gateway, institution, found.messageId, told) : told;
+  const response = await paymentStatusFromLedger(gateway, institution, uetr, xml, reserveCapacity);
+  return found?.institution === institution
+    ? overrideNotFound(gateway, institution, found.messageId, response)
+    : response;
 }
 
 /** Returns whether the ledger made the payment that the institution sent, under whatever message id. */
-async function isMade(gateway: Gateway, institution: number, uetr: string): Promise<boolean> {
+async function isPaymentSettled(gateway: Gateway, institution: number, uetr: string): Promise<boolean> {
   const directory = gateway.directory();
-  const sent = directory && (await agreedPayment(gateway, directory, institution, uuidToBytes(uetr)));
+  const sent = directory && (await readSentPayment(gateway, directory, institution, uuidToBytes(uetr)));
   return sent?.reason === 0;
 }
 
-/** Cuts a report down to one of its payments. With its id, banks would take each of these for a repetition. */
+/** Narrows a report to one payment. It gets its own id, or banks would discard such reports as duplicates. */
 function singleReport(report: StatusReport, payment: number, more: { readonly uetr: string }, xml: boolean) {
   const transactions = report.transactions.slice(payment, payment + 1);
   const id = createHash("sha256").update(`${report.messageId}/${payment}`).digest("hex");
@@ -130,19 +157,19 @@ function settledAt(state: Pick<FileState, "parts">): { heights: readonly number[
   return { heights: state.parts.flatMap((part) => (part.kind === "settled" ? [part.height] : [])) };
 }
 
-/** Finds pending messages that are in a block already. One validator's word is enough for this intermediate status. */
-async function orderedParts(
+/** Finds pending messages that are already in a block. One validator's reply suffices for this intermediate status. */
+async function findOrderedParts(
   { validators }: Gateway,
   record: FileRecord,
   state: FileState,
 ): Promise<(part: number) => boolean> {
   const ordered = new Set<number>();
-  const pending = state.parts.flatMap((part, at) => (part.kind === "pending" ? [at] : [])).slice(0, MAX_ASKED);
+  const pending = state.parts.flatMap((part, at) => (part.kind === "pending" ? [at] : [])).slice(0, MAX_LOOKUPS);
   await Promise.all(
     pending.map(async (part) => {
       const messageKey = Buffer.from(record.messages[part]!.key, "hex");
-      const answer = await askAny(validators, part, ({ client }) =>
-        client.getMessage({ institution: record.institution, messageKey }, { timeoutMs: ASK_TIMEOUT }),
+      const answer = await readFromAny(validators, part, ({ client }) =>
+        client.getMessage({ institution: record.institution, messageKey }, { timeoutMs: QUERY_TIMEOUT_MS }),
       );
       if (answer?.state === State.ORDERED || answer?.state === State.SETTLED) ordered.add(part);
     }),
@@ -150,28 +177,29 @@ async function orderedParts(
   return (part) => ordered.has(part);
 }
 
-/** The same whether others have such a payment or nobody has, so that nobody learns of others' payments. */
-const NOT_YOURS = "no payment of yours has this UETR; payments to you are found in blocks that validators still keep";
+/** The same whether or not another institution has such a payment, so that its existence does not leak. */
+const PAYMENT_NOT_FOUND =
+  "no payment of yours has this UETR; payments to you are found in blocks that validators still keep";
 
-/** Returns the status of a payment without a record here, as agreed by validators with more than the faulty power. */
-async function ledgerStatus(
+/** Returns the status of a payment without a local record, by quorum read. */
+async function paymentStatusFromLedger(
   gateway: Gateway,
   caller: number,
   uetr: string,
   xml: boolean,
-  takeRoom: TakeRoom,
-): Promise<Answer> {
+  reserveCapacity: ReserveCapacity,
+): Promise<HttpResponse> {
   const directory = gateway.directory();
   if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");
   const bytes = uuidToBytes(uetr);
-  const sent = await agreedPayment(gateway, directory, caller, bytes);
-  const own = sent && (await reportOnChain(gateway, directory, caller, sent, takeRoom));
-  if (own === "full") return UNREAD;
+  const sent = await readSentPayment(gateway, directory, caller, bytes);
+  const own = sent && (await reportFromChain(gateway, directory, caller, sent, reserveCapacity));
+  if (own === "full") return TOO_MANY_UNREAD;
   const at = own?.record.payments.findIndex((payment) => payment.uetr === uetr) ?? -1;
   if (own !== undefined && at >= 0) return singleReport(own.report, at, { uetr, ...settledAt(own) }, xml);
-  const answer = sent ?? (await receivedPayment(gateway, directory, caller, bytes));
-  if (answer === "not-told") return problem(503, "too few validators can look for a payment to you now");
-  if (answer === undefined) return problem(404, NOT_YOURS);
+  const answer = sent ?? (await readReceivedPayment(gateway, directory, caller, bytes));
+  if (answer === "no-quorum") return problem(503, "too few validators can look for a payment to you now");
+  if (answer === undefined) return problem(404, PAYMENT_NOT_FOUND);
   const status =
     answer.reason === 0
       ? ({ status: "ACSC", reason: undefined } as const)
@@ -182,17 +210,24 @@ async function ledgerStatus(
 }
 
 /** Returns the report on the payment's message, with the sender's references, if validators serve the message. */
-async function reportOnChain(
+async function reportFromChain(
   { validators }: Gateway,
   directory: Directory,
   institution: number,
   { messageKey }: AgreedPayment,
-  takeRoom: TakeRoom,
-): Promise<(FileOnChain & { readonly report: StatusReport }) | "full" | undefined> {
-  const message = await settledMessage(validators, directory, institution, messageKey, ASK_TIMEOUT, takeRoom);
+  reserveCapacity: ReserveCapacity,
+): Promise<(RebuiltFile & { readonly report: StatusReport }) | "full" | undefined> {
+  const message = await rebuildSettledMessage(
+    validators,
+    directory,
+    institution,
+    messageKey,
+    QUERY_TIMEOUT_MS,
+    reserveCapacity,
+  );
   if (message === "full") return "full";
   if (message === undefined || message === "missing") return undefined;
-  const report = await inTurns(reportOn(message.record, message, "now"));
+  const report = await runCooperatively(buildStatusReport(message.record, message, "now"));
   return { ...message, report: { ...report, time: Date.now() } };
 }
 
@@ -210,18 +245,18 @@ function ledgerReport(uetr: string, outcome: Pick<TransactionStatus, "status" | 
   };
 }
 
-/** How many blocks a validator, and a gateway that gave a reader its cursor, may be apart. */
-const MOST_APART = 1_000;
+/** Maximum height difference between a validator and the gateway that issued a cursor. */
+const MAX_HEIGHT_SKEW = 1_000;
 
-/** Returns whether a feed's cursor is of a block that the chain will only have later. */
-export async function isOfEarlierChain(gateway: Gateway, institution: number, cursor: number): Promise<boolean> {
-  const isBeyond = (height: number) => cursor > afterBlock(height + MOST_APART);
+/** True if a feed cursor points beyond the chain's current height. */
+export async function isEarlierChainCursor(gateway: Gateway, institution: number, cursor: number): Promise<boolean> {
+  const isBeyond = (height: number) => cursor > lastCursorOfBlock(height + MAX_HEIGHT_SKEW);
   const directory = gateway.directory();
-  if (directory === undefined || !isBeyond(gateway.intake.taken)) return false;
+  if (directory === undefined || !isBeyond(gateway.intake.appliedHeight)) return false;
   // This gateway itself may be far behind, as after its start.
-  const ask = async ({ getAccounts }: Validator["client"]) =>
-    isBeyond(Number((await getAccounts({ institution }, { timeoutMs: ASK_TIMEOUT })).height));
-  return (await askAlike(gateway.validators, directory, ask, String)) === true;
+  const query = async ({ getAccounts }: Validator["client"]) =>
+    isBeyond(Number((await getAccounts({ institution }, { timeoutMs: QUERY_TIMEOUT_MS })).height));
+  return (await quorumRead(gateway.validators, directory, query, String)) === true;
 }
 
 interface AgreedPayment {
@@ -234,42 +269,42 @@ interface AgreedPayment {
   readonly messageKey: Uint8Array;
 }
 
-/** Returns the payment that the institution sent. */
-export async function agreedPayment(
+/** Quorum read of a payment that the institution sent. */
+export async function readSentPayment(
   { validators }: Pick<Gateway, "validators">,
   directory: Directory,
   institution: number,
   uetr: Uint8Array,
 ): Promise<AgreedPayment | undefined> {
-  const askFor =
+  const queryFor =
     (length: number) =>
     async ({ getPayment }: Validator["client"]) => {
-      const answer = await getPayment({ institution, uetr }, { timeoutMs: ASK_TIMEOUT });
+      const answer = await getPayment({ institution, uetr }, { timeoutMs: QUERY_TIMEOUT_MS });
       return settledPayment({ ...answer, sender: institution }, length);
     };
-  const kept = await askAlike(validators, directory, askFor(recordLength), identityOf);
+  const kept = await quorumRead(validators, directory, queryFor(recordLength), identityOf);
   // Validators remember that a payment settled for longer than they keep its block.
-  return kept ?? (await askAlike(validators, directory, askFor(0), identityOf));
+  return kept ?? (await quorumRead(validators, directory, queryFor(0), identityOf));
 }
 
-/** Returns the payment to the institution; `not-told` when validators fail, or their release cannot look for it. */
-function receivedPayment(
+/** Quorum read of a payment to the institution; `no-quorum` if validators fail or do not support the lookup. */
+function readReceivedPayment(
   { validators }: Gateway,
   directory: Directory,
   institution: number,
   uetr: Uint8Array,
-): Promise<AgreedPayment | "not-told" | undefined> {
-  const ask = async ({ getReceivedPayment }: Validator["client"]) => {
+): Promise<AgreedPayment | "no-quorum" | undefined> {
+  const query = async ({ getReceivedPayment }: Validator["client"]) => {
     try {
-      return settledPayment(await getReceivedPayment({ institution, uetr }, { timeoutMs: ASK_TIMEOUT }));
+      return settledPayment(await getReceivedPayment({ institution, uetr }, { timeoutMs: QUERY_TIMEOUT_MS }));
     } catch {
-      return "not-told";
+      return "no-quorum";
     }
   };
-  return askAlike(validators, directory, ask, (answer) => (answer === "not-told" ? answer : identityOf(answer)));
+  return quorumRead(validators, directory, query, (answer) => (answer === "no-quorum" ? answer : identityOf(answer)));
 }
 
-/** `length`: length of the record that is looked for. */
+/** `length`: the expected record length. */
 function settledPayment(answer: GetPaymentResponse, length = recordLength): AgreedPayment | undefined {
   const { state, sender, height, reason, record, messageKey } = answer;
   const isSettled = state === State.SETTLED && record.length === length;

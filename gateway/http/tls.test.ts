@@ -10,11 +10,17 @@ import { join } from "node:path";
 import { connect, type TLSSocket } from "node:tls";
 import { pino } from "pino";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { type Authority, type Issued, issue, makeAuthority, revoke } from "../../lib/testing/certificates.ts";
+import {
+  type Authority,
+  createCrl,
+  type Issued,
+  issueCertificate,
+  makeAuthority,
+} from "../../lib/testing/certificates.ts";
 import { type Gateway, openGateway } from "../gateway.ts";
 import { parseConfig } from "../runtime/config.ts";
+import { BANKS, startSwarm, type TestSwarm } from "../testing/fake-swarm.ts";
 import { writeFile } from "../testing/files.ts";
-import { BANKS, startSwarm, type TestSwarm } from "../testing/swarm.ts";
 import { createGatewayServer } from "./server.ts";
 
 let folder: string;
@@ -27,7 +33,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "gateway-tls-"));
   swarm = await startSwarm();
   root = await makeAuthority();
-  const own = await issue(root, "CN=gateway");
+  const own = await issueCertificate(root, "CN=gateway");
   await writeToDisk(join(folder, "cert"), own.cert);
   await writeToDisk(join(folder, "key"), own.key);
   await writeToDisk(join(folder, "ca"), root.cert);
@@ -81,27 +87,27 @@ function post(issued: Partial<Issued>, headers: Record<string, string> = {}): Pr
   });
 }
 
-test("the registered certificate speaks for its institution", async () => {
-  expect(await post(await issue(root, "CN=QSWADEFFXXX"))).toBe(202);
+test("the registered certificate authenticates its institution", async () => {
+  expect(await post(await issueCertificate(root, "CN=QSWADEFFXXX"))).toBe(202);
 });
 
 test("another institution's certificate does not send this one's file, whatever the header says", async () => {
-  const stockholm = await issue(root, "CN=QSWDSESSXXX");
+  const stockholm = await issueCertificate(root, "CN=QSWDSESSXXX");
   expect(await post(stockholm)).toBe(422);
   expect(await post(stockholm, { "x-institution": "QSWADEFFXXX" })).toBe(403);
 });
 
-test("a certificate of several institutions speaks for the one that the header names, else for none", async () => {
+test("a certificate of several institutions authenticates the one that the header names, otherwise none", async () => {
   const { directory } = gateway;
   const institutions = new Map(directory()!.institutions);
   for (const [index, one] of institutions) institutions.set(index, { ...one, certificateSubject: "CN=all" });
   const shared = { ...directory()!, institutions };
   Object.assign(gateway, { directory: () => shared });
-  const all = await issue(root, "CN=all");
+  const all = await issueCertificate(root, "CN=all");
   const named = (bic: string) => post(all, { "x-institution": bic });
   expect([await named("QSWADEFFXXX"), await named("QSWDSESSXXX")]).toEqual([202, 422]);
   expect([await post(all), await named("QSWDSES")]).toEqual([401, 401]);
-  // Who asks for a feed has named its institution.
+  // A feed's path names the institution.
   const { port } = server.address() as AddressInfo;
   const path = "/institutions/QSWDSESSXXX/feed";
   const call = request({ host: "127.0.0.1", port, path, ca: root.cert, agent: false, ...all });
@@ -110,18 +116,18 @@ test("a certificate of several institutions speaks for the one that the header n
   Object.assign(gateway, { directory });
 });
 
-test("an unregistered subject is nobody", async () => {
-  expect(await post(await issue(root, "CN=somebody"))).toBe(403);
+test("an unregistered subject is refused", async () => {
+  expect(await post(await issueCertificate(root, "CN=somebody"))).toBe(403);
 });
 
-test("no certificate, or another authority's, does not get in", async () => {
+test("a missing certificate, or another authority's, is refused", async () => {
   expect(await post({})).toBe("refused");
-  expect(await post(await issue(await makeAuthority(), "CN=QSWADEFFXXX"))).toBe("refused");
+  expect(await post(await issueCertificate(await makeAuthority(), "CN=QSWADEFFXXX"))).toBe("refused");
 });
 
-test("the authority beside the banks' keys counts, whatever another one in the configuration issues", async () => {
+test("the CA next to the banks' keys overrides the one in the configuration", async () => {
   const [banks, name] = [await makeAuthority(), "CN=QSWADEFFXXX"];
-  const [real, forged] = [await issue(banks, name), await issue(root, name)];
+  const [real, forged] = [await issueCertificate(banks, name), await issueCertificate(root, name)];
   const file = join(folder, "clients-ca.crt");
   await writeToDisk(file, banks.cert);
   while ((await post(real)) === "refused");
@@ -130,10 +136,10 @@ test("the authority beside the banks' keys counts, whatever another one in the c
   while ((await post(forged)) === "refused");
 });
 
-test("metrics say when a new certificate is overdue, two days before it ends, or a newer revocation list", async () => {
-  const gone = await issue(root, "CN=gone");
+test("metrics report when a certificate's renewal is overdue, two days before expiry, or a revocation list's", async () => {
+  const gone = await issueCertificate(root, "CN=gone");
   vi.spyOn(Date, "now").mockReturnValueOnce(Date.now() - 9 * 86_400_000);
-  const lists = [await revoke(root, gone), await revoke(root, gone)];
+  const lists = [await createCrl(root, gone), await createCrl(root, gone)];
   const hoursLeft = async () => {
     const { values } = await gateway.metrics.overdue.get();
     return values.map(({ labels, value }) => [labels.file, Math.round((value - Date.now() / 1_000) / 3_600)]);
@@ -152,18 +158,21 @@ test("metrics say when a new certificate is overdue, two days before it ends, or
       ["revocation-list", 22],
     ],
   ]);
-  // The older list, which has ended, keeps nobody out.
-  expect(await post(await issue(root, "CN=somebody"))).toBe(403);
+  // The older, expired list blocks no client.
+  expect(await post(await issueCertificate(root, "CN=somebody"))).toBe(403);
 });
 
-test("a revoked certificate does not get in, and who is connected by it is cut off", async () => {
-  const [lost, kept] = await Promise.all([issue(root, "CN=QSWADEFFXXX"), issue(root, "CN=QSWDSESSXXX")]);
+test("a revoked certificate is refused, and its open connections are closed", async () => {
+  const [lost, kept] = await Promise.all([
+    issueCertificate(root, "CN=QSWADEFFXXX"),
+    issueCertificate(root, "CN=QSWDSESSXXX"),
+  ]);
   const { port } = server.address() as AddressInfo;
   const connections = [lost, kept].map((issued) => connect({ host: "127.0.0.1", port, ca: root.cert, ...issued }));
   await Promise.all(connections.map((socket) => once(socket, "secureConnect")));
   const [cutOff, open] = connections as [TLSSocket, TLSSocket];
   const ended = once(cutOff, "close");
-  await writeToDisk(join(folder, "ca"), `${root.cert}\n${await revoke(root, lost)}`);
+  await writeToDisk(join(folder, "ca"), `${root.cert}\n${await createCrl(root, lost)}`);
   await ended;
   expect([await post(lost), await post(kept)]).toEqual(["refused", 422]);
   expect(open.destroyed).toBe(false);

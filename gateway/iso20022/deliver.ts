@@ -49,7 +49,7 @@ export function* writeDelivery(delivery: Delivery): Generator<string> {
   yield "</FIToFICstmrCdtTrf></Document>\n";
 }
 
-/** Most digits that ISO 20022 allows in an amount. */
+/** Maximum digits that ISO 20022 allows in an amount. */
 const MAX_DIGITS = 18;
 
 /** Writes the total and date that all payments share; empty when currencies or days differ, or the sum is too long. */

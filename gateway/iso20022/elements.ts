@@ -15,7 +15,7 @@ type TransactionField = Exclude<TextKey<Transaction>, Part>;
 type GroupField = Exclude<TextKey<GroupHeader>, "paymentType">;
 
 /** The fields that an element is read to, and its role. */
-interface Use {
+interface ElementUsage {
   readonly role: "other" | "group" | "transaction" | "group-payment-type" | "clearing-system" | "clearing-member";
   readonly headerField: keyof Header | undefined;
   readonly groupField: GroupField | undefined;
@@ -50,18 +50,18 @@ export interface Element {
   readonly start: string;
   readonly end: string;
   readonly order: number;
-  readonly most: number;
+  readonly maxOccurs: number;
   readonly content: Content;
-  readonly use: Use;
+  readonly use: ElementUsage;
   /** Reason code for invalid text in the element. */
   readonly code: ReasonCode;
 }
 
-interface Reading extends Partial<Use> {
-  readonly children?: Readonly<Record<string, Reading>>;
+interface FieldMapping extends Partial<ElementUsage> {
+  readonly children?: Readonly<Record<string, FieldMapping>>;
 }
 
-const UNUSED: Use = {
+const UNUSED: ElementUsage = {
   role: "other",
   headerField: undefined,
   groupField: undefined,
@@ -72,17 +72,20 @@ const UNUSED: Use = {
   present: 0,
 };
 
-const group = (groupField: GroupField, more: Reading = {}): Reading => ({ groupField, ...more });
-const text = (transactionField: TransactionField, more: Reading = {}): Reading => ({ transactionField, ...more });
-const clearingSystem: Reading = { children: { Cd: { role: "clearing-system" } } };
-const agent = (field: Reading): Reading => {
+const group = (groupField: GroupField, more: FieldMapping = {}): FieldMapping => ({ groupField, ...more });
+const text = (transactionField: TransactionField, more: FieldMapping = {}): FieldMapping => ({
+  transactionField,
+  ...more,
+});
+const clearingSystem: FieldMapping = { children: { Cd: { role: "clearing-system" } } };
+const agent = (field: FieldMapping): FieldMapping => {
   const member = { children: { ClrSysId: clearingSystem, MmbId: { ...field, role: "clearing-member" } } } as const;
   return { children: { FinInstnId: { children: { BICFI: field, BIC: field, ClrSysMmbId: member } } } };
 };
-const party = (field: TransactionField): Reading => ({ children: { Nm: text(field) } });
-const account = (field: TransactionField): Reading => ({ children: { Id: { children: { IBAN: text(field) } } } });
+const party = (field: TransactionField): FieldMapping => ({ children: { Nm: text(field) } });
+const account = (field: TransactionField): FieldMapping => ({ children: { Id: { children: { IBAN: text(field) } } } });
 
-const CREDIT_TRANSFER: Reading = {
+const CREDIT_TRANSFER: FieldMapping = {
   children: {
     GrpHdr: {
       role: "group",
@@ -138,7 +141,7 @@ const CREDIT_TRANSFER: Reading = {
   },
 };
 
-const HEADER: Reading = {
+const HEADER: FieldMapping = {
   children: { MsgDefIdr: { headerField: "messageDefinition" }, CpyDplct: { headerField: "copy" } },
 };
 
@@ -169,17 +172,17 @@ const CODES: Readonly<Record<string, ReasonCode>> = {
   CtrlSum: "AM10",
 };
 
-function elementOf({ name, most, type }: Particle, order: number, reading: Reading | undefined): Element {
-  const { children, ...use } = reading ?? {};
+function elementOf({ name, maxOccurs, type }: Particle, order: number, mapping: FieldMapping | undefined): Element {
+  const { children, ...use } = mapping ?? {};
   const content = children === undefined ? sharedContent(type) : contentOf(type, children);
   return {
     name,
     start: `<${name}>`,
     end: `</${name}>`,
     order,
-    most,
+    maxOccurs,
     content,
-    use: reading === undefined ? UNUSED : { ...UNUSED, ...use },
+    use: mapping === undefined ? UNUSED : { ...UNUSED, ...use },
     code: CODES[name] ?? codeOf(content),
   };
 }
@@ -207,21 +210,21 @@ const EMPTY = {
   required: [0],
 } as const satisfies Content;
 
-function contentOf(line: number, readings: Readonly<Record<string, Reading>>): Content {
+function contentOf(line: number, mappings: Readonly<Record<string, FieldMapping>>): Content {
   const type = typeAt(line);
   if (type.kind === "value") return { ...EMPTY, value: type.value, currency: type.currency };
   const { kind, particles } = type;
   if (particles.some(({ name }) => name === "*")) return { ...EMPTY, isOpen: true };
-  const parts = "IntrBkSttlmAmt" in readings ? partsOf(particles) : [];
+  const parts = "IntrBkSttlmAmt" in mappings ? partsOf(particles) : [];
   const inOrder = particles.map((particle, order) => {
     const { name } = particle;
     const present = parts.length > 0 ? (PRESENT[name] ?? 0) : 0;
-    const kept: Reading = parts.length > 0 ? { part: parts[order], present } : {};
-    const reading = readings[name];
+    const kept: FieldMapping = parts.length > 0 ? { part: parts[order], present } : {};
+    const mapping = mappings[name];
     return elementOf(
       particle,
       order,
-      reading === undefined && parts.length === 0 ? undefined : { ...reading, ...kept },
+      mapping === undefined && parts.length === 0 ? undefined : { ...mapping, ...kept },
     );
   });
   const isChoice = kind === "choice";
@@ -236,7 +239,7 @@ function contentOf(line: number, readings: Readonly<Record<string, Reading>>): C
 
 function requiredFrom(particles: readonly Particle[]): readonly number[] {
   const required = [particles.length];
-  for (let at = particles.length - 1; at >= 0; at--) required.unshift(particles[at]!.least > 0 ? at : required[0]!);
+  for (let at = particles.length - 1; at >= 0; at--) required.unshift(particles[at]!.minOccurs > 0 ? at : required[0]!);
   return required;
 }
 
@@ -257,7 +260,7 @@ export const UNKNOWN: Element = {
   start: "",
   end: "",
   order: -1,
-  most: 1,
+  maxOccurs: 1,
   content: EMPTY,
   use: UNUSED,
   code: "CH17",

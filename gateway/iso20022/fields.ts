@@ -2,18 +2,18 @@
 import { countrySpecs } from "ibantools";
 
 const BIC = /^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}(?:[A-Z0-9]{3})?$/;
-const MAX_REMEMBERED = 4096;
-const checked = new Map<string, string>();
+const MAX_CACHED_BICS = 4096;
+const bicCache = new Map<string, string>();
 
 /** Returns the eleven-letter form of a BIC (ISO 9362; eight letters mean the head office, `XXX`); undefined if none. */
 export function normalizeBic(text: string): string | undefined {
-  const known = checked.get(text);
+  const known = bicCache.get(text);
   if (known !== undefined) return known;
   // The library's own check knows only letters at the beginning, but there are banks such as E097AEXX.
   if (!BIC.test(text) || !(text.slice(4, 6) in countrySpecs)) return undefined;
   const bic = text.length === 8 ? `${text}XXX` : text;
-  if (checked.size >= MAX_REMEMBERED) checked.clear();
-  checked.set(text, bic);
+  if (bicCache.size >= MAX_CACHED_BICS) bicCache.clear();
+  bicCache.set(text, bic);
   return bic;
 }
 
@@ -38,12 +38,12 @@ export function parseDateTime(text: string): number | undefined {
   return Number.isNaN(time) ? undefined : time;
 }
 
-const HOUR = 3_600_000;
+const HOUR_MS = 3_600_000;
 
 /** Returns the first and the last day, yyyymmdd, that is today somewhere on Earth: a bank's day is its local one. */
 export function daysOf(now: number): readonly [first: number, last: number] {
   const dayAt = (time: number): number => Number(new Date(time).toISOString().slice(0, 10).replaceAll("-", ""));
-  return [dayAt(now - 12 * HOUR), dayAt(now + 14 * HOUR)];
+  return [dayAt(now - 12 * HOUR_MS), dayAt(now + 14 * HOUR_MS)];
 }
 
 /** Formats yyyymmdd as an ISO date. */

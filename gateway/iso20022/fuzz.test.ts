@@ -2,11 +2,11 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { readDirectory } from "../chain/directory.ts";
+import { testDirectory } from "../testing/fake-swarm.ts";
 import { writeFile } from "../testing/files.ts";
-import { testDirectory } from "../testing/swarm.ts";
 import { parseCreditTransfer } from "./parse.ts";
 import { REASONS } from "./reasons.ts";
-import { validate } from "./validate.ts";
+import { validateTransfer } from "./validate.ts";
 
 const frames = Number(process.env["FUZZ_FRAMES"] ?? "5000");
 const directory = readDirectory(testDirectory());
@@ -67,7 +67,7 @@ test(`${frames} mutated files are parsed or refused`, () => {
       const findings = [];
       if (parsed.kind === "refused") findings.push(parsed.finding);
       else if (parsed.kind === "parsed") {
-        const checked = validate(parsed.transfer, "QSWADEFFXXX", directory);
+        const checked = validateTransfer(parsed.transfer, "QSWADEFFXXX", directory);
         findings.push(
           ...(checked.kind === "refused" ? checked.findings : checked.refused.map(({ finding }) => finding)),
         );

@@ -101,7 +101,7 @@ export interface CreditTransfer {
   readonly header: Header;
   readonly group: GroupHeader;
   readonly transactions: readonly Transaction[];
-  /** SHA-256 of the payments' references, parties and amounts, hexadecimal: equal however a bank words them. */
+  /** SHA-256 of the payments' references, parties and amounts, hexadecimal: independent of envelope and version. */
   readonly content: string;
   /** Violations of the schema in the headers, for which the whole file is refused. */
   readonly findings: readonly Finding[];
@@ -109,11 +109,11 @@ export interface CreditTransfer {
 
 /** Returns the namespace of a version of pacs.008. */
 export function namespaceOf(version: Version): string {
-  return `urn:iso:std:iso:20022:tech:xsd:${nameOf(version)}`;
+  return `urn:iso:std:iso:20022:tech:xsd:${messageNameOf(version)}`;
 }
 
 /** Returns the message name of a version, e.g. `pacs.008.001.08`. */
-export function nameOf(version: Version): string {
+export function messageNameOf(version: Version): string {
   return `pacs.008.001.${String(version).padStart(2, "0")}`;
 }
 

@@ -1,6 +1,6 @@
 /** Status reports: pacs.002 for a file and its payments. */
 import { escapeXml, xmlText } from "./escape.ts";
-import { nameOf, type Version } from "./message.ts";
+import { messageNameOf, type Version } from "./message.ts";
 import { isUetr } from "./uetr.ts";
 
 /**
@@ -59,7 +59,7 @@ export function* writeStatusReport(report: StatusReport): Generator<string> {
     `<GrpHdr><MsgId>${xmlText(report.messageId, 35)}</MsgId><CreDtTm>${new Date(report.time).toISOString()}</CreDtTm></GrpHdr>`,
     "<OrgnlGrpInfAndSts>",
     `<OrgnlMsgId>${escapeXml(original.messageId ?? "NOTPROVIDED")}</OrgnlMsgId>`,
-    `<OrgnlMsgNmId>${report.version === undefined ? "pacs.008.001" : nameOf(report.version)}</OrgnlMsgNmId>`,
+    `<OrgnlMsgNmId>${report.version === undefined ? "pacs.008.001" : messageNameOf(report.version)}</OrgnlMsgNmId>`,
     optional("OrgnlCreDtTm", original.creationTime),
     optional("OrgnlNbOfTxs", original.numberOfTransactions),
     optional("OrgnlCtrlSum", original.controlSum),

@@ -1,9 +1,9 @@
 /** Reading pacs.008 in every version and spelling, and refusing everything else. */
 import { expect, test } from "vitest";
 import { uetrAt, writeFile, writeHeader } from "../testing/files.ts";
-import { creditTransferParser, type Parsed, parseCreditTransfer } from "./parse.ts";
+import { createCreditTransferParser, type ParseResult, parseCreditTransfer } from "./parse.ts";
 
-function parse(document: string | Uint8Array): Parsed {
+function parse(document: string | Uint8Array): ParseResult {
   return parseCreditTransfer(typeof document === "string" ? Buffer.from(document) : document);
 }
 
@@ -74,7 +74,7 @@ test("prefix, byte order mark, UTF-16, header and envelope change nothing", () =
 test("chunks of any size give the same result", () => {
   const document = Buffer.from(writeFile({ payments: [{ debtorName: "Jürgen Çelik 日本" }, {}] }));
   for (const size of [1, 2, 3, 7, 64]) {
-    const parser = creditTransferParser();
+    const parser = createCreditTransferParser();
     for (let at = 0; at < document.length; at += size) parser.push(document.subarray(at, at + size));
     expect(parser.end()).toEqual(parse(document));
   }
@@ -136,13 +136,13 @@ test.each([
   expect(refusal(document)).toMatchObject({ code: "FF01" });
 });
 
-test("another message is told by its name and its references", () => {
+test("another message type is reported with its name and references", () => {
   const file =
     "<Document xmlns='urn:iso:std:iso:20022:tech:xsd:pacs.004.001.10'><PmtRtr><GrpHdr><MsgId>R-1</MsgId></GrpHdr></PmtRtr></Document>";
   expect(parse(file)).toEqual({ kind: "other", name: "pacs.004.001.10", references: new Map([["MsgId", "R-1"]]) });
 });
 
-test("bytes that are not their encoding are refused, at any place", () => {
+test("bytes that are invalid in their encoding are refused, at any position", () => {
   const good = Buffer.from(writeFile());
   const at = good.indexOf("Erika");
   for (const bad of [[0xc3], [0xff], [0xed, 0xa0, 0x80], [0xf8, 0x88], [0xc0, 0xaf]]) {
@@ -154,7 +154,7 @@ test("bytes that are not their encoding are refused, at any place", () => {
   expect(refusal(Buffer.from(`\ufeff${writeFile()}`, "utf16le").subarray(0, -1))).toMatchObject({ code: "FF01" });
 });
 
-test("messages about broken XML repeat nothing of the document", () => {
+test("errors about malformed XML quote nothing from the document", () => {
   for (const document of [writeFile().replace("</Nm>", "</Nm"), writeFile().replace("Erika", "&Erika;")]) {
     expect(refusal(document).message).not.toMatch(/Erika|Mustermann/);
   }
@@ -167,7 +167,7 @@ test("a 50 MB file is read in bounded slices", () => {
     payment.slice(payment.indexOf("  <CdtTrfTxInf>"), payment.indexOf("</FIToFICstmrCdtTrf>")),
     "</FIToFICstmrCdtTrf></Document>",
   ];
-  const parser = creditTransferParser();
+  const parser = createCreditTransferParser();
   parser.push(Buffer.from(payment.slice(0, head)));
   const count = Math.ceil((50 * 1024 * 1024) / body.length);
   for (let at = 0; at < count; at++) parser.push(Buffer.from(body));
@@ -186,11 +186,11 @@ test("limits of bytes and payments refuse at once", () => {
     kind: "refused",
     finding: { code: "AM18" },
   });
-  const parser = creditTransferParser({ maxBytes: 100, maxTransactions: 10 });
+  const parser = createCreditTransferParser({ maxBytes: 100, maxTransactions: 10 });
   expect(parser.push(document)).toBe(false);
 });
 
-test("what does not end is refused soon, and kept nowhere", () => {
+test("unterminated input is refused early, and not buffered", () => {
   const start = writeFile().slice(0, writeFile().indexOf("FILE-1"));
   const endless = {
     text: "A",
@@ -202,7 +202,7 @@ test("what does not end is refused soon, and kept nowhere", () => {
     value: '<a b="',
   };
   const read = Object.entries(endless).map(([name, opening]) => {
-    const parser = creditTransferParser();
+    const parser = createCreditTransferParser();
     parser.push(Buffer.from(start + opening));
     const more = Buffer.from((name === "entities" ? opening : "<a ".slice(name === "comment" ? 0 : 1)).repeat(4_096));
     let bytes = 0;

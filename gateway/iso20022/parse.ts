@@ -6,7 +6,7 @@
 import type { CreditTransfer, GroupHeader, Version } from "./message.ts";
 import { Reader } from "./reader.ts";
 import type { Finding } from "./reasons.ts";
-import { textStream } from "./text.ts";
+import { createTextStream } from "./text-decoder.ts";
 
 export interface ParseLimits {
   readonly maxBytes: number;
@@ -16,10 +16,10 @@ export interface ParseLimits {
 const DEFAULT_LIMITS: ParseLimits = { maxBytes: 64 * 1024 * 1024, maxTransactions: 200_000 };
 
 /** Bytes given to the parser at once: few, so that a fault stops it soon. */
-const SLICE = 16 * 1024;
+const SLICE_BYTES = 16 * 1024;
 
 /** The outcome of parsing. A refusal keeps what was read of the group header, for the answer. */
-export type Parsed =
+export type ParseResult =
   | { readonly kind: "parsed"; readonly transfer: CreditTransfer }
   | {
       readonly kind: "refused";
@@ -36,11 +36,11 @@ export type Parsed =
 export interface CreditTransferParser {
   /** Parses a chunk; false once the document is refused and the rest need not be read. */
   push(chunk: Uint8Array): boolean;
-  end(): Parsed;
+  end(): ParseResult;
 }
 
-export function creditTransferParser(limits: ParseLimits = DEFAULT_LIMITS): CreditTransferParser {
-  const bytes = textStream();
+export function createCreditTransferParser(limits: ParseLimits = DEFAULT_LIMITS): CreditTransferParser {
+  const bytes = createTextStream();
   const reader = new Reader(limits);
   let size = 0;
 
@@ -52,7 +52,8 @@ export function creditTransferParser(limits: ParseLimits = DEFAULT_LIMITS): Cred
     push(chunk) {
       size += chunk.length;
       if (size > limits.maxBytes) reader.refuse("FF01", "", `the file is larger than ${limits.maxBytes} bytes`);
-      for (let at = 0; at < chunk.length && reader.open; at += SLICE) feed(bytes.push(chunk.subarray(at, at + SLICE)));
+      for (let at = 0; at < chunk.length && reader.open; at += SLICE_BYTES)
+        feed(bytes.push(chunk.subarray(at, at + SLICE_BYTES)));
       return reader.open;
     },
     end() {
@@ -63,8 +64,8 @@ export function creditTransferParser(limits: ParseLimits = DEFAULT_LIMITS): Cred
 }
 
 /** Parses a whole document held in memory. */
-export function parseCreditTransfer(document: Uint8Array, limits: ParseLimits = DEFAULT_LIMITS): Parsed {
-  const parser = creditTransferParser(limits);
+export function parseCreditTransfer(document: Uint8Array, limits: ParseLimits = DEFAULT_LIMITS): ParseResult {
+  const parser = createCreditTransferParser(limits);
   parser.push(document);
   return parser.end();
 }

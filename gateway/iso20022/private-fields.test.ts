@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { debtorAgentIn, readPrivateFields } from "./private-fields.ts";
 
-test("what a later release adds to a payment hides nothing else of it from the bank that is paid", () => {
+test("unknown fields from a later release do not hide a payment's other fields from the creditor's bank", () => {
   const fields = { version: 8, messageId: "M", endToEndId: "E", paymentType: "", terms: "", parties: "<Dbtr/>" };
   expect(readPrivateFields(Buffer.from(JSON.stringify({ ...fields, reason: "rent" })))).toEqual(fields);
 });

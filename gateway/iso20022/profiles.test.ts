@@ -3,11 +3,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readDirectory } from "../chain/directory.ts";
+import { testDirectory } from "../testing/fake-swarm.ts";
 import { type TestFile, writeFile } from "../testing/files.ts";
-import { testDirectory } from "../testing/swarm.ts";
 import { parseCreditTransfer } from "./parse.ts";
 import { PROFILES } from "./profiles.ts";
-import { validate } from "./validate.ts";
+import { validateTransfer } from "./validate.ts";
 
 /** Writes an instant payment of SEPA, with texts replaced. */
 function instant(changes: Readonly<Record<string, string>>, file: TestFile = {}): string {
@@ -21,7 +21,7 @@ function instant(changes: Readonly<Record<string, string>>, file: TestFile = {})
 function refusals(xml: string): readonly string[] {
   const parsed = parseCreditTransfer(Buffer.from(xml));
   if (parsed.kind !== "parsed") throw new Error(JSON.stringify(parsed));
-  const checked = validate(parsed.transfer, "QSWADEFFXXX", readDirectory(testDirectory()));
+  const checked = validateTransfer(parsed.transfer, "QSWADEFFXXX", readDirectory(testDirectory()));
   const findings = checked.kind === "refused" ? checked.findings : checked.refused.map(({ finding }) => finding);
   return findings.map(({ code, element }) => `${code} ${element.replace(/^CdtTrfTxInf\[\d+\]\//, "")}`);
 }
@@ -66,7 +66,7 @@ test.each([
   for (const xml of [file, file.replace("<SvcLvl><Cd>SEPA</Cd></SvcLvl>", "")]) {
     const parsed = parseCreditTransfer(Buffer.from(xml.replaceAll(/(?<=<IntrBkSttlmDt>)[^<]+/g, "2026-11-23")));
     if (parsed.kind !== "parsed") throw new Error(JSON.stringify(parsed));
-    const checked = validate(parsed.transfer, "QSWADEFFXXX", readDirectory(testDirectory()), () => true, now);
+    const checked = validateTransfer(parsed.transfer, "QSWADEFFXXX", readDirectory(testDirectory()), () => true, now);
     if (checked.kind === "refused") throw new Error(JSON.stringify(checked));
     const [payment] = checked.payments;
     expect(payment?.expiry).toBe(expected && Date.parse(`2026-11-23T${expected}`));
@@ -74,12 +74,12 @@ test.each([
   }
 });
 
-test("instant payments come one by one", () => {
+test("instant payments are limited to one per file", () => {
   const refused = "AM18 PmtTpInf/LclInstrm";
   expect(refusals(instant({}, { payments: [{}, {}] }))).toEqual([refused, refused]);
 });
 
-test("the same without the codes of a market is under nobody's rules", () => {
+test("without a market's codes, no profile's rules apply", () => {
   expect(refusals(writeFile({ payments: [{ currency: "USD" }, {}] }))).toEqual([]);
 });
 

@@ -21,8 +21,8 @@ export interface Profile {
 
 /** Rules that each payment of the market must satisfy. */
 export interface ProfileRules {
-  /** Most payments in one file. */
-  readonly mostPayments: number;
+  /** Maximum payments in one file. */
+  readonly maxPayments: number;
   readonly currency: string;
   readonly chargeBearer: string;
   /** Elements that are optional in ISO 20022 but required here, and the fields that they are read to. */
@@ -30,7 +30,7 @@ export interface ProfileRules {
   /** Country codes allowed in the IBANs of both accounts. */
   readonly countries: string;
   /** Rules for an address, if there is one. */
-  readonly address: { readonly required: readonly string[]; readonly mostLines: number };
+  readonly address: { readonly required: readonly string[]; readonly maxLines: number };
 }
 
 export const PROFILES: readonly Profile[] = [
@@ -41,7 +41,7 @@ export const PROFILES: readonly Profile[] = [
     payments: { serviceLevel: "SEPA", localInstrument: "INST" },
     timeLimit: 10_000,
     rules: {
-      mostPayments: 1,
+      maxPayments: 1,
       currency: "EUR",
       chargeBearer: "SLEV",
       required: {
@@ -55,7 +55,7 @@ export const PROFILES: readonly Profile[] = [
       countries:
         "AD AL AT BE BG CH CY CZ DE DK EE ES FI FR GB GI GR HR HU IE IS IT LI LT LU LV MC MD ME MK MT NL NO PL PT RO RS SE SI " +
         "SK SM VA",
-      address: { required: ["TwnNm", "Ctry"], mostLines: 2 },
+      address: { required: ["TwnNm", "Ctry"], maxLines: 2 },
     },
   },
   {
@@ -94,24 +94,24 @@ export function profileOf(paymentType: string): Profile | undefined {
 }
 
 /** Returns the first rule of its market that a payment breaks; `count` is the number of payments in the file. */
-export function brokenProfile(profile: Profile | undefined, payment: Transaction, count: number): Finding | undefined {
+export function checkProfile(profile: Profile | undefined, payment: Transaction, count: number): Finding | undefined {
   const { rules, payments } = profile ?? {};
-  return rules && payments && brokenBy(rules, payments.localInstrument, payment, count);
+  return rules && payments && checkProfileRules(rules, payments.localInstrument, payment, count);
 }
 
-function brokenBy(
+function checkProfileRules(
   rules: ProfileRules,
   localInstrument: string,
   payment: Transaction,
   count: number,
 ): Finding | undefined {
-  const { mostPayments, currency, chargeBearer } = rules;
+  const { maxPayments, currency, chargeBearer } = rules;
   const of = `of a payment that is ${localInstrument}`;
-  if (count > mostPayments)
+  if (count > maxPayments)
     return {
       code: "AM18",
       element: "PmtTpInf/LclInstrm",
-      message: `a file has ${mostPayments} ${localInstrument} at most`,
+      message: `a file has ${maxPayments} ${localInstrument} at most`,
     };
   const missing = Object.entries(rules.required).find(([, field]) => payment[field] === undefined)?.[0];
   if (missing !== undefined) return { code: "CH21", element: missing, message: `the element ${of} is missing` };
@@ -125,12 +125,12 @@ function brokenBy(
   ] as const)
     if (!rules.countries.includes(iban.slice(0, 2)))
       return { code: "AG03", element, message: `the account's country has no payments that are ${localInstrument}` };
-  return brokenAddress(rules, payment.parties);
+  return checkAddresses(rules, payment.parties);
 }
 
 const PARTIES = /<(UltmtDbtr|InitgPty|Dbtr|Cdtr|UltmtCdtr)>(.*?)<\/\1>/gs;
 
-function brokenAddress({ address }: ProfileRules, parties: string): Finding | undefined {
+function checkAddresses({ address }: ProfileRules, parties: string): Finding | undefined {
   // Supplementary data is left out, because its elements may have the same names.
   const [own = ""] = parties.split("<SplmtryData>", 1);
   for (const [, party = "", content = ""] of own.matchAll(PARTIES)) {
@@ -143,11 +143,11 @@ function brokenAddress({ address }: ProfileRules, parties: string): Finding | un
         element: `${party}/PstlAdr/${missing}`,
         message: "the element is missing: unstructured addresses are no longer admitted",
       };
-    if (given.split("<AdrLine>").length - 1 > address.mostLines)
+    if (given.split("<AdrLine>").length - 1 > address.maxLines)
       return {
         code: "CH17",
         element: `${party}/PstlAdr/AdrLine`,
-        message: `there are more than ${address.mostLines} lines beside a structured address`,
+        message: `there are more than ${address.maxLines} lines beside a structured address`,
       };
   }
   return undefined;

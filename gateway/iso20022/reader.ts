@@ -1,30 +1,30 @@
 /** Checks the events of an XML parser against the official schemas and turns them into a message. */
 import { createHash } from "node:crypto";
 import { type SaxesAttributeNS, SaxesParser, type SaxesTagNS } from "saxes";
+import { ChildOrderChecker } from "./child-order.ts";
 import { type Element, type Part, treeOf, UNKNOWN } from "./elements.ts";
 import { escapeXml } from "./escape.ts";
 import { normalizeBic } from "./fields.ts";
-import { type Binding, type ForeignElement, foreignElement, XSI } from "./foreign.ts";
+import { type Binding, createForeignElement, type ForeignElement, XSI } from "./foreign-elements.ts";
 import { isIban } from "./iban.ts";
-import { KeptXml, MAX_DETAILS } from "./kept.ts";
-import { emptyGroup, emptyTransaction, type Header, nameOf, type Transaction, type Version } from "./message.ts";
+import { emptyGroup, emptyTransaction, type Header, messageNameOf, type Transaction, type Version } from "./message.ts";
 import { isFinerThan } from "./money.ts";
-import type { Parsed, ParseLimits } from "./parse.ts";
+import type { ParseLimits, ParseResult } from "./parse.ts";
 import { isoNamespaceOf } from "./profiles.ts";
 import type { Finding, ReasonCode } from "./reasons.ts";
 import { collapse } from "./schema/values.ts";
-import { Siblings } from "./siblings.ts";
+import { MAX_DETAILS, XmlBuffer } from "./xml-buffer.ts";
 
 /** Deeper than any ISO 20022 message, supplementary data included. */
 const MAX_DEPTH = 48;
 const MAX_FINDINGS = 6;
 /** UTF-16 units that are hashed at once. */
-const IDENTITIES = 8 * 1024;
-/** Most UTF-16 units without the start or end of an element: the parser would keep them all in memory. */
-const MAX_SILENCE = 64 * 1024;
+const HASH_BATCH_LENGTH = 8 * 1024;
+/** Maximum UTF-16 units between two tags: the parser would keep them all in memory. */
+const MAX_LENGTH_BETWEEN_TAGS = 64 * 1024;
 /** Longest namespace in UTF-16 units: the parser compares each attribute with its namespace in full. */
 const MAX_NAMESPACE = 1024;
-/** Most namespaces declared at any place: every prefix is searched for among them. */
+/** Maximum namespaces in scope: every prefix lookup scans them. */
 const MAX_BINDINGS = 64;
 /** Thrown through the parser once the document is refused: it would otherwise read on to the end of its slice. */
 const STOP = new Error("the document is refused");
@@ -39,7 +39,7 @@ export class Reader {
   private readonly sax = new SaxesParser({ xmlns: true, position: false });
   private readonly elements: Element[] = [];
   private readonly names: string[] = [];
-  private readonly siblings = new Siblings();
+  private readonly siblings = new ChildOrderChecker();
   private depth = 0;
   /** Depth of the header or document being read; 0 outside both. */
   private scope = 0;
@@ -57,7 +57,7 @@ export class Reader {
   private boundDepth = 0;
   private foreign: ForeignElement | undefined;
   private foreignDepth = 0;
-  private readonly kept = new KeptXml();
+  private readonly kept = new XmlBuffer();
   private part: Part | "group" | undefined;
   /** Depth of the element whose XML is being kept; 0 when none is. */
   private partDepth = 0;
@@ -65,7 +65,7 @@ export class Reader {
   /** Code of the clearing system of the current agent. */
   private clearingSystem = "";
   private encoding: string | undefined;
-  private silence = 0;
+  private lengthSinceTag = 0;
   private finding: Finding | undefined;
   private readonly header: Header = { messageDefinition: undefined, copy: undefined };
   private readonly group = emptyGroup();
@@ -87,10 +87,10 @@ export class Reader {
       this.refuse("FF01", "", `a namespace is longer than ${MAX_NAMESPACE} characters`);
       throw STOP;
     });
-    sax.on("opentag", (tag) => this.opened(tag));
-    sax.on("closetag", (tag) => this.closed(tag));
-    sax.on("text", (text) => this.characters(text));
-    sax.on("cdata", (text) => this.characters(text));
+    sax.on("opentag", (tag) => this.onOpenTag(tag));
+    sax.on("closetag", (tag) => this.onCloseTag(tag));
+    sax.on("text", (text) => this.onText(text));
+    sax.on("cdata", (text) => this.onText(text));
   }
 
   get open(): boolean {
@@ -99,12 +99,12 @@ export class Reader {
 
   write(text: string, encoding: string | undefined): void {
     this.encoding = encoding;
-    this.silence += text.length;
+    this.lengthSinceTag += text.length;
     this.advance(() => this.sax.write(text));
-    if (this.silence > MAX_SILENCE)
-      this.refuse("FF01", "", `something is longer than ${MAX_SILENCE} characters without an element`);
+    if (this.lengthSinceTag > MAX_LENGTH_BETWEEN_TAGS)
+      this.refuse("FF01", "", `something is longer than ${MAX_LENGTH_BETWEEN_TAGS} characters without an element`);
     const { xmlDecl } = this.sax;
-    this.declared(xmlDecl.version, xmlDecl.encoding);
+    this.checkDeclaration(xmlDecl.version, xmlDecl.encoding);
   }
 
   private advance(parse: () => void): void {
@@ -123,12 +123,12 @@ export class Reader {
     this.finding ??= { code, element, message };
   }
 
-  finish(): Parsed {
+  finish(): ParseResult {
     if (this.open) this.advance(() => this.sax.close());
     const { version, header, group, transactions, groupFindings: findings, references } = this;
     if (this.open && this.other !== undefined) return { kind: "other", name: this.other, references };
     if (version === undefined) this.refuse("FF01", "", "there is no pacs.008 Document in the file");
-    else if ((header.messageDefinition ?? nameOf(version)) !== nameOf(version))
+    else if ((header.messageDefinition ?? messageNameOf(version)) !== messageNameOf(version))
       this.refuse(
         "FF01",
         "AppHdr/MsgDefIdr",
@@ -140,7 +140,7 @@ export class Reader {
     return { kind: "parsed", transfer: { version, header, group, transactions, content, findings } };
   }
 
-  private declared(version: string | undefined, encoding: string | undefined): void {
+  private checkDeclaration(version: string | undefined, encoding: string | undefined): void {
     if (version !== undefined && version !== "1.0") this.refuse("FF01", "", "only XML 1.0 is understood");
     const name = encoding?.toLowerCase();
     const fits =
@@ -152,12 +152,12 @@ export class Reader {
       this.refuse("FF01", "", "the declared encoding is not the one of the bytes; UTF-8 and UTF-16 are understood");
   }
 
-  private characters(text: string): void {
+  private onText(text: string): void {
     this.text = this.text === "" ? text : this.text + text;
   }
 
-  private opened(tag: SaxesTagNS): void {
-    this.silence = 0;
+  private onOpenTag(tag: SaxesTagNS): void {
+    this.lengthSinceTag = 0;
     if (this.finding !== undefined) throw STOP;
     const attributes = this.hasAttributes ? Object.values(tag.attributes) : NONE;
     this.hasAttributes = false;
@@ -170,12 +170,12 @@ export class Reader {
     this.names[depth] = tag.local;
     this.elements[depth] = UNKNOWN;
     this.siblings.open(depth);
-    if (this.scope === 0) this.outside(tag, depth);
-    else this.inside(tag, attributes, depth);
+    if (this.scope === 0) this.openEnvelopeElement(tag, depth);
+    else this.openSchemaElement(tag, attributes, depth);
   }
 
   /** Handles an element of the envelope, the header's root, or the document's root. */
-  private outside(tag: SaxesTagNS, depth: number): void {
+  private openEnvelopeElement(tag: SaxesTagNS, depth: number): void {
     if (tag.local === "AppHdr") return this.enterScope(tag.uri, depth);
     if (tag.local !== "Document") return;
     const namespace = isoNamespaceOf(tag.uri);
@@ -197,24 +197,24 @@ export class Reader {
     this.elements[depth] = tree ?? UNKNOWN;
   }
 
-  private inside(tag: SaxesTagNS, attributes: readonly SaxesAttributeNS[], depth: number): void {
+  private openSchemaElement(tag: SaxesTagNS, attributes: readonly SaxesAttributeNS[], depth: number): void {
     const parent = this.elements[depth - 1]!;
     if (parent === UNKNOWN) return;
     if (parent.content.isOpen) return this.enterForeign(tag, attributes, depth);
     const known = tag.uri === this.namespace ? parent.content.children.get(tag.local) : undefined;
-    if (known === undefined) return this.find("CH17", depth, "the element is not admitted here");
-    const misplaced = this.siblings.take(parent, known, depth - 1);
-    if (misplaced !== undefined) this.find("CH17", depth - 1, misplaced.message, `/${misplaced.name}`);
+    if (known === undefined) return this.addFinding("CH17", depth, "the element is not admitted here");
+    const misplaced = this.siblings.checkChild(parent, known, depth - 1);
+    if (misplaced !== undefined) this.addFinding("CH17", depth - 1, misplaced.message, `/${misplaced.name}`);
     this.elements[depth] = known;
     if (known.use.role !== "other") this.enter(known.use.role);
     if (known.use.part !== undefined && this.transaction !== undefined) {
-      if (this.part !== known.use.part) this.keepPart();
+      if (this.part !== known.use.part) this.flushPart();
       this.part = known.use.part;
       this.partDepth = depth;
       this.transaction.present |= known.use.present;
     }
     const currency = attributes.length > 0 ? this.readAttributes(attributes, known, depth) : undefined;
-    if (known.content.currency !== undefined) this.takeCurrency(currency, known, depth);
+    if (known.content.currency !== undefined) this.storeCurrency(currency, known, depth);
     else if (this.partDepth > 0) this.kept.push(known.start);
   }
 
@@ -241,15 +241,15 @@ export class Reader {
     for (const { name, prefix, local, uri, value } of attributes) {
       if (prefix === "xmlns" || name === "xmlns" || (uri === XSI && local !== "nil")) continue;
       if (name === "Ccy" && content.currency !== undefined) currency = value;
-      else this.find("CH17", depth, "the attribute is not admitted here", `/@${local.slice(0, 35)}`);
+      else this.addFinding("CH17", depth, "the attribute is not admitted here", `/@${local.slice(0, 35)}`);
     }
     return currency;
   }
 
-  private takeCurrency(currency: string | undefined, { name, content, use }: Element, depth: number): void {
-    if (currency === undefined) this.find("CH21", depth, "the currency is missing", "/@Ccy");
+  private storeCurrency(currency: string | undefined, { name, content, use }: Element, depth: number): void {
+    if (currency === undefined) this.addFinding("CH21", depth, "the currency is missing", "/@Ccy");
     else if (!content.currency!.admits(currency))
-      this.find("AM03", depth, "the currency is not three capital letters", "/@Ccy");
+      this.addFinding("AM03", depth, "the currency is not three capital letters", "/@Ccy");
     else {
       this.currency = currency;
       if (use.groupCurrency !== undefined) this.group[use.groupCurrency] = currency;
@@ -259,16 +259,16 @@ export class Reader {
     }
   }
 
-  private closed(tag: SaxesTagNS): void {
-    this.silence = 0;
+  private onCloseTag(tag: SaxesTagNS): void {
+    this.lengthSinceTag = 0;
     if (this.finding !== undefined) throw STOP;
     const depth = this.depth--;
-    if (this.foreign !== undefined) return this.closedForeign(this.foreign, tag, depth);
+    if (this.foreign !== undefined) return this.closeForeign(this.foreign, tag, depth);
     if (depth <= this.boundDepth) this.unbind(depth);
     const element = this.elements[depth]!;
-    if (element === UNKNOWN) this.takeReference(tag.local, depth);
-    else if (element.content.value !== undefined) this.take(element, depth);
-    else this.complete(element, depth);
+    if (element === UNKNOWN) this.storeReference(tag.local, depth);
+    else if (element.content.value !== undefined) this.storeValue(element, depth);
+    else this.checkComplete(element, depth);
     if (this.partDepth > 0) this.kept.push(element.end);
     if (depth === this.partDepth) this.endPart();
     if (element.use.role === "transaction") this.endTransaction(depth);
@@ -277,18 +277,18 @@ export class Reader {
   }
 
   /** Stores the value of an element. Values that the schema does not allow are never stored, and so never quoted. */
-  private take(element: Element, depth: number): void {
+  private storeValue(element: Element, depth: number): void {
     const { content, use, code } = element;
     const value = content.value!;
     const { text } = this;
-    if (!value.admits(text)) return this.find(code, depth, value.fault);
-    if (code === "AC01" && !isIban(text)) this.find(code, depth, "the IBAN is wrong");
-    if (code === "RC01" && normalizeBic(text) === undefined) this.find(code, depth, "the BIC is wrong");
+    if (!value.admits(text)) return this.addFinding(code, depth, value.fault);
+    if (code === "AC01" && !isIban(text)) this.addFinding(code, depth, "the IBAN is wrong");
+    if (code === "RC01" && normalizeBic(text) === undefined) this.addFinding(code, depth, "the BIC is wrong");
     if (content.currency !== undefined && isFinerThan(text, this.currency))
-      this.find("CH20", depth, `the amount is finer than the minor unit of ${this.currency}`);
+      this.addFinding("CH20", depth, `the amount is finer than the minor unit of ${this.currency}`);
     if (this.partDepth > 0) this.kept.push(escapeXml(text));
     const read = value.kind === "text" ? text : collapse(text);
-    if (use.role !== "other") this.takeMember(use, read);
+    if (use.role !== "other") this.storeClearingMember(use, read);
     else if (use.transactionField !== undefined && this.transaction !== undefined)
       this.transaction[use.transactionField] = read;
     else if (use.groupField !== undefined) this.group[use.groupField] = read;
@@ -296,7 +296,7 @@ export class Reader {
   }
 
   /** Names an agent by its number in a clearing system, e.g. `USABA/021000021`, unless it gave a BIC before. */
-  private takeMember({ role, transactionField, groupField }: Element["use"], read: string): void {
+  private storeClearingMember({ role, transactionField, groupField }: Element["use"], read: string): void {
     const member = `${this.clearingSystem}/${read}`;
     this.clearingSystem = role === "clearing-system" ? read : "";
     if (role !== "clearing-member") return;
@@ -305,18 +305,18 @@ export class Reader {
   }
 
   /** Checks at its end that an element has everything it must have. */
-  private complete(element: Element, depth: number): void {
+  private checkComplete(element: Element, depth: number): void {
     // The element is closed, but text after its last child is still its own.
-    if (!isSpace(this.text)) this.find("CH17", depth, "text is not admitted between elements");
+    if (!isSpace(this.text)) this.addFinding("CH17", depth, "text is not admitted between elements");
     const missing = this.siblings.missing(element, depth);
     if (missing === undefined) return;
-    if (!element.content.isChoice) return this.find("CH21", depth, "the element is missing", `/${missing}`);
+    if (!element.content.isChoice) return this.addFinding("CH21", depth, "the element is missing", `/${missing}`);
     const names = element.content.inOrder.map(({ name }) => name).join(", ");
-    this.find("CH21", depth, `one of ${names} is missing`);
+    this.addFinding("CH21", depth, `one of ${names} is missing`);
   }
 
   /** Reads fields of headers without a known schema, and references of other messages. */
-  private takeReference(name: string, depth: number): void {
+  private storeReference(name: string, depth: number): void {
     if (this.names[depth - 1] === "AppHdr" && this.scope === 0) {
       if (name === "MsgDefIdr") this.header.messageDefinition = collapse(this.text);
       if (name === "CpyDplct") this.header.copy = collapse(this.text);
@@ -333,15 +333,15 @@ export class Reader {
     this.text = "";
     if (this.foreign !== undefined) this.foreign.text(text);
     else if (this.scope > 0 && this.elements[this.depth] !== UNKNOWN && !isSpace(text))
-      this.find("CH17", this.depth, "text is not admitted between elements");
+      this.addFinding("CH17", this.depth, "text is not admitted between elements");
   }
 
   private endTransaction(depth: number): void {
-    this.keepPart();
+    this.flushPart();
     if (this.kept.isTooLong)
-      this.find("CH16", depth, `the payment's details are longer than ${MAX_DETAILS} characters`);
+      this.addFinding("CH16", depth, `the payment's details are longer than ${MAX_DETAILS} characters`);
     if (this.transaction !== undefined) this.identities += identityOf(this.transaction);
-    if (this.identities.length > IDENTITIES) {
+    if (this.identities.length > HASH_BATCH_LENGTH) {
       this.content.update(this.identities);
       this.identities = "";
     }
@@ -364,16 +364,16 @@ export class Reader {
   }
 
   private enterForeign(tag: SaxesTagNS, attributes: readonly SaxesAttributeNS[], depth: number): void {
-    const isOnly = this.siblings.takeForeign(depth - 1);
-    if (!isOnly) this.find("CH17", depth, "there is more than one element");
+    const isOnly = this.siblings.checkForeignChild(depth - 1);
+    if (!isOnly) this.addFinding("CH17", depth, "there is more than one element");
     // Only elements inside a payment are delivered, and no payment with findings is.
-    const kept = isOnly && this.partDepth > 0 ? this.kept : new KeptXml();
-    this.foreign = foreignElement(kept, this.bindings, depth, isoNamespaceOf(this.namespace));
+    const kept = isOnly && this.partDepth > 0 ? this.kept : new XmlBuffer();
+    this.foreign = createForeignElement(kept, this.bindings, depth, isoNamespaceOf(this.namespace));
     this.foreignDepth = depth;
     this.foreign.open(tag, attributes);
   }
 
-  private closedForeign(foreign: ForeignElement, tag: SaxesTagNS, depth: number): void {
+  private closeForeign(foreign: ForeignElement, tag: SaxesTagNS, depth: number): void {
     if (this.text !== "") foreign.text(this.text);
     this.text = "";
     foreign.close(tag);
@@ -386,26 +386,26 @@ export class Reader {
   private endPart(): void {
     this.partDepth = 0;
     if (this.part !== "group") return;
-    this.group.paymentType = this.kept.take();
+    this.group.paymentType = this.kept.drain();
     this.part = undefined;
   }
 
   /** Joins what was kept of a part. Called when another part begins or the payment ends. */
-  private keepPart(): void {
+  private flushPart(): void {
     const { part, transaction } = this;
     if (part === undefined || part === "group" || transaction === undefined) return;
-    transaction[part] += this.kept.take();
+    transaction[part] += this.kept.drain();
     this.part = undefined;
   }
 
   /** Adds a finding to the current payment, or to the file outside of any payment. */
-  private find(code: ReasonCode, depth: number, message: string, below = ""): void {
+  private addFinding(code: ReasonCode, depth: number, message: string, below = ""): void {
     const findings = this.transaction?.findings ?? this.groupFindings;
     if (findings.length >= MAX_FINDINGS) return;
     findings.push({ code, element: `${this.path(depth)}${below}`.replace(/^\//, ""), message });
   }
 
-  /** Returns the path of an element for people: below the message's root, or from `AppHdr` for headers. */
+  /** Returns an element's path for error messages: below the message's root, or from `AppHdr` for headers. */
   private path(depth: number): string {
     const steps: string[] = [];
     const first = this.elements[this.scope]?.name === "AppHdr" ? this.scope : this.scope + 2;

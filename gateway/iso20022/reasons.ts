@@ -47,7 +47,7 @@ export interface Finding {
   readonly code: ReasonCode;
   /** Path of the element at fault below `Document`, e.g. `CdtTrfTxInf[3]/PmtId/UETR`; empty when the whole file is. */
   readonly element: string;
-  /** A sentence for people, which quotes nothing private. */
+  /** A human-readable message, which quotes nothing private. */
   readonly message: string;
 }
 

@@ -6,7 +6,7 @@ import { PRESENT, type Transaction } from "./message.ts";
 import type { Finding } from "./reasons.ts";
 
 /** Pairs of elements: a payment with the first must have the second. */
-const NEEDS = [
+const DEPENDENCIES = [
   ["ChrgsInf", "InstdAmt"],
   ["XchgRate", "InstdAmt"],
   ["IntrmyAgt1Acct", "IntrmyAgt1"],
@@ -25,7 +25,7 @@ const NEEDS = [
 const { InstdAmt = 0, XchgRate = 0, ChrgsInf = 0, InstrForCdtrAgt = 0, CdtrAcct = 0 } = PRESENT;
 
 /** Returns the first rule that a payment breaks. */
-export function brokenRule({
+export function checkCrossElementRules({
   present,
   currency,
   instructedCurrency,
@@ -34,7 +34,7 @@ export function brokenRule({
 }: Transaction): Finding | undefined {
   // Shortcut: most payments have none of these elements except the creditor's account.
   if ((present & ~CdtrAcct) === 0 && chargeBearer !== "CRED") return undefined;
-  for (const { element, needed, has, needs } of NEEDS)
+  for (const { element, needed, has, needs } of DEPENDENCIES)
     if ((present & has) !== 0 && (present & needs) === 0)
       return { code: "CH21", element: needed, message: `the element is missing beside ${element}` };
   if (chargeBearer === "CRED" && (present & ChrgsInf) === 0)

@@ -1,21 +1,21 @@
 /** Each kind of invalid input gets its reason code, for the file or for the payment. */
 import { expect, test } from "vitest";
 import { readDirectory } from "../chain/directory.ts";
+import { testDirectory } from "../testing/fake-swarm.ts";
 import { type TestFile, type TestPayment, uetrAt, writeFile } from "../testing/files.ts";
-import { testDirectory } from "../testing/swarm.ts";
 import { parseCreditTransfer } from "./parse.ts";
-import { type Checked, validate } from "./validate.ts";
+import { type ValidationResult, validateTransfer } from "./validate.ts";
 
 const directory = readDirectory(testDirectory());
 
-function check(xml: string, sender = "QSWADEFFXXX"): Checked {
+function check(xml: string, sender = "QSWADEFFXXX"): ValidationResult {
   const parsed = parseCreditTransfer(Buffer.from(xml));
   if (parsed.kind !== "parsed") throw new Error(JSON.stringify(parsed));
-  return validate(parsed.transfer, sender, directory);
+  return validateTransfer(parsed.transfer, sender, directory);
 }
 
 /** Returns the codes of a refused file, or position, code and element of each refused payment. */
-function story(xml: string, sender?: string): string[] {
+function summarizeFindings(xml: string, sender?: string): string[] {
   const checked = check(xml, sender);
   if (checked.kind === "refused") return checked.findings.map(({ code, element }) => `file ${code} ${element}`);
   return checked.refused.map(
@@ -89,7 +89,7 @@ const files: readonly [string, TestFile, string][] = [
 ];
 
 test.each(files)("%s refuses the file", (_, file, expected) => {
-  expect(story(writeFile(file))).toEqual([expected]);
+  expect(summarizeFindings(writeFile(file))).toEqual([expected]);
 });
 
 const payments: readonly [string, TestPayment, string][] = [
@@ -120,7 +120,7 @@ const payments: readonly [string, TestPayment, string][] = [
 ];
 
 test.each(payments)("%s refuses the payment and leaves the others", (_, payment, expected) => {
-  const told = story(writeFile({ payments: [{}, payment, {}] }));
+  const told = summarizeFindings(writeFile({ payments: [{}, payment, {}] }));
   expect(told.map((line) => line.replace(/CdtTrfTxInf\[2\]$/, ""))).toEqual([`payment 2 ${expected}`]);
 });
 
@@ -128,12 +128,12 @@ test.each([
   ["what came too early", "<PmtId>", "<Purp><Cd>GDDS</Cd></Purp><PmtId>", "CH17 Purp"],
   ["a choice of which nothing is given", /<IBAN>DE.*?<\/IBAN>/, "", "CH21 DbtrAcct/Id"],
 ] as const)("%s is the fault that is named", (_, from, to, expected) => {
-  expect(story(writeFile().replace(from, to))).toEqual([`payment 1 ${expected}`]);
+  expect(summarizeFindings(writeFile().replace(from, to))).toEqual([`payment 1 ${expected}`]);
 });
 
 test("letters are where the registry of IBANs has them", () => {
   const ibans = ["BR391A345678001000000000001C1", "PK36SCBL0000001123456702"];
-  expect(story(writeFile({ payments: ibans.map((creditorIban) => ({ creditorIban })) }))).toEqual([]);
+  expect(summarizeFindings(writeFile({ payments: ibans.map((creditorIban) => ({ creditorIban })) }))).toEqual([]);
 });
 
 const member = (system: string, number: string): string =>
@@ -161,17 +161,22 @@ test.each([
   expect(checked.payments[0]?.creditorAccount ?? checked.refused[0]?.finding.code).toBe(expected);
 });
 
-test("a bank pays for who is behind it, and for nobody else", () => {
-  expect(story(writeFile({ payments: [{ debtorAgent: "KLNBDE33XXX" }] }))).toEqual([]);
+test("a bank pays only for its indirect participants", () => {
+  expect(summarizeFindings(writeFile({ payments: [{ debtorAgent: "KLNBDE33XXX" }] }))).toEqual([]);
   expect(
-    story(writeFile({ instructingAgent: "QSWBUS33XXX", payments: [{ debtorAgent: "KLNBDE33XXX" }] }), "QSWBUS33XXX"),
+    summarizeFindings(
+      writeFile({ instructingAgent: "QSWBUS33XXX", payments: [{ debtorAgent: "KLNBDE33XXX" }] }),
+      "QSWBUS33XXX",
+    ),
   ).toEqual(["payment 1 AGNT DbtrAgt/FinInstnId"]);
 });
 
 test("an instructed agent that the file names is the one of every payment", () => {
   const agent = "<InstdAgt><FinInstnId><BICFI>QSWDSESSXXX</BICFI></FinInstnId></InstdAgt>";
   const file = writeFile({ payments: [{}, { creditorAgent: "QSWBUS33XXX" }] });
-  expect(story(file.replace("</GrpHdr>", `${agent}</GrpHdr>`))).toEqual(["payment 2 AGNT InstdAgt/FinInstnId"]);
+  expect(summarizeFindings(file.replace("</GrpHdr>", `${agent}</GrpHdr>`))).toEqual([
+    "payment 2 AGNT InstdAgt/FinInstnId",
+  ]);
 });
 
 const now = Date.UTC(2026, 10, 23, 13);
@@ -185,14 +190,14 @@ test.each([
   ["rejected from two o'clock on", { date: "2026-11-23", before: timed("RjctTm", "14:00:00Z") }, undefined],
   ["two o'clock at the earliest", { date: "2026-11-23", before: timed("FrTm", "14:00:00Z") }, "DT04 SttlmTmReq/FrTm"],
   ["noon at the earliest", { date: "2026-11-23", before: timed("FrTm", "13:00:00+01:00") }, undefined],
-] as const)("a payment for %s is held against the clock", (_, payment, expected) => {
+] as const)("a payment for %s is checked against the clock", (_, payment, expected) => {
   const file = writeFile({ payments: [{ date: "2026-11-23" }, payment] }).replace(
     /(<ChrgBr>SHAR<\/ChrgBr>)(<SttlmTmReq>.*?<\/SttlmTmReq>)/,
     "$2$1",
   );
   const parsed = parseCreditTransfer(Buffer.from(file));
   if (parsed.kind !== "parsed") throw new Error(JSON.stringify(parsed));
-  const checked = validate(parsed.transfer, "QSWADEFFXXX", directory, undefined, now);
+  const checked = validateTransfer(parsed.transfer, "QSWADEFFXXX", directory, undefined, now);
   const refused = checked.kind === "checked" ? checked.refused : [];
   const told = refused.map(({ finding }) => `${finding.code} ${finding.element.replace("CdtTrfTxInf[2]/", "")}`);
   expect(told).toEqual(expected === undefined ? [] : [expected]);
@@ -203,20 +208,24 @@ function timed(element: string, time: string): string {
 }
 
 test("a UETR twice in a file refuses the second", () => {
-  expect(story(writeFile({ payments: [{}, { uetr: uetrAt(1) }] }))).toEqual(["payment 2 DU03 PmtId/UETR"]);
+  expect(summarizeFindings(writeFile({ payments: [{}, { uetr: uetrAt(1) }] }))).toEqual(["payment 2 DU03 PmtId/UETR"]);
 });
 
 test("an EndToEndId may be given any number of times", () => {
-  expect(story(writeFile({ payments: [{ endToEndId: "NOTPROVIDED" }, { endToEndId: "NOTPROVIDED" }] }))).toEqual([]);
+  expect(
+    summarizeFindings(writeFile({ payments: [{ endToEndId: "NOTPROVIDED" }, { endToEndId: "NOTPROVIDED" }] })),
+  ).toEqual([]);
 });
 
-test("sums count refused payments too, and are not judged when an amount cannot be read", () => {
+test("sums include refused payments, and are not checked if an amount is unreadable", () => {
   expect(
-    story(writeFile({ sums: "<CtrlSum>300</CtrlSum>", payments: [{}, { creditorAgent: "DEUTDEFFXXX" }, {}] })),
+    summarizeFindings(
+      writeFile({ sums: "<CtrlSum>300</CtrlSum>", payments: [{}, { creditorAgent: "DEUTDEFFXXX" }, {}] }),
+    ),
   ).toEqual(["payment 2 AGNT CdtrAgt/FinInstnId"]);
-  expect(story(writeFile({ sums: "<CtrlSum>300</CtrlSum>", payments: [{}, { amount: "x" }, {}] }))).toEqual([
-    "payment 2 AM12 IntrBkSttlmAmt",
-  ]);
+  expect(summarizeFindings(writeFile({ sums: "<CtrlSum>300</CtrlSum>", payments: [{}, { amount: "x" }, {}] }))).toEqual(
+    ["payment 2 AM12 IntrBkSttlmAmt"],
+  );
 });
 
 test.each([
@@ -227,7 +236,7 @@ test.each([
   ["IntrBkSttlmAmt", /<IntrBkSttlmAmt .*<\/IntrBkSttlmAmt>/],
   ["PmtId/EndToEndId", /<EndToEndId>.*<\/EndToEndId>/],
 ])("a payment without %s names it", (element, cut) => {
-  expect(story(writeFile().replace(cut, ""))).toEqual([`payment 1 CH21 ${element}`]);
+  expect(summarizeFindings(writeFile().replace(cut, ""))).toEqual([`payment 1 CH21 ${element}`]);
 });
 
 test("without a UETR the reference of a bank's own payment is derived from sender and transaction alone", () => {

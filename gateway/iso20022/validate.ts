@@ -2,21 +2,23 @@
  * Validates a file before anything is signed (docs/integration/gateway.md). A fault in the group header refuses the file; a fault
  * in a payment refuses that payment only.
  */
-import { atOnce } from "../../lib/async/cooperative-scheduler.ts";
+import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { type Currency, currencyOf } from "../../protocol/ledger/currencies.ts";
 import { daysOf, formatDate, parseDate, parseDateTime } from "./fields.ts";
 import type { CreditTransfer, GroupHeader, Transaction } from "./message.ts";
 import { parseDecimal, type Scaled, toMinorUnits } from "./money.ts";
-import { brokenProfile, profileOf } from "./profiles.ts";
+import { checkProfile, profileOf } from "./profiles.ts";
 import type { Finding, ReasonCode } from "./reasons.ts";
-import { brokenRule } from "./rules.ts";
+import { checkCrossElementRules } from "./rules.ts";
 import { deriveUetr, isUetr } from "./uetr.ts";
 
 /** The participants and their settlement accounts, from the chain's directory. */
 export interface Participants {
   /** Returns an institution's index by its eleven-letter BIC. */
   institution(bic: string): number | undefined;
-  /** Returns the index of the institution that an agent pays and is paid through: itself, or the one it is behind. */
+  /**
+   * Returns the index of the institution through which an agent pays and is paid: itself, or its direct participant.
+   */
   agent(name: string): number | undefined;
   /** Returns the index of an institution's settlement account in a currency. */
   account(institution: number, currency: string): number | undefined;
@@ -48,7 +50,7 @@ export interface RefusedPayment {
   readonly deadline?: number;
 }
 
-export type Checked =
+export type ValidationResult =
   | { readonly kind: "refused"; readonly findings: readonly Finding[] }
   | {
       readonly kind: "checked";
@@ -58,23 +60,23 @@ export type Checked =
 
 /**
  * Validates a file that the institution with the BIC `sender` sent. `fits` says whether a payment's details fit a
- * private payload. Dates are checked against `now` (ms since the Unix epoch), or not at all without it. `toldAs`
+ * private payload. Dates are checked against `now` (ms since the Unix epoch), or not at all without it. `findUetr`
  * returns the reference of an earlier payment of the sender by its TxId and its debtor's agent.
  */
-export function validate(...file: Parameters<typeof validateInTurns>): Checked {
-  return atOnce(validateInTurns(...file));
+export function validateTransfer(...file: Parameters<typeof validateIncrementally>): ValidationResult {
+  return runToCompletion(validateIncrementally(...file));
 }
 
-/** Does the same as `validate`, and yields wherever other work may take a turn. */
-export function* validateInTurns(
+/** Like `validateTransfer`, but yields for cooperative scheduling. */
+export function* validateIncrementally(
   transfer: CreditTransfer,
   sender: string,
   participants: Participants,
   fits: (transaction: Transaction) => boolean = () => true,
   now?: number,
-  toldAs: Context["toldAs"] = () => undefined,
-): Generator<void, Checked> {
-  const context = { ...contextOf(transfer, sender, participants, fits, now), toldAs };
+  findUetr: Context["findUetr"] = () => undefined,
+): Generator<void, ValidationResult> {
+  const context = { ...contextOf(transfer, sender, participants, fits, now), findUetr };
   const payments: Payment[] = [];
   const refused: RefusedPayment[] = [];
   for (const [index, transaction] of transfer.transactions.entries()) {
@@ -101,7 +103,7 @@ interface Context {
   readonly participants: Participants;
   readonly fits: (transaction: Transaction) => boolean;
   readonly groupDate: number | undefined;
-  readonly toldAs: (transactionId: string, debtorAgent: string | undefined) => string | undefined;
+  readonly findUetr: (transactionId: string, debtorAgent: string | undefined) => string | undefined;
   readonly uetrs: Set<string>;
   readonly dates: Map<string, number | undefined>;
   readonly now: number;
@@ -115,7 +117,7 @@ interface Context {
 }
 
 /** Allowed difference between a bank's clock and this one, ms. */
-const CLOCK_DIFFERENCE = 5_000;
+const MAX_CLOCK_SKEW_MS = 5_000;
 
 function contextOf(
   transfer: CreditTransfer,
@@ -123,7 +125,7 @@ function contextOf(
   participants: Participants,
   fits: (transaction: Transaction) => boolean,
   now: number | undefined,
-): Omit<Context, "toldAs"> {
+): Omit<Context, "findUetr"> {
   const { group } = transfer;
   return {
     transfer,
@@ -136,7 +138,7 @@ function contextOf(
     uetrs: new Set(),
     dates: new Map(),
     now: now ?? 0,
-    latest: now === undefined ? Number.POSITIVE_INFINITY : now + CLOCK_DIFFERENCE,
+    latest: now === undefined ? Number.POSITIVE_INFINITY : now + MAX_CLOCK_SKEW_MS,
     days: now === undefined ? [0, Number.POSITIVE_INFINITY] : daysOf(now),
     sums: [],
     unreadableAmounts: 0,
@@ -147,46 +149,46 @@ function contextOf(
 function checkGroup(context: Context): Finding[] {
   const { group, transfer } = context;
   const findings: Finding[] = [];
-  const find = (code: ReasonCode, element: string, message: string): void => {
+  const addFinding = (code: ReasonCode, element: string, message: string): void => {
     findings.push({ code, element: `GrpHdr/${element}`, message });
   };
 
-  if (group.messageId?.trim() === "") find("CH16", "MsgId", "the message id is empty");
+  if (group.messageId?.trim() === "") addFinding("CH16", "MsgId", "the message id is empty");
   if (group.settlementMethod !== "CLRG")
-    find(
+    addFinding(
       "AG03",
       "SttlmInf/SttlmMtd",
       `${group.settlementMethod} is not supported here as a settlement method, only CLRG`,
     );
   if (group.expiry !== undefined && (parseDateTime(group.expiry) ?? 0) <= context.now)
-    find("TM01", "XpryDtTm", "the expiry has passed");
-  checkCount(group, transfer.transactions.length, find);
-  checkSums(context, find);
+    addFinding("TM01", "XpryDtTm", "the expiry has passed");
+  checkCount(group, transfer.transactions.length, addFinding);
+  checkSums(context, addFinding);
   if (group.instructingAgent !== undefined && context.participants.agent(group.instructingAgent) !== context.sender)
-    find("AGNT", "InstgAgt/FinInstnId", "the instructing agent is not the institution that sent the file");
+    addFinding("AGNT", "InstgAgt/FinInstnId", "the instructing agent is not the institution that sent the file");
   return findings;
 }
 
-type Find = (code: ReasonCode, element: string, message: string) => void;
+type AddFinding = (code: ReasonCode, element: string, message: string) => void;
 
-function checkCount(group: GroupHeader, count: number, find: Find): void {
-  const said = Number(group.numberOfTransactions);
-  if (said !== count) find("AM18", "NbOfTxs", `the header says ${said}, the file has ${count} payments`);
+function checkCount(group: GroupHeader, count: number, addFinding: AddFinding): void {
+  const declared = Number(group.numberOfTransactions);
+  if (declared !== count) addFinding("AM18", "NbOfTxs", `the header says ${declared}, the file has ${count} payments`);
 }
 
-function checkSums(context: Context, find: Find): void {
+function checkSums(context: Context, addFinding: AddFinding): void {
   const { group, sums } = context;
   // Payments with unreadable amounts are refused by themselves, but the correct sums are unknown then.
   if (context.unreadableAmounts > 0) return;
 
   const sum = sums.reduce((all, { total: one }) => all + one, 0n);
   if (group.controlSum !== undefined && parseDecimal(group.controlSum) !== sum)
-    find("AM10", "CtrlSum", "the control sum is not the sum of the payments");
+    addFinding("AM10", "CtrlSum", "the control sum is not the sum of the payments");
   if (group.totalAmount === undefined) return;
   if (sums.length !== 1 || sums[0]!.currency !== group.totalCurrency) {
-    find("AM03", "TtlIntrBkSttlmAmt", "the total is not in the currency of the payments");
+    addFinding("AM03", "TtlIntrBkSttlmAmt", "the total is not in the currency of the payments");
   } else if (parseDecimal(group.totalAmount) !== sum) {
-    find("AM09", "TtlIntrBkSttlmAmt", "the total is not the sum of the payments");
+    addFinding("AM09", "TtlIntrBkSttlmAmt", "the total is not the sum of the payments");
   }
 }
 
@@ -199,23 +201,23 @@ function checkTransaction(context: Context, transaction: Transaction, index: num
     finding: { code, element: `CdtTrfTxInf[${index + 1}]/${element}`, message },
   });
   const amount = readAmount(context, transaction, refuse);
-  const [shape] = transaction.findings;
-  if (shape !== undefined) return { index, finding: shape };
+  const [schemaFinding] = transaction.findings;
+  if (schemaFinding !== undefined) return { index, finding: schemaFinding };
 
   if ("finding" in amount) return amount;
   const { group, transfer } = context;
   const profile = profileOf(transaction.paymentType || group.paymentType);
-  const rule = brokenRule(transaction) ?? brokenProfile(profile, transaction, transfer.transactions.length);
+  const rule = checkCrossElementRules(transaction) ?? checkProfile(profile, transaction, transfer.transactions.length);
   if (rule !== undefined) return refuse(rule.code, rule.element, rule.message);
   if (!context.fits(transaction)) return refuse("CH16", "RmtInf", "the payment's details are too long");
 
   const { transactionId, debtorAgent } = transaction;
-  const told = transactionId === undefined ? undefined : context.toldAs(transactionId, debtorAgent);
-  // Two payments that both have a UETR are compared by it; if one has none, by TxId, so that nobody pays twice.
-  if (transaction.uetr !== undefined && told !== undefined && !isUetr(told))
+  const knownUetr = transactionId === undefined ? undefined : context.findUetr(transactionId, debtorAgent);
+  // Two payments are compared by UETR if both have one, otherwise by TxId, to prevent double payment.
+  if (transaction.uetr !== undefined && knownUetr !== undefined && !isUetr(knownUetr))
     return refuse("DU03", "PmtId/TxId", "sent before without a UETR; if it was rejected, send it without one again");
   const valueDate = dateOf(context, transaction.settlementDate);
-  const uetr = transaction.uetr ?? told ?? derivedUetr(context, transaction, valueDate);
+  const uetr = transaction.uetr ?? knownUetr ?? derivedUetr(context, transaction, valueDate);
   if (uetr === undefined) return refuse("CH21", "PmtId/UETR", "the element is missing, and TxId too");
   if (context.uetrs.has(uetr)) return refuse("DU03", "PmtId/UETR", "another payment of this file has this UETR");
   context.uetrs.add(uetr);

@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pino } from "pino";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { issue, makeAuthority } from "../../lib/testing/certificates.ts";
-import { connectValidators } from "../chain/client.ts";
-import { certificateOverdue, followTls, readTls, type TlsTexts } from "./certificates.ts";
+import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
+import { connectValidators } from "../chain/validator-client.ts";
+import { certificateRenewalDeadline, readTls, type TlsMaterial, watchTlsFiles } from "./certificates.ts";
 import { createMetrics } from "./metrics.ts";
 
 let folder: string;
@@ -21,11 +21,11 @@ const put = (name: string, text: string) => {
   return join(folder, name);
 };
 
-test("what was renewed is handed over whole; half of a renewal is not", async () => {
+test("a complete renewal is applied; a partial one is not", async () => {
   const root = await makeAuthority();
-  const [first, second] = [await issue(root, "CN=first"), await issue(root, "CN=second")];
+  const [first, second] = [await issueCertificate(root, "CN=first"), await issueCertificate(root, "CN=second")];
   const files = { cert: put("cert", first.cert), key: put("key", first.key), ca: put("ca", root.cert) };
-  const heard = Promise.withResolvers<TlsTexts>();
+  const heard = Promise.withResolvers<TlsMaterial>();
   const said: string[] = [];
   const warned = new EventTarget();
   const write = (line: string) => {
@@ -33,7 +33,7 @@ test("what was renewed is handed over whole; half of a renewal is not", async ()
     warned.dispatchEvent(new Event("line"));
   };
   const log = pino({}, { write });
-  const stop = followTls(files, heard.resolve, log, 5);
+  const stop = watchTlsFiles(files, heard.resolve, log, 5);
   try {
     const half = once(warned, "line");
     put("cert", second.cert);
@@ -47,12 +47,12 @@ test("what was renewed is handed over whole; half of a renewal is not", async ()
   }
 });
 
-test("metrics say when a new certificate towards validators is overdue", async () => {
+test("metrics report when renewal of the client certificate for validators is overdue", async () => {
   const root = await makeAuthority();
-  const { cert, key } = await issue(root, "CN=gateway");
+  const { cert, key } = await issueCertificate(root, "CN=gateway");
   const validatorTls = { cert: put("cert", cert), key: put("key", key), ca: put("ca", root.cert) };
   const metrics = createMetrics();
   connectValidators({ validators: [], validatorTls }, pino({ level: "silent" }), metrics).close();
   const { values } = await metrics.overdue.get();
-  expect(values).toEqual([{ labels: { file: "validators" }, value: certificateOverdue(cert) }]);
+  expect(values).toEqual([{ labels: { file: "validators" }, value: certificateRenewalDeadline(cert) }]);
 });

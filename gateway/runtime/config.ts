@@ -31,7 +31,9 @@ const schema = z.strictObject({
       z.strictObject({
         seat: z.string().min(1).max(253),
         url: z.url({ protocol: /^https?$/ }),
-        /** The seat's voting power, by which the chain's directory is believed. Without it all seats count alike. */
+        /**
+         * The seat's voting power, used for the quorum on the chain's directory. Without it all seats weigh the same.
+         */
         power: z.int().min(1).optional(),
       }),
     )
@@ -58,7 +60,7 @@ const schema = z.strictObject({
    */
   delegateKeyFile: path.optional(),
   dataDir: path,
-  /** How long records of a chain are kept after the gateway left it for another one, days; absent: for good. */
+  /** Retention of a chain's records after the gateway moved to another chain, days; absent: forever. */
   earlierChainDays: z.int().min(1).max(36_500).optional(),
   metrics: z.strictObject({ host: z.string().min(1).default("127.0.0.1"), port }).optional(),
   /** Local development only: the header `x-institution: BIC` names a caller that shows no client certificate. */
@@ -71,11 +73,11 @@ const schema = z.strictObject({
         .max(1 << 30)
         .default(64 * 1024 * 1024),
       maxTransactions: z.int().min(1).max(1_000_000).default(200_000),
-      /** Files being received, until their answer has been read; one of up to 64 KiB is 1/32. Any more are answered 429. */
+      /** Files in flight, until their response has been read; one of up to 64 KiB counts 1/32. Further ones get 429. */
       maxConcurrentFiles: z.int().min(1).max(1024).default(32),
-      /** Long polls and streams of feeds at once. */
+      /** Concurrent long polls and streams of feeds. */
       maxWaiting: z.int().min(1).max(10_000).default(256),
-      /** Newest payments whose references are kept in memory, to know them again. */
+      /** Newest payments whose references are kept in memory, for duplicate detection. */
       maxRetainedPayments: z.int().min(1).default(500_000),
       /** Bytes kept of each feed. */
       feedBytes: z
@@ -85,17 +87,17 @@ const schema = z.strictObject({
     })
     .prefault({}),
   /** How long a message may wait for its block, ms; at most 90 % of the chain's expiry window. */
-  messageLifetime: z
+  messageLifetimeMs: z
     .int()
     .min(1000)
     .default(60 * 60 * 1000),
   /** Timeout of one submission, ms. */
-  submitTimeout: z.int().min(100).default(10_000),
+  submitTimeoutMs: z.int().min(100).default(10_000),
 });
 
 export type GatewayConfig = z.output<typeof schema>;
 
-/** A configuration, or the reasons against it, one per line. */
+/** A configuration, or its validation errors, one per line. */
 export type ConfigResult =
   | { readonly kind: "ok"; readonly config: GatewayConfig }
   | { readonly kind: "invalid"; readonly message: string };
@@ -107,10 +109,10 @@ export function parseConfig(value: unknown, environment: NodeJS.ProcessEnv = {})
   const parsed = schema.safeParse(days === undefined ? value : { earlierChainDays: Number(days), ...Object(value) });
   if (!parsed.success) return { kind: "invalid", message: z.prettifyError(parsed.error) };
   const bics = parsed.data.institutions.map((institution) => institution.bic);
-  const twice = bics.find((one, at) => bics.indexOf(one) !== at);
-  if (twice !== undefined) return { kind: "invalid", message: `institution ${twice} is configured twice` };
-  const weighed = parsed.data.validators.filter(({ power }) => power !== undefined);
-  if (weighed.length > 0 && weighed.length < parsed.data.validators.length)
+  const duplicate = bics.find((one, at) => bics.indexOf(one) !== at);
+  if (duplicate !== undefined) return { kind: "invalid", message: `institution ${duplicate} is configured twice` };
+  const weighted = parsed.data.validators.filter(({ power }) => power !== undefined);
+  if (weighted.length > 0 && weighted.length < parsed.data.validators.length)
     return { kind: "invalid", message: "validators: either all have a power or none" };
   return { kind: "ok", config: parsed.data };
 }

@@ -1,10 +1,10 @@
 /** The gateway's metrics: a table, from which the documentation is generated, and the instruments made from it. */
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
-import { affordable } from "../../lib/net/scrapes.ts";
+import { cacheScrape } from "../../lib/net/throttle.ts";
 
-const LATENCY = [0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30] as const;
+const LATENCY_BUCKETS = [0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30] as const;
 
-interface MetricRow {
+interface MetricDefinition {
   readonly kind: "counter" | "gauge" | "histogram";
   readonly name: string;
   readonly help: string;
@@ -22,7 +22,7 @@ export const METRICS = {
   payments: {
     kind: "counter",
     name: "gateway_payments_total",
-    help: "Payments of received files, by result at intake",
+    help: "Payments of received files, by result at submission",
     labels: { result: ["accepted", "rejected"] },
   },
   reasons: {
@@ -57,20 +57,20 @@ export const METRICS = {
   },
   open: {
     kind: "gauge",
-    name: "gateway_open_files",
-    help: "Files being received, until their answer has been read; one of up to 64 KiB counts as a thirty-second",
+    name: "gateway_files_in_flight",
+    help: "Files in flight, until their response has been read; one of up to 64 KiB counts as 1/32",
     labels: {},
   },
   keyUsable: {
     kind: "gauge",
     name: "gateway_key_usable",
-    help: "1 while an institution's key can sign; 0 while the device that has it is away or refuses",
+    help: "1 while an institution's key can sign; 0 while its device is unreachable or refuses to sign",
     labels: { bic: "open" },
   },
   overdue: {
     kind: "gauge",
     name: "gateway_tls_overdue_timestamp_seconds",
-    help: "When a new certificate, for clients or for validators, or a revocation list is overdue: once the old one ends, nobody can pay",
+    help: "When renewal of a certificate, for clients or for validators, or of a revocation list is overdue: its expiry stops all payments",
     labels: { file: ["certificate", "revocation-list", "validators"] },
   },
   height: {
@@ -105,8 +105,8 @@ export const METRICS = {
   },
   earlierChains: {
     kind: "gauge",
-    name: "gateway_earlier_chains_bytes",
-    help: "Room that records of earlier chains take on the volume",
+    name: "gateway_previous_chains_bytes",
+    help: "Disk space used by records of earlier chains",
     labels: {},
   },
   volumeFree: {
@@ -115,7 +115,7 @@ export const METRICS = {
     help: "Free part of the volume with the gateway's records, from 0 to 1",
     labels: {},
   },
-} as const satisfies Readonly<Record<string, MetricRow>>;
+} as const satisfies Readonly<Record<string, MetricDefinition>>;
 
 export interface Metrics {
   /** Returns the exposition text and its content type. */
@@ -150,17 +150,17 @@ export function createMetrics(): Metrics {
   });
   const counter = <Label extends string>(metric: keyof typeof METRICS, label: Label): Counter<Label> => {
     const made = new Counter<string>({ ...of(metric), labelNames: [label] });
-    const { labels }: MetricRow = METRICS[metric];
+    const { labels }: MetricDefinition = METRICS[metric];
     for (const value of labels[label] === "open" ? [] : (labels[label] ?? [])) made.inc({ [label]: value }, 0);
     return made;
   };
   return {
-    scrape: affordable(async () => ({ type: registry.contentType, body: await registry.metrics() })),
+    scrape: cacheScrape(async () => ({ type: registry.contentType, body: await registry.metrics() })),
     files: counter("files", "result"),
     payments: counter("payments", "result"),
     reasons: counter("reasons", "code"),
-    acceptance: new Histogram({ ...of("acceptance"), buckets: [...LATENCY] }),
-    settlement: new Histogram({ ...of("settlement"), buckets: [...LATENCY] }),
+    acceptance: new Histogram({ ...of("acceptance"), buckets: [...LATENCY_BUCKETS] }),
+    settlement: new Histogram({ ...of("settlement"), buckets: [...LATENCY_BUCKETS] }),
     submissions: counter("submissions", "outcome"),
     missing: counter("missing", "seat"),
     open: new Gauge(of("open")),

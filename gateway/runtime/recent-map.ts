@@ -7,8 +7,8 @@ export interface RecentMap<Value> {
 /** Entries in one part. Small maps are used because a growing map moves all its entries. */
 const PART = 16 * 1024;
 
-/** Keeps at least the newest `least` entries, and at most one part more. */
-export function createRecentMap<Value>(least: number): RecentMap<Value> {
+/** Keeps at least the newest `minEntries` entries, and at most one part more. */
+export function createRecentMap<Value>(minEntries: number): RecentMap<Value> {
   /** Newest first. */
   const parts = [new Map<string, Value>()];
   return {
@@ -22,7 +22,7 @@ export function createRecentMap<Value>(least: number): RecentMap<Value> {
     set(key, value) {
       if (parts[0]!.size >= PART) {
         parts.unshift(new Map());
-        if ((parts.length - 2) * PART >= least) parts.pop();
+        if ((parts.length - 2) * PART >= minEntries) parts.pop();
       }
       parts[0]!.set(key, value);
     },

@@ -1,10 +1,10 @@
-/** HTTP answers: problems in JSON, status reports as XML or JSON. */
+/** HTTP responses: problems in JSON, status reports as XML or JSON. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { type MessageReject, writeMessageReject } from "../iso20022/admi002.ts";
 import { type StatusReport, writeStatusReport } from "../iso20022/pacs002.ts";
-import { encode, inTurns, jsonOf } from "./scheduler.ts";
+import { encodeChunks, runCooperatively, stringifyChunks } from "./scheduler.ts";
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   readonly type: string;
   /** A string, or pieces of UTF-8 when it is long. */
@@ -13,13 +13,16 @@ export interface Answer {
 }
 
 /**
- * Takes room for that many payments in an answer, until it has been read; false while the institution has too much
- * unread. It is asked before the answer is made, since making one takes as much memory.
+ * Reserves capacity for that many payments in a response until it has been read; false while the institution has too
+ * much unread. Call it before building the response, which takes as much memory.
  */
-export type TakeRoom = (payments: number) => boolean;
+export type ReserveCapacity = (payments: number) => boolean;
 
-/** Sends a whole answer; resolves when a slow reader has most of it. */
-export async function send(response: ServerResponse, { status, type, body, headers }: Answer): Promise<void> {
+/** Sends a complete response; resolves when a slow reader has received most of it. */
+export async function sendResponse(
+  response: ServerResponse,
+  { status, type, body, headers }: HttpResponse,
+): Promise<void> {
   const pieces = typeof body === "string" ? [Buffer.from(body)] : body;
   const length = String(pieces.reduce((sum, piece) => sum + piece.length, 0));
   response.writeHead(status, {
@@ -28,28 +31,28 @@ export async function send(response: ServerResponse, { status, type, body, heade
     "cache-control": "no-store",
     ...headers,
   });
-  await write(response, pieces.slice(0, -1));
+  await writeChunks(response, pieces.slice(0, -1));
   response.end(pieces.at(-1));
 }
 
-/** Calls back once the answer has been read, or its reader is gone. */
-export function whenRead(response: ServerResponse, call: () => void): void {
-  if (response.destroyed) call();
-  else response.once("close", call);
+/** Calls back once the response has been read, or the client has disconnected. */
+export function onResponseClosed(response: ServerResponse, callback: () => void): void {
+  if (response.destroyed) callback();
+  else response.once("close", callback);
 }
 
-/** Most bytes that are written, and encrypted by TLS, at once. */
-const WRITTEN_AT_ONCE = 64 * 1024;
+/** Maximum bytes that are written, and encrypted by TLS, at once. */
+const WRITE_CHUNK_BYTES = 64 * 1024;
 
-/** Writes pieces, waiting for slow readers: unread entries stay on disk, not in memory. */
-export async function write(response: ServerResponse, pieces: readonly Buffer[]): Promise<void> {
-  for (const piece of pieces) {
-    for (let at = 0; at < piece.length && !response.destroyed; at += WRITTEN_AT_ONCE)
-      if (!response.write(piece.subarray(at, at + WRITTEN_AT_ONCE))) await drained(response);
+/** Writes chunks with backpressure: unread entries stay on disk, not in memory. */
+export async function writeChunks(response: ServerResponse, chunks: readonly Buffer[]): Promise<void> {
+  for (const piece of chunks) {
+    for (let at = 0; at < piece.length && !response.destroyed; at += WRITE_CHUNK_BYTES)
+      if (!response.write(piece.subarray(at, at + WRITE_CHUNK_BYTES))) await awaitDrain(response);
   }
 }
 
-function drained(response: ServerResponse): Promise<void> {
+function awaitDrain(response: ServerResponse): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       response.off("drain", done);
@@ -62,15 +65,15 @@ function drained(response: ServerResponse): Promise<void> {
 }
 
 /** Returns a problem in the form of RFC 9457. */
-export function problem(status: number, detail: string): Answer {
+export function problem(status: number, detail: string): HttpResponse {
   return { status, type: "application/problem+json", body: `${JSON.stringify({ status, detail })}\n` };
 }
 
 /** Returns a temporary problem, with a `retry-after` header. */
-export function retryLater(status: 429 | 503, milliseconds: number, detail: string): Answer {
+export function retryLater(status: 429 | 503, delayMs: number, detail: string): HttpResponse {
   return {
     ...problem(status, detail),
-    headers: { "retry-after": String(Math.max(1, Math.ceil(milliseconds / 1000))) },
+    headers: { "retry-after": String(Math.max(1, Math.ceil(delayMs / 1000))) },
   };
 }
 
@@ -84,19 +87,19 @@ export function wantsJson(request: IncomingMessage): boolean {
   return /\bapplication\/json\b/.test(request.headers.accept ?? "") && !wantsXml(request);
 }
 
-/** Answers a file that is no payment order: with admi.002, or with a problem when the client wants only JSON. */
-export function rejectAnswer(status: number, reject: MessageReject, request: IncomingMessage): Answer {
+/** Responds to a file that is not a payment order: with admi.002, or with a problem if the client wants only JSON. */
+export function rejectResponse(status: number, reject: MessageReject, request: IncomingMessage): HttpResponse {
   if (wantsJson(request)) return problem(status, reject.description);
   return { status, type: "application/xml; charset=utf-8", body: writeMessageReject(reject) };
 }
 
 /** Answers a file with a report: XML, unless the client wants only JSON. */
-export function reportAnswer(status: number, report: StatusReport, request: IncomingMessage): Promise<Answer> {
+export function reportResponse(status: number, report: StatusReport, request: IncomingMessage): Promise<HttpResponse> {
   return wantsJson(request) ? jsonReport(status, report) : xmlReport(status, report);
 }
 
-export async function xmlReport(status: number, report: StatusReport): Promise<Answer> {
-  const body = await inTurns(encode(writeStatusReport(report)));
+export async function xmlReport(status: number, report: StatusReport): Promise<HttpResponse> {
+  const body = await runCooperatively(encodeChunks(writeStatusReport(report)));
   return { status, type: "application/xml; charset=utf-8", body };
 }
 
@@ -104,7 +107,7 @@ export async function jsonReport(
   status: number,
   report: StatusReport,
   more: Readonly<Record<string, unknown>> = {},
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const { original, reasons, transactions, time } = report;
   const body = {
     messageId: original.messageId,
@@ -114,6 +117,6 @@ export async function jsonReport(
     payments: transactions,
     ...more,
   };
-  const json = await inTurns(encode(jsonOf(body)));
+  const json = await runCooperatively(encodeChunks(stringifyChunks(body)));
   return { status, type: "application/json", body: [...json, Buffer.from("\n")] };
 }

@@ -1,4 +1,4 @@
-/** Files that are large in any respect do not block a gateway's event loop, so nobody else waits for them. */
+/** Files that are large in any respect do not block the gateway's event loop or delay other clients. */
 import { type ChildProcess, fork } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
@@ -9,10 +9,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { BANKS, startSwarm, type TestSwarm } from "../testing/fake-swarm.ts";
 import { uetrAt } from "../testing/files.ts";
 import { LARGE_FILES } from "../testing/large-files.ts";
-import { BANKS, startSwarm, type TestSwarm } from "../testing/swarm.ts";
-import { inTurns, jsonOf, workFor } from "./scheduler.ts";
+import { runAsInstitution, runCooperatively, stringifyChunks } from "./scheduler.ts";
 
 /** Longest allowed turn, ms of CPU time. */
 const LONGEST_TURN = 50;
@@ -126,17 +126,17 @@ test("no turn is long while large files settle, are reported, delivered and aske
   });
 });
 
-test("a failure of work is its own", async () => {
+test("a failing task does not affect others", async () => {
   const work = function* (name: string): Generator<void, string> {
     yield;
     if (name === "b") throw new Error("b fails");
     return name;
   };
-  const all = await Promise.allSettled([inTurns(work("a")), inTurns(work("b"))]);
+  const all = await Promise.allSettled([runCooperatively(work("a")), runCooperatively(work("b"))]);
   expect(all.map((one) => (one.status === "fulfilled" ? one.value : one.reason.message))).toEqual(["a", "b fails"]);
 });
 
-test("one institution's work waits for none of what another has piled up, nor a short request for long ones", async () => {
+test("an institution does not wait for another's backlog, nor a short request for long ones", async () => {
   let steps = 0;
   const clocks = [
     vi.spyOn(performance, "now").mockImplementation(() => steps / 2),
@@ -149,17 +149,17 @@ test("one institution's work waits for none of what another has piled up, nor a 
     }
     return steps;
   };
-  const piled = Array.from({ length: 40 }, () => workFor("A", () => inTurns(work(10))));
-  const short = workFor("A", () => inTurns(work(1)));
-  const others = workFor("B", () => inTurns(work(10)));
+  const piled = Array.from({ length: 40 }, () => runAsInstitution("A", () => runCooperatively(work(10))));
+  const short = runAsInstitution("A", () => runCooperatively(work(1)));
+  const others = runAsInstitution("B", () => runCooperatively(work(10)));
   expect(await others).toBeLessThan(40);
   expect(await short).toBeLessThan(200);
   await Promise.all(piled);
   for (const clock of clocks) clock.mockRestore();
 });
 
-test("JSON in pieces is the JSON of the whole", () => {
+test("chunked JSON equals JSON.stringify", () => {
   const value = { a: "ü", none: undefined, list: [1, { b: 'x"' }], empty: [], last: null };
-  expect([...jsonOf(value)].join("")).toBe(JSON.stringify(value));
-  expect([...jsonOf({})].join("")).toBe("{}");
+  expect([...stringifyChunks(value)].join("")).toBe(JSON.stringify(value));
+  expect([...stringifyChunks({})].join("")).toBe("{}");
 });

@@ -1,39 +1,42 @@
-/** Splits a gateway's long work into turns: institutions share the time equally, and so do the requests of each. */
+/** Cooperative scheduling of long work: institutions share CPU time equally, and so do the requests of each. */
 import { AsyncLocalStorage } from "node:async_hooks";
-import { createTurns, type Request } from "../../lib/async/cooperative-scheduler.ts";
+import { createCooperativeScheduler, type Request } from "../../lib/async/cooperative-scheduler.ts";
 
 /** UTF-16 units of a long text that are encoded at once. */
-const PIECE = 64 * 1024;
+const CHUNK_LENGTH = 64 * 1024;
 
 const requests = new AsyncLocalStorage<Request>();
-const ownWork: Request = { sender: "" };
+const backgroundRequest: Request = { sender: "" };
 
 /** Assigns all work that starts inside, also asynchronously, to the share of the institution with this BIC. */
-export const workFor = <Result>(institution: string, work: () => Result): Result =>
+export const runAsInstitution = <Result>(institution: string, work: () => Result): Result =>
   requests.run({ sender: institution }, work);
 
-/** Resolves after other work has had a turn; for work that also waits for other things. */
-export const turnOfOthers = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+/** Yields to the event loop; for work that also awaits other things. */
+export const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-function worked(): number {
+function cpuTimeMs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;
 }
 
-/** Files and their payments are a gateway's main work, which a busy loop would hardly come to. */
-const take = createTurns({ now: () => ({ monotonic: performance.now() }), worked, yield: turnOfOthers }, 8);
+/** Files and their payments are the gateway's main work, which a busy event loop would otherwise starve. */
+const schedule = createCooperativeScheduler(
+  { now: () => ({ monotonic: performance.now() }), worked: cpuTimeMs, yield: yieldToEventLoop },
+  8,
+);
 
-/** Runs the work in turns with all other work. */
-export const inTurns = <Result>(work: Generator<void, Result>): Promise<Result> =>
-  take(requests.getStore() ?? ownWork, work);
+/** Runs the generator in time slices, interleaved with all other work. */
+export const runCooperatively = <Result>(work: Generator<void, Result>): Promise<Result> =>
+  schedule(requests.getStore() ?? backgroundRequest, work);
 
 /** Encodes a text given in pieces as UTF-8, in buffers of about 64 KiB. */
-export function* encode(text: Iterable<string>): Generator<void, readonly Buffer[]> {
+export function* encodeChunks(text: Iterable<string>): Generator<void, readonly Buffer[]> {
   const buffers: Buffer[] = [];
   let piece = "";
   for (const more of text) {
     piece += more;
-    if (piece.length < PIECE) continue;
+    if (piece.length < CHUNK_LENGTH) continue;
     buffers.push(Buffer.from(piece));
     piece = "";
     yield;
@@ -43,7 +46,7 @@ export function* encode(text: Iterable<string>): Generator<void, readonly Buffer
 }
 
 /** Returns `JSON.stringify(value)` in pieces, with each item of its arrays on its own. */
-export function* jsonOf(value: Readonly<Record<string, unknown>>): Generator<string> {
+export function* stringifyChunks(value: Readonly<Record<string, unknown>>): Generator<string> {
   let before = "{";
   for (const [name, member] of Object.entries(value)) {
     if (member === undefined) continue;

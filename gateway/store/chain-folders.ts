@@ -1,7 +1,7 @@
 /**
- * Keeps what this gateway recorded of each chain in a folder of its own. A chain that was restored after a disaster
- * uses heights, message ids and payments again that the chain before it had above the checkpoint. So records of the old
- * chain say nothing about the new one: a file that is sent again is judged against the new ledger.
+ * Keeps each chain's records in a separate folder. A chain restored after a disaster reuses the heights, message ids
+ * and payments that its predecessor had above the checkpoint. The old records therefore do not apply: a retried file is
+ * evaluated against the new ledger.
  */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -27,10 +27,10 @@ const chainSchema = z.object({
 /** A chain, as far as this gateway's records know it. */
 export type RecordedChain = Readonly<z.infer<typeof chainSchema>>;
 
-export interface Records {
+export interface ChainFolders {
   /** Folder of the records that are in use until the gateway stops. */
   readonly folder: string;
-  /** The chain that they are of; undefined until validators have told. */
+  /** The chain that they belong to; undefined until validators have reported it. */
   readonly chain: RecordedChain | undefined;
   /** Records of the chain that this one continues, with their folder; undefined if there are none here. */
   readonly former: RecordedChain | undefined;
@@ -38,14 +38,14 @@ export interface Records {
   readonly earlier: readonly RecordedChain[];
   /** Notes that the records of an earlier chain were removed. */
   forget(id: string): Promise<void>;
-  /** Returns whether the records are of this chain. If not, the gateway has to open them again, and finds the right ones. */
+  /** Returns whether the records belong to this chain. If not, the gateway must reopen them to get the right ones. */
   accept(directory: Pick<Directory, "chainId" | "restored">): Promise<boolean>;
-  /** Notes that the feeds lack these blocks. */
-  leaveOut(first: number, last: number): Promise<void>;
+  /** Records that the feeds lack these blocks. */
+  recordGap(first: number, last: number): Promise<void>;
 }
 
 /** Opens the records of the chain that this gateway followed last. */
-export async function openRecords(dataDir: string, now = Date.now): Promise<Records> {
+export async function openChainFolders(dataDir: string, now = Date.now): Promise<ChainFolders> {
   const file = join(dataDir, "chains.json");
   // The newest is the last.
   let chains: readonly RecordedChain[] = existsSync(file)
@@ -53,7 +53,7 @@ export async function openRecords(dataDir: string, now = Date.now): Promise<Reco
     : [];
   if (chains.length === 0 && existsSync(join(dataDir, "intake"))) chains = [{ id: "", folder: ".", gaps: [] }];
   let changed = Promise.resolve();
-  /** Changes the list. Several tasks do, so one change waits for the other. */
+  /** Updates the list. Updates from concurrent tasks are serialized. */
   const change = (of: (before: readonly RecordedChain[]) => readonly RecordedChain[]): Promise<void> => {
     changed = changed
       .catch(() => {})
@@ -78,7 +78,7 @@ export async function openRecords(dataDir: string, now = Date.now): Promise<Reco
     },
     get earlier() {
       const own = current();
-      // Until validators have told their chain, nothing here is known to be of another one.
+      // Until validators have reported their chain, no records are known to belong to another.
       return own === undefined ? [] : chains.filter((chain) => chain !== own).map(located);
     },
     async accept({ chainId, restored }) {
@@ -89,7 +89,7 @@ export async function openRecords(dataDir: string, now = Date.now): Promise<Reco
       // Validators of earlier releases do not tell where their chain comes from; gateways noted not when they left one.
       const isComplete = chains.every((chain) => chain === known || chain.left !== undefined);
       if (isCurrent && isComplete && (known.restored || !origin)) return true;
-      // Records of an earlier release are of this chain unless it was restored: then nobody knows.
+      // Records without a chain id belong to this chain, unless it was restored: then their chain is unknown.
       const isFirst = chains.length === 0 || (chains.length === 1 && chains[0]?.id === "" && restored === undefined);
       const fresh = { id, folder: isFirst ? "." : id.slice(0, 16), gaps: [] };
       await change((before) => [
@@ -100,7 +100,7 @@ export async function openRecords(dataDir: string, now = Date.now): Promise<Reco
       ]);
       return isCurrent || isFirst;
     },
-    leaveOut: (first, last) =>
+    recordGap: (first, last) =>
       change((before) =>
         before.map((chain) =>
           chain.id === current()?.id ? { ...chain, gaps: [...chain.gaps, [first, last]] } : chain,

@@ -1,10 +1,10 @@
 /**
- * Files and what became of their messages, as lines of the intake's journal tell it. A gateway remembers files by all
- * lines one after the other. A file that it remembers no more comes back from its own lines.
+ * State of files and their messages, derived by applying the lines of the store's journal in order. A file that was
+ * evicted from memory is rebuilt from its own lines.
  */
 
-import { next, type PartState } from "./message-state.ts";
-import type { AnswerRecord, BlockRecord, FileRecord } from "./records.ts";
+import { type MessageState, nextMessageState } from "./message-state.ts";
+import type { BlockRecord, FileRecord, ResponseRecord } from "./records.ts";
 
 /** A file with the state of its messages. */
 export interface FileState {
@@ -19,14 +19,14 @@ export interface FileState {
   readonly answered: boolean;
   /** Number of its payments, the refused ones included. */
   readonly payments: number;
-  readonly parts: readonly PartState[];
+  readonly parts: readonly MessageState[];
   /** The file's record, if it is in memory, and its position in the journal. */
   readonly record: FileRecord | undefined;
   readonly position: number;
 }
 
-/** One message of a file that this gateway took. */
-export interface Part {
+/** One message of a file that this gateway accepted. */
+export interface FilePart {
   readonly file: FileState;
   readonly institution: number;
   readonly messageId: string;
@@ -36,42 +36,42 @@ export interface Part {
   readonly hash: string;
 }
 
-/** Identifies a file, message or payment by its institution's name for it. */
+/** Scopes the id of a file, message or payment to its institution. */
 export const keyOf = (institution: number, name: string): string => `${institution}/${name}`;
 
-/** What became of a message, as far as its file knows it. */
-export const stateOf = ({ file, part }: Part): PartState => file.parts[part]!;
+/** A message's state, as recorded in its file. */
+export const stateOf = ({ file, part }: FilePart): MessageState => file.parts[part]!;
 
-export interface KnownFile extends FileState {
+export interface MutableFileState extends FileState {
   readonly messages: FileRecord["messages"];
   /** The earliest expiry among the file's messages. */
   readonly firstExpiry: number;
   answered: boolean;
-  parts: PartState[];
+  parts: MessageState[];
   record: FileRecord | undefined;
-  /** Height of the newest block that changed it. Once that is recorded, the journal has all that is known here. */
-  changed: number;
+  /** Height of the newest block that changed it. Once that block is committed, this state is durable. */
+  changedAtHeight: number;
 }
 
-export class KnownFiles {
+export class FileStates {
   /** By institution and MsgId. */
-  private readonly files = new Map<string, KnownFile>();
+  private readonly files = new Map<string, MutableFileState>();
   /** By institution and message key. */
-  private readonly messages = new Map<string, { readonly file: KnownFile; readonly part: number }>();
+  private readonly messages = new Map<string, { readonly file: MutableFileState; readonly part: number }>();
 
-  find(institution: number, messageId: string): KnownFile | undefined {
+  find(institution: number, messageId: string): MutableFileState | undefined {
     return this.files.get(keyOf(institution, messageId));
   }
 
   /** Finds a message by its institution and key, as `keyOf` joins them. */
-  part(message: string): Part | undefined {
+  part(message: string): FilePart | undefined {
     const found = this.messages.get(message);
     return found && partOf(found.file, found.part);
   }
 
-  *add(record: FileRecord, position: number): Generator<void, KnownFile> {
+  *add(record: FileRecord, position: number): Generator<void, MutableFileState> {
     const { institution, messageId, digest, content, expiry, received, messages, payments } = record;
-    const file: KnownFile = {
+    const file: MutableFileState = {
       institution,
       messageId,
       digest,
@@ -85,7 +85,7 @@ export class KnownFiles {
       answered: false,
       parts: messages.map(() => ({ kind: "pending" })),
       record,
-      changed: 0,
+      changedAtHeight: 0,
     };
     this.files.set(keyOf(institution, messageId), file);
     for (const [part, { key }] of messages.entries()) {
@@ -95,7 +95,7 @@ export class KnownFiles {
     return file;
   }
 
-  remove(file: KnownFile): void {
+  remove(file: MutableFileState): void {
     const { institution, messageId, messages } = file;
     // Another file may have its ids by now.
     if (this.find(institution, messageId) === file) this.files.delete(keyOf(institution, messageId));
@@ -103,27 +103,27 @@ export class KnownFiles {
       if (this.messages.get(name)?.file === file) this.messages.delete(name);
   }
 
-  /** Applies an answer and returns its file, if it is known. */
-  answer({ institution, messageId, refusals }: AnswerRecord): KnownFile | undefined {
+  /** Applies a response record and returns its file, if known. */
+  applyResponse({ institution, messageId, refusals }: ResponseRecord): MutableFileState | undefined {
     const file = this.find(institution, messageId);
     if (file === undefined) return undefined;
     file.answered = true;
     for (const { part, code, message } of refusals) {
       const before = file.parts[part];
-      if (before !== undefined) file.parts[part] = next(before, { kind: "refused", code, message });
+      if (before !== undefined) file.parts[part] = nextMessageState(before, { kind: "refused", code, message });
     }
     return file;
   }
 
   /** Applies a block's outcomes and returns the files that they changed. */
-  block({ height, time, outcomes, expired, untold = [] }: BlockRecord): readonly KnownFile[] {
-    const changed = new Map<KnownFile, PartState[]>();
-    const change = (institution: number, key: string, event: PartState): void => {
+  applyBlock({ height, time, outcomes, expired, untold = [] }: BlockRecord): readonly MutableFileState[] {
+    const changed = new Map<MutableFileState, MessageState[]>();
+    const change = (institution: number, key: string, event: MessageState): void => {
       const found = this.messages.get(keyOf(institution, key));
       if (found === undefined) return;
       const parts = changed.get(found.file) ?? [...found.file.parts];
       const before = parts[found.part]!;
-      parts[found.part] = next(before, event);
+      parts[found.part] = nextMessageState(before, event);
       if (parts[found.part] !== before) changed.set(found.file, parts);
     };
     for (const [institution, key, reasons] of outcomes) {
@@ -137,7 +137,7 @@ export class KnownFiles {
 }
 
 /** Returns one message of a file. */
-export function partOf(file: KnownFile, part: number): Part {
+export function partOf(file: MutableFileState, part: number): FilePart {
   const { institution, messageId, messages } = file;
   const { key, hash } = messages[part]!;
   return { file, institution, messageId, part, key, hash };

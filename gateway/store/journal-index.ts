@@ -1,7 +1,7 @@
 /**
- * Finds the lines of the intake's journal that tell of a message. It keeps a hash and a place in memory for each, in
- * pages that cover the journal one after the other. A page whose files are done is saved in a journal of pages, so that
- * a start reads only what follows it.
+ * Index from a message to its lines in the store's journal. It keeps a hash and an offset per line in memory, in pages
+ * that cover consecutive ranges of the journal. A page whose files are complete is saved to a page journal, so that
+ * startup reads only what follows it.
  */
 import { rm } from "node:fs/promises";
 import { crc32 } from "node:zlib";
@@ -26,28 +26,28 @@ interface Page {
   /** The latest expiry of its files, ms since the Unix epoch; 0 without files. */
   expiry: number;
   /**
-   * An open-addressed table, nearly in the order of the hashes: the hash of a message, then how far after the start its
-   * line begins, plus 1. Zeros are free.
+   * An open-addressing hash table, nearly sorted by hash. Each slot holds a message's hash, then its line's offset from
+   * `start`, plus 1. Zero marks a free slot.
    */
   places: Uint32Array;
-  /** Places taken; not counted in pages from before this start, which get no more. */
+  /** Slots in use; not counted for pages loaded at startup, which are read-only. */
   count: number;
   /** Its position in the journal of pages; undefined until it is saved. */
   savedAt: number | undefined;
 }
 
-/** Words of a new table, two for each place. It grows by half when seven eighths are taken. */
-const FIRST_WORDS = 128;
+/** Words of a new table, two per slot. It grows by half at a load factor of 7/8. */
+const INITIAL_WORDS = 128;
 
 /**
- * Opens the index of a journal in a folder of its own. `pageBytes`: how much of the journal a page covers. An index that
- * is damaged or does not fit the journal is made anew from it.
+ * Opens a journal's index in its own folder. `pageBytes`: how much of the journal a page covers. An index that is
+ * damaged or does not match the journal is rebuilt.
  */
 export async function openJournalIndex(folder: string, journal: Journal, pageBytes: number): Promise<JournalIndex> {
-  const saved = await openJournal(folder).catch(damaged);
+  const saved = await openJournal(folder).catch(ignoreCorruption);
   try {
-    const read = saved && (await readPages(saved, journal).catch(damaged));
-    // Somebody may have begun the journal anew, or restored an older one. These pages would hide its files.
+    const read = saved && (await readPages(saved, journal).catch(ignoreCorruption));
+    // The journal may have been recreated or restored from a backup. Stale pages would hide its files.
     if (saved && read && (await journal.read(read.end, 1)) !== undefined)
       return new JournalIndex(saved, read.pages, read.end, pageBytes);
   } catch (error) {
@@ -59,8 +59,8 @@ export async function openJournalIndex(folder: string, journal: Journal, pageByt
   return openJournalIndex(folder, journal, pageBytes);
 }
 
-/** Returns nothing for damage. Throws other errors again, like that of a disk that fails. */
-function damaged(error: unknown): undefined {
+/** Swallows corruption errors. Rethrows others, such as I/O errors. */
+function ignoreCorruption(error: unknown): undefined {
   if (!(error instanceof JournalError)) throw error;
 }
 
@@ -83,19 +83,19 @@ export class JournalIndex {
   /** Oldest first. */
   private readonly pages: Page[];
   /** Lines before this position were in saved pages at the start. */
-  private readonly known: number;
+  private readonly savedEnd: number;
   private readonly pageBytes: number;
 
-  constructor(saved: Journal, pages: Page[], known: number, pageBytes: number) {
+  constructor(saved: Journal, pages: Page[], savedEnd: number, pageBytes: number) {
     this.saved = saved;
     this.pages = pages;
-    this.known = known;
+    this.savedEnd = savedEnd;
     this.pageBytes = pageBytes;
   }
 
-  /** Returns from where on a start has to read: all that is in no saved page, and at least this many payments. */
-  recent(payments: number): number {
-    let from = this.known;
+  /** Returns where replay must start to cover all unsaved pages and at least this many payments. */
+  replayStart(payments: number): number {
+    let from = this.savedEnd;
     let missing = payments;
     for (const page of this.pages.toReversed()) {
       if (missing <= 0) break;
@@ -107,18 +107,18 @@ export class JournalIndex {
 
   /** Counts a line's payments. `expiry`: that of its file. Call it in the order of the lines. */
   count(position: number, payments: number, expiry = 0): void {
-    if (position < this.known) return;
+    if (position < this.savedEnd) return;
     const page = this.pageAt(position);
     page.payments += payments;
     page.expiry = Math.max(page.expiry, expiry);
   }
 
-  /** Notes that a line tells of a message. Call it in the order of the lines, or after `count`. */
-  note(message: string, position: number): void {
-    if (position < this.known) return;
+  /** Indexes a line under a message. Call it in line order, or after `count`. */
+  add(message: string, position: number): void {
+    if (position < this.savedEnd) return;
     const page = this.pageAt(position);
-    if (page.count * 16 >= page.places.length * 7) page.places = grown(page.places);
-    put(page.places, crc32(message), position - page.start + 1);
+    if (page.count * 16 >= page.places.length * 7) page.places = growTable(page.places);
+    insertSlot(page.places, crc32(message), position - page.start + 1);
     page.count += 1;
   }
 
@@ -126,26 +126,26 @@ export class JournalIndex {
     const last = this.pages.at(-1);
     if (last === undefined || last.savedAt !== undefined || position >= last.start + this.pageBytes) {
       if (last !== undefined) last.end = position;
-      const places = new Uint32Array(FIRST_WORDS);
+      const places = new Uint32Array(INITIAL_WORDS);
       const end = Number.POSITIVE_INFINITY;
       this.pages.push({ start: position, end, payments: 0, expiry: 0, places, count: 0, savedAt: undefined });
     }
-    // The messages of a long line are noted one after the other, and others may have begun the next page meanwhile.
+    // A long line's messages are indexed incrementally, and other lines may have started the next page meanwhile.
     return this.pages.findLast(({ start }) => start <= position)!;
   }
 
-  /** Returns the positions of the lines that tell of a message. Rarely, one of them tells only of another. */
+  /** Returns the positions of a message's lines. Hash collisions give rare false positives. */
   find(message: string): readonly number[] {
     const hash = crc32(message);
     const found: number[] = [];
     for (const { start, places } of this.pages)
-      for (let at = firstPlace(places, hash); places[at + 1] !== 0; at = (at + 2) % places.length)
+      for (let at = firstSlot(places, hash); places[at + 1] !== 0; at = (at + 2) % places.length)
         if (places[at] === hash) found.push(start + places[at + 1]! - 1);
     return found;
   }
 
   /** Returns whether there are pages to save. `done`: every file with a record before this position is done. */
-  isDue(done: number): boolean {
+  hasPagesToSave(done: number): boolean {
     return this.pages.some(({ savedAt, end }) => savedAt === undefined && end <= done);
   }
 
@@ -179,17 +179,17 @@ export class JournalIndex {
   }
 }
 
-const firstPlace = (places: Uint32Array, hash: number): number => 2 * Math.floor((hash / 2 ** 33) * places.length);
+const firstSlot = (slots: Uint32Array, hash: number): number => 2 * Math.floor((hash / 2 ** 33) * slots.length);
 
-function put(places: Uint32Array, hash: number, place: number): void {
-  let at = firstPlace(places, hash);
-  while (places[at + 1] !== 0) at = (at + 2) % places.length;
-  places[at] = hash;
-  places[at + 1] = place;
+function insertSlot(slots: Uint32Array, hash: number, offset: number): void {
+  let at = firstSlot(slots, hash);
+  while (slots[at + 1] !== 0) at = (at + 2) % slots.length;
+  slots[at] = hash;
+  slots[at + 1] = offset;
 }
 
-function grown(places: Uint32Array): Uint32Array {
-  const bigger = new Uint32Array(2 * Math.ceil(places.length * 0.75));
-  for (let at = 0; at < places.length; at += 2) if (places[at + 1] !== 0) put(bigger, places[at]!, places[at + 1]!);
+function growTable(slots: Uint32Array): Uint32Array {
+  const bigger = new Uint32Array(2 * Math.ceil(slots.length * 0.75));
+  for (let at = 0; at < slots.length; at += 2) if (slots[at + 1] !== 0) insertSlot(bigger, slots[at]!, slots[at + 1]!);
   return bigger;
 }

@@ -3,7 +3,7 @@ import { appendFile, mkdtemp, open, readdir, rm, stat, truncate, utimes } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { watchSyncs } from "../../lib/testing/syncs.ts";
+import { watchSyncs } from "../../lib/testing/fsync-spy.ts";
 import { type Journal, JournalError, openJournal } from "./journal.ts";
 
 let folder: string;
@@ -61,7 +61,7 @@ test("a torn tail of any length is cut off, nothing before it is lost", async ()
   await again.close();
 });
 
-test("what a start reads is written again, because a failed sync may have lost it; after a clean stop it is not", async () => {
+test("recovery rewrites what it reads, because a failed sync may have lost it, except after a clean stop", async () => {
   const killed = await openJournal(folder);
   await killed.append(['"one"']);
   /** Returns whether a start writes to the file. */
@@ -81,7 +81,7 @@ test("what a start reads is written again, because a failed sync may have lost i
   await killed.close();
 });
 
-test("garbage behind the last line is cut, a flipped byte between sound lines is named", async () => {
+test("trailing garbage is truncated; a flipped byte between valid lines is reported", async () => {
   const journal = await openJournal(folder);
   await journal.append(['"one"', '"two"', '"three"']);
   await journal.close();
@@ -112,7 +112,7 @@ test("segments roll, are read across, and are dropped below a position", async (
   await again.close();
 });
 
-test("whoever reads what is dropped meanwhile gets all of it or nothing", async () => {
+test("a read that races with a segment's deletion returns all or nothing", async () => {
   const journal = await openJournal(folder, 100);
   for (let at = 0; at < 30; at++) await journal.append([JSON.stringify(`line ${at}`)]);
   const reading = journal.read(0, 1 << 20);
@@ -121,13 +121,13 @@ test("whoever reads what is dropped meanwhile gets all of it or nothing", async 
   await journal.close();
 });
 
-test("who waits for more is woken by an append or by its signal", async () => {
+test("a waiting reader is woken by an append or by its signal", async () => {
   const journal = await openJournal(folder);
   const stop = new AbortController();
-  const woken = journal.grown(journal.end, stop.signal);
+  const woken = journal.waitForAppend(journal.end, stop.signal);
   await journal.append(['"x"']);
   await woken;
-  const aborted = journal.grown(journal.end, stop.signal);
+  const aborted = journal.waitForAppend(journal.end, stop.signal);
   stop.abort();
   await aborted;
   await journal.close();

@@ -7,7 +7,7 @@ import { type FileHandle, open, readdir, readFile, rm, unlink, writeFile } from 
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { makeFolder, syncFolder } from "../../lib/fs/durable-files.ts";
-import { turnOfOthers } from "../runtime/scheduler.ts";
+import { yieldToEventLoop } from "../runtime/scheduler.ts";
 
 /** JSON without line breaks: a string, or pieces of UTF-8 when it is long. */
 type Line = string | readonly Buffer[];
@@ -32,7 +32,7 @@ export interface Journal {
   /** Reads about `maxBytes` of lines from a position on; undefined when no line starts there. */
   read(from: number, maxBytes: number): Promise<readonly JournalEntry[] | undefined>;
   /** Resolves when `end` is above the position, or the signal aborts. */
-  grown(above: number, signal: AbortSignal): Promise<void>;
+  waitForAppend(above: number, signal: AbortSignal): Promise<void>;
   /** Drops whole segments that lie below the position. */
   dropBefore(position: number): Promise<void>;
   close(): Promise<void>;
@@ -46,10 +46,10 @@ export class JournalError extends Error {
 /** Size at which a segment is followed by the next, unless a journal asks for smaller ones. */
 export const SEGMENT_BYTES = 64 * 1024 * 1024;
 /** Length of the line's prefix: eight hexadecimal digits of CRC-32 and a space. */
-const PREFIX = 9;
+const PREFIX_BYTES = 9;
 const READ_BYTES = 1024 * 1024;
-/** Writes of fewer bytes are shown to readers from memory. */
-const SHOWN_BYTES = 1024 * 1024;
+/** Smaller writes are served to waiting readers from memory. */
+const MAX_CACHED_BYTES = 1024 * 1024;
 
 interface Segment {
   readonly start: number;
@@ -70,9 +70,9 @@ export async function openJournal(folder: string, segmentBytes: number = SEGMENT
   if (segments.length === 0) segments.push(await createSegment(folder, 0));
   // A power cut may leave anything in that file.
   const synced = Number(await readFile(syncedFile(folder), "utf8").catch(() => "")) || 0;
-  // A journal that somebody begins anew in this folder must not meet the old position.
+  // A journal recreated in this folder must not inherit the old position.
   await rm(syncedFile(folder), { force: true });
-  for (const [at, segment] of segments.entries()) await recover(segment, at === segments.length - 1, synced);
+  for (const [at, segment] of segments.entries()) await recoverSegment(segment, at === segments.length - 1, synced);
   for (const [at, segment] of segments.entries()) {
     const next = segments[at + 1];
     if (next !== undefined && next.start !== segment.start + segment.size)
@@ -99,16 +99,16 @@ async function createSegment(folder: string, start: number): Promise<Segment> {
 }
 
 /** Finds the end of a segment. The last one is cut before a torn last line, and written again from `synced` on. */
-async function recover(segment: Segment, last: boolean, synced: number): Promise<void> {
+async function recoverSegment(segment: Segment, last: boolean, synced: number): Promise<void> {
   const handle = await open(segment.path, "r");
   try {
     const { size } = await handle.stat();
     segment.size = size;
     if (!last) return;
-    const good = await goodLength(handle, size);
+    const good = await scanValidPrefix(handle, size);
     if (good.damaged) throw new JournalError(`${segment.path}: damaged at byte ${good.length}`);
     const from = Math.max(0, synced - segment.start);
-    if (from < good.length || good.length < size) await renew(segment.path, from, good.length);
+    if (from < good.length || good.length < size) await rewriteRange(segment.path, from, good.length);
     segment.size = good.length;
   } finally {
     await handle.close();
@@ -119,7 +119,7 @@ async function recover(segment: Segment, last: boolean, synced: number): Promise
  * Writes a part of the file again, in place, and cuts the file at its end. What was read may be only in the page cache:
  * a killed process had not synced it, or a sync failed, and then the next one succeeds without the lost pages.
  */
-async function renew(path: string, from: number, end: number): Promise<void> {
+async function rewriteRange(path: string, from: number, end: number): Promise<void> {
   const handle = await open(path, "r+");
   try {
     for (let at = from; at < end; ) {
@@ -143,7 +143,7 @@ const syncedFile = (folder: string) => join(folder, ".synced");
  * Returns the length of the valid lines, and whether a valid line follows an invalid one, so that more than the end is
  * damaged.
  */
-async function goodLength(handle: FileHandle, size: number): Promise<{ length: number; damaged: boolean }> {
+async function scanValidPrefix(handle: FileHandle, size: number): Promise<{ length: number; damaged: boolean }> {
   let length = 0;
   let at = 0;
   let torn = false;
@@ -155,9 +155,9 @@ async function goodLength(handle: FileHandle, size: number): Promise<{ length: n
     at += bytesRead;
     rest = Buffer.concat([rest, chunk.subarray(0, bytesRead)]);
     for (let end = rest.indexOf(10); end >= 0; end = rest.indexOf(10)) {
-      const sound = jsonIn(rest.subarray(0, end)) !== undefined;
-      if (sound && torn) return { length, damaged: true };
-      if (sound) length += end + 1;
+      const isValid = decodeLine(rest.subarray(0, end)) !== undefined;
+      if (isValid && torn) return { length, damaged: true };
+      if (isValid) length += end + 1;
       else torn = true;
       rest = rest.subarray(end + 1);
     }
@@ -165,20 +165,20 @@ async function goodLength(handle: FileHandle, size: number): Promise<{ length: n
   return { length, damaged: false };
 }
 
-function bytesOf(line: Line): readonly Buffer[] {
+function encodeLine(line: Line): readonly Buffer[] {
   const json = typeof line === "string" ? [Buffer.from(line)] : line;
   const sum = json.reduce((value, piece) => crc32(piece, value), 0);
   return [Buffer.from(`${sum.toString(16).padStart(8, "0")} `), ...json, Buffer.from("\n")];
 }
 
-function jsonIn(line: Buffer): Buffer | undefined {
-  if (line.length <= PREFIX) return undefined;
-  const json = line.subarray(PREFIX);
+function decodeLine(line: Buffer): Buffer | undefined {
+  if (line.length <= PREFIX_BYTES) return undefined;
+  const json = line.subarray(PREFIX_BYTES);
   const sum = `${crc32(json).toString(16).padStart(8, "0")} `;
-  return line.toString("latin1", 0, PREFIX) === sum ? json : undefined;
+  return line.toString("latin1", 0, PREFIX_BYTES) === sum ? json : undefined;
 }
 
-interface Waiting {
+interface PendingAppend {
   readonly bytes: readonly Buffer[];
   readonly resolve: (position: number) => void;
   readonly reject: (error: unknown) => void;
@@ -191,12 +191,12 @@ class SegmentedJournal implements Journal {
   private readonly segments: Segment[];
   private readonly segmentBytes: number;
   private handle: FileHandle;
-  private waiting: Waiting[] = [];
+  private waiting: PendingAppend[] = [];
   private writing: Promise<void> | undefined;
   private failure: unknown;
   private readonly listeners = new Set<() => void>();
   /** The last write, kept in memory for the readers that waited for it. */
-  private newest: { readonly position: number; readonly bytes: Buffer } | undefined;
+  private lastWrite: { readonly position: number; readonly bytes: Buffer } | undefined;
 
   constructor(folder: string, segments: Segment[], segmentBytes: number, handle: FileHandle) {
     this.folder = folder;
@@ -223,28 +223,28 @@ class SegmentedJournal implements Journal {
     if (this.failure !== undefined) return Promise.reject(this.failure);
     if (lines.length === 0) return Promise.resolve(this.end);
     return new Promise((resolve, reject) => {
-      this.waiting.push({ bytes: lines.flatMap(bytesOf), resolve, reject });
+      this.waiting.push({ bytes: lines.flatMap(encodeLine), resolve, reject });
       this.writing ??= this.drain();
     });
   }
 
   private async drain(): Promise<void> {
     while (this.waiting.length > 0) {
-      // Lines that arrive in this turn of the event loop share the sync.
-      await turnOfOthers();
+      // Group commit: lines that arrive in this event loop iteration share the sync.
+      await yieldToEventLoop();
       const group = this.waiting;
       this.waiting = [];
       try {
         let position = this.end;
         const pieces = group.flatMap(({ bytes }) => bytes);
         const size = sizeOf(pieces);
-        const whole = size < SHOWN_BYTES ? Buffer.concat(pieces, size) : undefined;
-        // One call, however long a line is: between several, other lines would wait for as many turns of the loop.
+        const whole = size < MAX_CACHED_BYTES ? Buffer.concat(pieces, size) : undefined;
+        // One call, however long the line: each further call would delay other lines by an event loop iteration.
         const { bytesWritten } = await this.handle.writev(whole === undefined ? pieces : [whole]);
         if (bytesWritten < size) throw new Error(`the disk took only ${bytesWritten} of ${size} bytes`);
         await this.handle.datasync();
         this.segments.at(-1)!.size += size;
-        if (whole !== undefined && this.listeners.size > 0) this.show(position, whole);
+        if (whole !== undefined && this.listeners.size > 0) this.cacheLastWrite(position, whole);
         if (this.segments.at(-1)!.size >= this.segmentBytes) await this.roll();
         for (const { bytes, resolve } of group) {
           resolve(position);
@@ -260,11 +260,11 @@ class SegmentedJournal implements Journal {
     this.writing = undefined;
   }
 
-  private show(position: number, bytes: Buffer): void {
+  private cacheLastWrite(position: number, bytes: Buffer): void {
     const newest = { position, bytes };
-    this.newest = newest;
+    this.lastWrite = newest;
     setImmediate(() => {
-      if (this.newest === newest) this.newest = undefined;
+      if (this.lastWrite === newest) this.lastWrite = undefined;
     });
   }
 
@@ -277,8 +277,8 @@ class SegmentedJournal implements Journal {
 
   async read(from: number, maxBytes: number): Promise<readonly JournalEntry[] | undefined> {
     if (!Number.isSafeInteger(from) || from < this.start || from > this.end) return undefined;
-    if (this.newest?.position === from && this.newest.bytes.length <= maxBytes)
-      return splitLines(this.newest.bytes, from);
+    if (this.lastWrite?.position === from && this.lastWrite.bytes.length <= maxBytes)
+      return splitLines(this.lastWrite.bytes, from);
     const entries: JournalEntry[] = [];
     let position = from;
     while (position < this.end && position - from < maxBytes) {
@@ -296,7 +296,7 @@ class SegmentedJournal implements Journal {
     return entries;
   }
 
-  grown(above: number, signal: AbortSignal): Promise<void> {
+  waitForAppend(above: number, signal: AbortSignal): Promise<void> {
     if (this.end > above || signal.aborted) return Promise.resolve();
     return new Promise((resolve) => {
       const check = (): void => {
@@ -356,7 +356,7 @@ async function readLines(
 function splitLines(bytes: Buffer, position: number): JournalEntry[] | undefined {
   const entries: JournalEntry[] = [];
   for (let at = 0, end = bytes.indexOf(10); end >= 0; at = end + 1, end = bytes.indexOf(10, at)) {
-    const json = jsonIn(bytes.subarray(at, end));
+    const json = decodeLine(bytes.subarray(at, end));
     if (json === undefined) return undefined;
     entries.push({ json, position: position + at, next: position + end + 1 });
   }

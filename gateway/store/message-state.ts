@@ -1,8 +1,8 @@
-/** What became of the messages of a file. */
+/** State machine of a file's messages. */
 
 /** State of one message. */
-export type PartState =
-  /** `until`: height of the block that it waits for, though it has expired before. */
+export type MessageState =
+  /** `until`: height of the block to which its expiry is deferred. */
   | { readonly kind: "pending"; readonly until?: number }
   | { readonly kind: "refused"; readonly code: string; readonly message: string }
   | { readonly kind: "settled"; readonly height: number; readonly time: number; readonly reasons: Uint8Array }
@@ -10,32 +10,32 @@ export type PartState =
   /** The message is past its expiry, and whether it settled before is not known any more. */
   | { readonly kind: "untold" };
 
-/** Returns what is known of a message after one more event. */
-export function next(before: PartState, event: PartState): PartState {
-  // The ledger has the last word: a part that one validator refused may have settled through another, and so may
+/** Returns a message's state after an event. */
+export function nextMessageState(before: MessageState, event: MessageState): MessageState {
+  // The ledger is authoritative: a part that one validator refused may have settled through another, and so may
   // payments that were all rejected the first time.
   if (isPaid(before) || (before.kind !== "pending" && event.kind !== "settled")) return before;
-  // The first of several reasons why nothing was paid stays.
+  // The first rejection reason is kept.
   if ((before.kind === "expired" || before.kind === "settled") && isRejected(event)) return before;
   return event;
 }
 
 /** True when the ledger made a payment of the message. */
-export function isPaid(state: PartState): boolean {
+export function isPaid(state: MessageState): boolean {
   return state.kind === "settled" && !isRejected(state);
 }
 
 /** True when the ledger rejected every payment of the message. */
-export function isRejected(state: PartState): boolean {
+export function isRejected(state: MessageState): boolean {
   return state.kind === "settled" && state.reasons.length > 0 && !state.reasons.includes(0);
 }
 
 /** True when the message's sender has the final report. */
-export function isReported({ kind }: PartState): boolean {
+export function isReported({ kind }: MessageState): boolean {
   return kind === "settled" || kind === "expired";
 }
 
 /** True when no message of the file waits for an outcome. */
-export function isDone(parts: readonly PartState[]): boolean {
+export function isDone(parts: readonly MessageState[]): boolean {
   return parts.every(({ kind }) => kind !== "pending");
 }

@@ -1,6 +1,6 @@
 /**
- * Keeps accepted messages whose payments have no outcome yet on disk, so that a restart does not end their follow-up.
- * They hold private payloads: only this user may read them, and each is deleted once nothing is left to do for it.
+ * Outbox: keeps accepted messages without an outcome on disk, so that resubmission survives a restart. They hold
+ * private payloads: only this user may read them, and each is deleted when its tracking ends.
  */
 import { readdir, readFile, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,9 +12,9 @@ export interface SentMessage {
   readonly privatePayload: Uint8Array;
 }
 
-export interface OpenMessages {
+export interface Outbox {
   add(hash: Uint8Array, sent: SentMessage): Promise<void>;
-  /** Returns undefined if the message is not kept. One that is cut off has no valid layout. */
+  /** Returns undefined if the message is absent. A truncated one fails to parse later. */
   find(hash: Uint8Array): Promise<SentMessage | undefined>;
   /** Rejects if the message is not kept. */
   remove(hash: Uint8Array): Promise<void>;
@@ -23,25 +23,25 @@ export interface OpenMessages {
 }
 
 /** Bytes before the message: its length. */
-const PREFIX = 4;
+const PREFIX_BYTES = 4;
 
-export function createOpenMessages(folder: string): OpenMessages {
+export function createOutbox(folder: string): Outbox {
   const fileOf = (hash: Uint8Array) => join(folder, Buffer.from(hash).toString("hex"));
   const created = makeFolder(folder);
   created.catch(() => {});
   return {
     async add(hash, { message, privatePayload }) {
       await created;
-      const prefix = Buffer.alloc(PREFIX);
+      const prefix = Buffer.alloc(PREFIX_BYTES);
       prefix.writeUInt32LE(message.length);
       // One write, because most messages have one payment.
       await writeFile(fileOf(hash), Buffer.concat([prefix, message, privatePayload]), { mode: 0o600 });
     },
     async find(hash) {
       const bytes = await readFile(fileOf(hash)).catch(() => undefined);
-      if (bytes === undefined || bytes.length < PREFIX) return undefined;
-      const end = PREFIX + bytes.readUInt32LE();
-      return { message: bytes.subarray(PREFIX, end), privatePayload: bytes.subarray(end) };
+      if (bytes === undefined || bytes.length < PREFIX_BYTES) return undefined;
+      const end = PREFIX_BYTES + bytes.readUInt32LE();
+      return { message: bytes.subarray(PREFIX_BYTES, end), privatePayload: bytes.subarray(end) };
     },
     remove: (hash) => unlink(fileOf(hash)),
     async all() {

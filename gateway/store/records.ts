@@ -1,4 +1,4 @@
-/** Lines of the intake's journal: files, answers, blocks, and payments of files that other gateways took. */
+/** Record types of the store's journal: files, responses, blocks, and payments that other gateways submitted. */
 import { z } from "zod";
 
 const reference = z.string().max(140).optional();
@@ -21,7 +21,7 @@ const messageSchema = z.object({
   key: z.string(),
   hash: z.string(),
   count: z.int(),
-  /** `paidBy` of the message. In records of older releases, only its beginning, or absent. */
+  /** `paymentsDigest` of the message. In records of older releases, only its beginning, or absent. */
   paid: z.string().optional(),
   /** Absent in records of older releases, where the file's expiry applies. */
   expiry: z.number().optional(),
@@ -63,14 +63,14 @@ const blockSchema = z.object({
   outcomes: z.array(z.tuple([z.int(), z.string(), z.string()])),
   /** Messages that expired before this block's time: institution, message key. */
   expired: z.array(z.tuple([z.int(), z.string()])),
-  /** Messages that expired before it and may have settled, which nobody can tell any more; absent if there are none. */
+  /** Messages that expired before it and whose outcome can no longer be determined; absent if there are none. */
   untold: z.array(z.tuple([z.int(), z.string()])).optional(),
   /** Every block up to this height is done; absent: every block up to and including this one. */
   done: z.int().optional(),
 });
 
-/** References of the payments in a message that another gateway took. */
-const heardSchema = z.object({
+/** References of the payments in a message that another gateway submitted. */
+const foreignMessageSchema = z.object({
   kind: z.literal("heard"),
   institution: z.int(),
   payments: z.array(paymentSchema),
@@ -78,7 +78,7 @@ const heardSchema = z.object({
   outcome: z
     .object({
       key: z.string(),
-      /** `paidBy` of the message; in records of older releases, only its beginning. */
+      /** `paymentsDigest` of the message; in records of older releases, only its beginning. */
       paid: z.string(),
       height: z.int(),
       time: z.number(),
@@ -88,37 +88,37 @@ const heardSchema = z.object({
     .optional(),
 });
 
-const lineSchema = z.discriminatedUnion("kind", [fileSchema, answerSchema, blockSchema, heardSchema]);
+const lineSchema = z.discriminatedUnion("kind", [fileSchema, answerSchema, blockSchema, foreignMessageSchema]);
 
 /** A file as recorded. */
 export type FileRecord = Omit<z.infer<typeof fileSchema>, "kind">;
 export type FilePayment = z.infer<typeof paymentSchema>;
-export type AnswerRecord = Omit<z.infer<typeof answerSchema>, "kind">;
+export type ResponseRecord = Omit<z.infer<typeof answerSchema>, "kind">;
 export type BlockRecord = Omit<z.infer<typeof blockSchema>, "kind">;
-export type HeardMessage = Omit<z.infer<typeof heardSchema>, "kind">;
-export type Refusal = AnswerRecord["refusals"][number];
+export type ForeignMessage = Omit<z.infer<typeof foreignMessageSchema>, "kind">;
+export type Refusal = ResponseRecord["refusals"][number];
 
-/** Items between two tabs of a line. Tabs mark places to cut: JSON allows them as white space, not in strings. */
-const ITEMS_OF_A_PIECE = 256;
-/** Begins a piece that continues with messages instead of payments. */
+/** Items between two tabs of a line. Tabs delimit chunks: JSON allows them as white space, but not in strings. */
+const ITEMS_PER_CHUNK = 256;
+/** Begins a chunk that continues with messages instead of payments. */
 const MESSAGES = '],"messages":[';
 
-/** Writes a line with payments, piece by piece. Messages come after the payments if there are many. */
-export function* lineOf(line: z.input<typeof fileSchema | typeof heardSchema>): Generator<string> {
+/** Serializes a line with payments in chunks. Messages come after the payments if there are many. */
+export function* serializeLine(line: z.input<typeof fileSchema | typeof foreignMessageSchema>): Generator<string> {
   const { payments, ...head } = line;
-  const many = "messages" in head && head.messages.length > ITEMS_OF_A_PIECE ? head.messages : undefined;
+  const many = "messages" in head && head.messages.length > ITEMS_PER_CHUNK ? head.messages : undefined;
   yield `${JSON.stringify(many ? { ...head, messages: [] } : head).slice(0, -1)},"payments":[`;
-  yield* itemsOf(payments);
+  yield* serializeItems(payments);
   if (many) {
     yield `\t${MESSAGES}`;
-    yield* itemsOf(many);
+    yield* serializeItems(many);
   }
   yield "]}";
 }
 
-function* itemsOf(items: readonly unknown[]): Generator<string> {
+function* serializeItems(items: readonly unknown[]): Generator<string> {
   for (const [at, item] of items.entries()) {
-    const before = at === 0 ? "" : at % ITEMS_OF_A_PIECE === 0 ? "\t," : ",";
+    const before = at === 0 ? "" : at % ITEMS_PER_CHUNK === 0 ? "\t," : ",";
     yield `${before}${JSON.stringify(item)}`;
   }
 }
@@ -127,7 +127,7 @@ const paymentsSchema = z.array(paymentSchema);
 const messagesSchema = z.array(messageSchema);
 
 /** Reads a line; one with many items is parsed tab by tab. */
-export function* readLine(json: Buffer): Generator<void, z.infer<typeof lineSchema>> {
+export function* parseLine(json: Buffer): Generator<void, z.infer<typeof lineSchema>> {
   const tab = json.indexOf("\t");
   if (tab < 0) return lineSchema.parse(JSON.parse(json.toString()));
   const line = lineSchema.parse(JSON.parse(`${json.toString("utf8", 0, tab)}]}`));
@@ -135,11 +135,11 @@ export function* readLine(json: Buffer): Generator<void, z.infer<typeof lineSche
   for (let from = tab; from >= 0 && "payments" in line; ) {
     yield;
     const next = json.indexOf("\t", from + 1);
-    // A piece ends at the next tab or before the closing `]}`.
-    const piece = json.toString("utf8", from + 1, next < 0 ? json.length - 2 : next);
-    const isFirst = piece.startsWith(MESSAGES);
+    // A chunk ends at the next tab or before the closing `]}`.
+    const chunk = json.toString("utf8", from + 1, next < 0 ? json.length - 2 : next);
+    const isFirst = chunk.startsWith(MESSAGES);
     inMessages ||= isFirst;
-    const items = JSON.parse(`[${piece.slice(isFirst ? MESSAGES.length : 1)}]`);
+    const items = JSON.parse(`[${chunk.slice(isFirst ? MESSAGES.length : 1)}]`);
     if (!inMessages) line.payments.push(...paymentsSchema.parse(items));
     else if ("messages" in line) line.messages.push(...messagesSchema.parse(items));
     from = next;

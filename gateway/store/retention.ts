@@ -1,19 +1,18 @@
 /**
- * Removes what this gateway recorded of earlier chains once it was kept long enough, and measures what is left of it.
- * Whatever the present chain needs stays: its own records, and those of the chain that it continues, because banks may
- * still have to read what had settled there.
+ * Removes records of earlier chains after their retention period, and measures the rest. Records of the current chain
+ * and of the chain that it continues are always kept, because banks may still need to read what settled there.
  */
 import { readdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "pino";
-import { pause } from "../../lib/async/sleep.ts";
+import { sleep } from "../../lib/async/sleep.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import type { RecordedChain, Records } from "./chain-folders.ts";
+import type { ChainFolders, RecordedChain } from "./chain-folders.ts";
 
-export interface EarlierChainsOptions {
+export interface RetentionOptions {
   /** Records that the validators' chain has been compared with. */
-  readonly records: Pick<Records, "earlier" | "former" | "forget">;
-  /** How long records of a chain are kept after the gateway left it, days; undefined: for good. */
+  readonly records: Pick<ChainFolders, "earlier" | "former" | "forget">;
+  /** Retention of a chain's records after the gateway left it, days; undefined: forever. */
   readonly days: number | undefined;
   readonly metrics: Pick<Metrics, "earlierChains">;
   readonly log: Logger;
@@ -21,33 +20,38 @@ export interface EarlierChainsOptions {
   readonly signal: AbortSignal;
 }
 
-/** Time from one look to the next, ms. */
-const INTERVAL = 3_600_000;
-const DAY = 86_400_000;
+/** Interval between retention sweeps. */
+const SWEEP_INTERVAL_MS = 3_600_000;
+const DAY_MS = 86_400_000;
 
 /** What a chain's folder holds. The first chain's is the data folder itself, which also has those of later chains. */
-const CONTENTS = ["intake", "feeds", "reports", "webhooks", "open-messages", "sheets", "served.json"] as const;
+const CONTENTS = ["intake", "feeds", "reports", "webhooks", "open-messages", "bundles", "served.json"] as const;
 
-/** Looks now and then until aborted. Never rejects: payments do not depend on this work. */
-export async function tidyEarlierChains(options: EarlierChainsOptions): Promise<void> {
+/** Sweeps periodically until aborted. Never rejects: payments do not depend on it. */
+export async function runRetention(options: RetentionOptions): Promise<void> {
   const { records, metrics, log, signal } = options;
   while (!signal.aborted) {
     try {
-      await removeOld(options);
+      await removeExpiredChains(options);
       let bytes = 0;
       for (const { folder } of records.earlier) bytes += await sizeOf(folder);
       metrics.earlierChains.set(bytes);
     } catch (error) {
       log.warn({ reason: String(error) }, "records of an earlier chain cannot be removed now");
     }
-    await pause(INTERVAL, signal);
+    await sleep(SWEEP_INTERVAL_MS, signal);
   }
 }
 
-async function removeOld({ records, days = Number.POSITIVE_INFINITY, log, now }: EarlierChainsOptions): Promise<void> {
-  const isOld = ({ id, left = now() }: RecordedChain) => id !== records.former?.id && now() - left >= days * DAY;
+async function removeExpiredChains({
+  records,
+  days = Number.POSITIVE_INFINITY,
+  log,
+  now,
+}: RetentionOptions): Promise<void> {
+  const isOld = ({ id, left = now() }: RecordedChain) => id !== records.former?.id && now() - left >= days * DAY_MS;
   for (const { id, folder } of records.earlier.filter(isOld)) {
-    for (const name of CONTENTS) await remove(join(folder, name));
+    for (const name of CONTENTS) await removeFolder(join(folder, name));
     // The first chain's folder stays, because it is not empty.
     await rmdir(folder).catch(() => {});
     await records.forget(id);
@@ -55,16 +59,16 @@ async function removeOld({ records, days = Number.POSITIVE_INFINITY, log, now }:
   }
 }
 
-/** Removes a folder, if it is there. A crash leaves all of it or nothing that anybody would open again. */
-async function remove(folder: string): Promise<void> {
-  const going = `${folder}.removed`;
-  await rename(folder, going).catch((error: NodeJS.ErrnoException) => {
+/** Removes a folder if it exists. Renames it first, so a crash never leaves a partial folder in use. */
+async function removeFolder(folder: string): Promise<void> {
+  const renamed = `${folder}.removed`;
+  await rename(folder, renamed).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== "ENOENT") throw error;
   });
-  await rm(going, { recursive: true, force: true });
+  await rm(renamed, { recursive: true, force: true });
 }
 
-/** Returns the room that a chain's records take, bytes. */
+/** Returns the disk usage of a chain's records, bytes. */
 async function sizeOf(folder: string): Promise<number> {
   let bytes = 0;
   for (const name of CONTENTS) {

@@ -7,9 +7,9 @@ import { toHex } from "../../protocol/codec/bytes.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
 import { stateOf } from "./file-states.ts";
 import { JournalError } from "./journal.ts";
-import { openIntake } from "./journal-store.ts";
+import { openStore } from "./journal-store.ts";
 import type { FileRecord } from "./records.ts";
-import type { Intake, SettledMessage } from "./store.ts";
+import type { SettledMessage, Store } from "./store.ts";
 
 const HOUR = 3_600_000;
 const nothing = { creationTime: undefined, numberOfTransactions: undefined, controlSum: undefined };
@@ -47,29 +47,29 @@ const fileOf = (i: number, count: number, received = 0): FileRecord => ({
 const settled = ({ institution, messages }: FileRecord, ...reason: readonly number[]): readonly SettledMessage[] =>
   messages.map(({ key, hash }) => ({ outcome: [institution, key, Uint8Array.from(reason)], hash }));
 
-test("the journal of a gateway that only hears of payments holds the newest, and the height", async () => {
+test("a journal of only foreign payments retains the newest, and the height", async () => {
   // Retains sixteen payments, in segments of about two.
-  const intake = await openIntake(folder, 16, 256);
-  await intake.take(7, 1, [])?.record();
-  for (let i = 0; i < 500; i++) await intake.hear([fileOf(i, 1)]);
+  const intake = await openStore(folder, 16, 256);
+  await intake.applyBlock(7, 1, [])?.commit();
+  for (let i = 0; i < 500; i++) await intake.addForeignMessages([fileOf(i, 1)]);
   await intake.close();
   expect((await readdir(folder)).length).toBeLessThan(50);
 
-  const again = await openIntake(folder, 16, 256);
-  expect([again.height, again.toldAs(0, "TX-499"), again.toldAs(0, "TX-484")]).toEqual([7, "U-499-0", "U-484-0"]);
-  expect(again.toldAs(0, "TX-0")).toBeUndefined();
+  const again = await openStore(folder, 16, 256);
+  expect([again.height, again.findUetr(0, "TX-499"), again.findUetr(0, "TX-484")]).toEqual([7, "U-499-0", "U-484-0"]);
+  expect(again.findUetr(0, "TX-0")).toBeUndefined();
   await again.close();
 });
 
 test("a payment is known by TxId and debtor's agent, and one in an earlier release's journal by its TxId alone", async () => {
-  const intake = await openIntake(folder, 16);
+  const intake = await openStore(folder, 16);
   await intake.add(fileOf(0, 1));
   const file = fileOf(1, 1);
   await intake.add({ ...file, payments: file.payments.map((one) => ({ ...one, debtorAgent: "KLNBDE33XXX" })) });
   await intake.close();
 
-  const again = await openIntake(folder, 16);
-  const told = ["KLNBDE33", "QSWFCHZZ"].map((bank) => ["TX-0", "TX-1"].map((id) => again.toldAs(0, id, bank)));
+  const again = await openStore(folder, 16);
+  const told = ["KLNBDE33", "QSWFCHZZ"].map((bank) => ["TX-0", "TX-1"].map((id) => again.findUetr(0, id, bank)));
   expect(told).toEqual([
     ["U-0-0", "U-1-0"],
     ["U-0-0", undefined],
@@ -78,7 +78,7 @@ test("a payment is known by TxId and debtor's agent, and one in an earlier relea
 });
 
 test("a message id is free again after a week, also if another gateway had it", async () => {
-  const intake = await openIntake(folder, 4);
+  const intake = await openStore(folder, 4);
   const paid = "the same";
   const sent = (received: number): FileRecord => {
     const file = fileOf(0, 1, received);
@@ -86,46 +86,46 @@ test("a message id is free again after a week, also if another gateway had it", 
   };
   const [before, again] = [sent(1e12), sent(1e12 + 8 * 24 * HOUR)];
   const { key } = before.messages[0]!;
-  await intake.take(1, before.received, settled(before, 9))?.record();
+  await intake.applyBlock(1, before.received, settled(before, 9))?.commit();
   const outcome = { key, paid, height: 1, time: before.received, reasons: Buffer.from([9]).toString("base64") };
-  await intake.hear([{ ...before, outcome }]);
-  expect(intake.isStranger(0, key)).toBe(true);
+  await intake.addForeignMessages([{ ...before, outcome }]);
+  expect(intake.isSettledElsewhere(0, key)).toBe(true);
   await intake.add(again);
-  expect(intake.isStranger(0, key)).toBe(false);
+  expect(intake.isSettledElsewhere(0, key)).toBe(false);
   expect((await intake.find(0, again.messageId))?.parts).toEqual([{ kind: "pending" }]);
   await intake.close();
 });
 
 test("a file with many payments and messages is the same after a restart", async () => {
-  const intake = await openIntake(folder, 1);
+  const intake = await openStore(folder, 1);
   const files = [1, 256, 257, 1_000].map((count, i) => fileOf(i, count));
   for (const one of files) await intake.add(one);
   await intake.close();
 
-  const again = await openIntake(folder, 1);
+  const again = await openStore(folder, 1);
   for (const one of files) {
     const found = await again.find(0, one.messageId);
-    expect(found && (await again.record(found))).toEqual({ kind: "file", ...one });
+    expect(found && (await again.loadRecord(found))).toEqual({ kind: "file", ...one });
   }
   await again.close();
 });
 
-/** Settles sixty files of one payment each, of which an intake remembers four. */
+/** Settles sixty single-payment files, of which the store caches four. */
 async function settleSixty(): Promise<void> {
-  const intake = await openIntake(folder, 4, 1_000);
+  const intake = await openStore(folder, 4, 1_000);
   for (let i = 0; i < 60; i++) {
     await intake.add(fileOf(i, 1));
-    await intake.take(i + 1, i, settled(fileOf(i, 1)))?.record();
+    await intake.applyBlock(i + 1, i, settled(fileOf(i, 1)))?.commit();
   }
   await intake.close();
 }
 
-test("a start reads the newest records alone, and those of older files are read when somebody asks", async () => {
+test("startup reads only the newest records; older files are reloaded on demand", async () => {
   await settleSixty();
   const oldest = join(folder, `${"0".repeat(16)}.journal`);
   await writeFile(oldest, Buffer.alloc((await readFile(oldest)).length, "\n"));
 
-  const again = await openIntake(folder, 4, 1_000);
+  const again = await openStore(folder, 4, 1_000);
   expect(again.height).toBe(60);
   for (const i of [20, 59]) expect((await again.find(0, `M-${i}`))?.parts).toMatchObject([{ height: i + 1 }]);
   await expect(again.find(0, "M-0")).rejects.toThrow(JournalError);
@@ -133,25 +133,25 @@ test("a start reads the newest records alone, and those of older files are read 
   await again.close();
 });
 
-test("the index of a journal that is gone hides no file of the next one", async () => {
+test("a deleted journal's stale index hides no file of the next journal", async () => {
   await settleSixty();
   for (const name of await readdir(folder)) if (name.endsWith(".journal")) await rm(join(folder, name));
   for (const _ of ["first", "again"]) {
-    const intake = await openIntake(folder, 4, 1_000);
+    const intake = await openStore(folder, 4, 1_000);
     if ((await intake.find(0, "M-0")) === undefined) await intake.add(fileOf(0, 1));
-    expect(intake.outlived(Number.POSITIVE_INFINITY)).toMatchObject([{ messageId: "M-0" }]);
+    expect(intake.findExpired(Number.POSITIVE_INFINITY)).toMatchObject([{ messageId: "M-0" }]);
     await intake.close();
   }
 });
 
-test("a damaged index is made anew, whichever of its bytes changed", async () => {
+test("a damaged index is rebuilt, whichever byte changed", async () => {
   await settleSixty();
   const [name = ""] = (await readdir(join(folder, "index"))).filter((one) => one.endsWith(".journal"));
   const path = join(folder, "index", name);
   const sound = await readFile(path);
   for (const at of [0, sound.indexOf("\n"), Math.floor(sound.length / 2), sound.length - 1]) {
     await writeFile(path, sound.with(at, sound[at]! ^ 1));
-    const intake = await openIntake(folder, 4, 1_000);
+    const intake = await openStore(folder, 4, 1_000);
     for (const i of [0, 20, 59]) expect((await intake.find(0, `M-${i}`))?.parts).toMatchObject([{ height: i + 1 }]);
     await intake.close();
   }
@@ -163,31 +163,31 @@ test("a journal that is damaged where it begins prevents the start, also when it
   const [name = ""] = (await readdir(folder)).filter((one) => one.endsWith(".journal")).sort();
   const sound = await readFile(join(folder, name));
   await writeFile(join(folder, name), sound.with(0, sound[0]! ^ 1));
-  await expect(openIntake(folder, 4, 1_000)).rejects.toThrow(JournalError);
+  await expect(openStore(folder, 4, 1_000)).rejects.toThrow(JournalError);
   const open = await Promise.all((await readdir("/dev/fd")).map((fd) => readlink(`/dev/fd/${fd}`).catch(() => "")));
   expect(open.filter((path) => path.startsWith(folder))).toEqual([]);
 });
 
-test("without room for the index files are taken, and the next block ends the gateway, so that it starts again", async () => {
+test("without disk space for the index, files are accepted and the next block forces a restart", async () => {
   await mkdir(join(folder, "index"));
   await symlink("/dev/full", join(folder, "index", `${"0".repeat(16)}.journal`));
-  const intake = await openIntake(folder, 4, 1_000);
+  const intake = await openStore(folder, 4, 1_000);
   const settleAll = async (): Promise<void> => {
     for (let i = 0; i < 60; i++) {
       await expect(intake.add(fileOf(i, 1))).resolves.toBeUndefined();
-      await intake.take(i + 1, i, settled(fileOf(i, 1)))?.record();
+      await intake.applyBlock(i + 1, i, settled(fileOf(i, 1)))?.commit();
     }
   };
   await expect(settleAll()).rejects.toMatchObject({ code: "ENOSPC" });
   await intake.close();
 });
 
-test("after a file that the disk refused, the next block ends the gateway, though nothing settles", async () => {
+test("after a failed file write, the next block stops the gateway even if nothing settles", async () => {
   await symlink("/dev/full", join(folder, `${"0".repeat(16)}.journal`));
-  const intake = await openIntake(folder, 4);
-  await intake.take(1, 1, [])?.record();
+  const intake = await openStore(folder, 4);
+  await intake.applyBlock(1, 1, [])?.commit();
   await expect(intake.add(fileOf(0, 1))).rejects.toMatchObject({ code: "ENOSPC" });
-  await expect(intake.take(2, 2, [])?.record()).rejects.toMatchObject({ code: "ENOSPC" });
+  await expect(intake.applyBlock(2, 2, [])?.commit()).rejects.toMatchObject({ code: "ENOSPC" });
   await intake.close();
 });
 
@@ -197,18 +197,18 @@ interface Block {
   readonly messages: readonly SettledMessage[];
 }
 
-/** Takes a block as a gateway does, which then sees to messages whose files had left memory. */
-async function take(intake: Intake, { height, time, messages }: Block): Promise<void> {
-  const taken = intake.take(height, time, messages);
+/** Applies a block as the gateway does, then updates messages whose files were evicted from memory. */
+async function processBlock(intake: Store, { height, time, messages }: Block): Promise<void> {
+  const taken = intake.applyBlock(height, time, messages);
   for (const { outcome, hash } of messages)
-    if ((await intake.part(outcome[0], outcome[1]))?.hash === hash) await intake.catchUp(height, time, outcome);
-  await taken?.record();
+    if ((await intake.part(outcome[0], outcome[1]))?.hash === hash) await intake.adoptOutcome(height, time, outcome);
+  await taken?.commit();
 }
 
-/** Returns all that an intake tells of a file. */
-async function told(intake: Intake, { messageId, messages }: FileRecord): Promise<unknown> {
+/** Returns everything that the store reports about a file. */
+async function describeFile(intake: Store, { messageId, messages }: FileRecord): Promise<unknown> {
   const file = await intake.find(0, messageId);
-  const record = file && { kind: "file", ...(await intake.record(file)) };
+  const record = file && { kind: "file", ...(await intake.loadRecord(file)) };
   const parts = await Promise.all(messages.map(({ key }) => intake.part(0, key)));
   return [file?.answered, file?.parts, record, parts.map((part) => part && [part.hash, stateOf(part)])];
 }
@@ -222,13 +222,13 @@ const steps = fc.array(
   { minLength: 10, maxLength: 30 },
 );
 
-test("a gateway that remembers little answers as one that keeps everything, whatever happens", async () => {
+test("a store with a small cache behaves like one that keeps everything in memory", async () => {
   let run = 0;
   const live = async (most: number, segmentBytes: number, happened: readonly (readonly [string, number])[]) => {
     const base = join(folder, String(run++));
-    const keeper = await openIntake(join(base, "keeper"), 1_000_000);
+    const keeper = await openStore(join(base, "keeper"), 1_000_000);
     let starts = 0;
-    let intake = await openIntake(join(base, "0"), most, segmentBytes);
+    let intake = await openStore(join(base, "0"), most, segmentBytes);
     let now = 1e12;
     const blocks: Block[] = [];
     const files = Array.from({ length: 8 }, (_, i) => fileOf(i, 1 + (i % 3)));
@@ -237,9 +237,9 @@ test("a gateway that remembers little answers as one that keeps everything, what
       now += ms;
       const block = { height: blocks.length + 1, time: now, messages };
       blocks.push(block);
-      await take(keeper, block);
+      await processBlock(keeper, block);
     };
-    /** Starts from what is on disk, or from that with another index, and takes the blocks that are not recorded. */
+    /** Restarts from disk, optionally with another index, and applies the blocks that are not recorded. */
     const restart = async (how: string): Promise<void> => {
       const [before, next] = [join(base, String(starts)), join(base, String(++starts))];
       if (how === "stop") await intake.close();
@@ -249,8 +249,8 @@ test("a gateway that remembers little answers as one that keeps everything, what
       // An earlier release wrote for a while, and left the index as it was.
       if (how === "old" && starts > 1)
         await cp(join(base, String(starts - 2), "index"), join(next, "index"), { recursive: true });
-      intake = await openIntake(next, most, segmentBytes);
-      for (const block of blocks) if (block.height > intake.height) await take(intake, block);
+      intake = await openStore(next, most, segmentBytes);
+      for (const block of blocks) if (block.height > intake.height) await processBlock(intake, block);
     };
 
     for (const [what, i] of happened) {
@@ -261,17 +261,17 @@ test("a gateway that remembers little answers as one that keeps everything, what
         for (const each of [keeper, intake]) await each.add(file);
       } else if ((what === "answer" || what === "refuse") && known?.answered === false) {
         const refusals = what === "answer" ? [] : [{ part: known.parts.length - 1, code: "AG01", message: "" }];
-        for (const each of [keeper, intake]) await each.answer(0, known.messageId, refusals);
+        for (const each of [keeper, intake]) await each.recordResponse(0, known.messageId, refusals);
       } else if (what === "pay" || what === "cut") await settle(settled(files[i]!));
       else if (what === "reject") await settle(settled(files[i]!, 9).slice(0, 1));
       else if (what === "days") await settle([], 72 * HOUR);
-      if (what === "cut") intake.take(blocks.length, now, blocks.at(-1)!.messages);
+      if (what === "cut") intake.applyBlock(blocks.length, now, blocks.at(-1)!.messages);
       if (["stop", "kill", "cut", "old", "new"].includes(what)) await restart(what);
-      for (const block of blocks) if (block.height > intake.taken) await take(intake, block);
-      expect(await told(intake, files[i]!)).toEqual(await told(keeper, files[i]!));
+      for (const block of blocks) if (block.height > intake.appliedHeight) await processBlock(intake, block);
+      expect(await describeFile(intake, files[i]!)).toEqual(await describeFile(keeper, files[i]!));
     }
-    for (const file of files) expect(await told(intake, file)).toEqual(await told(keeper, file));
-    const open = (one: Intake) => one.outlived(Number.POSITIVE_INFINITY).map(({ hash }) => hash);
+    for (const file of files) expect(await describeFile(intake, file)).toEqual(await describeFile(keeper, file));
+    const open = (one: Store) => one.findExpired(Number.POSITIVE_INFINITY).map(({ hash }) => hash);
     expect(open(intake)).toEqual(open(keeper));
     for (const each of [keeper, intake]) await each.close();
   };

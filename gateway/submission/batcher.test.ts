@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { createGatherer } from "./batcher.ts";
+import { createBatcher } from "./batcher.ts";
 
-/** Returns a gatherer, the groups that it sent, and functions that answer them. */
-function gathered(bounds: { readonly most: number; readonly mostBytes: number }) {
+/** Returns a batcher, the batches that it sent, and functions that complete them. */
+function createFixture(bounds: { readonly maxItems: number; readonly maxBytes: number }) {
   const sent: number[][] = [];
   const answers: (() => void)[] = [];
   let left = Promise.withResolvers<void>();
-  const gatherer = createGatherer<number, string>({
+  const gatherer = createBatcher<number, string>({
     ...bounds,
     sizeOf: (item) => item,
     send(items) {
@@ -19,8 +19,8 @@ function gathered(bounds: { readonly most: number; readonly mostBytes: number })
   return { ...gatherer, sent, answer: (at: number) => answers[at]!(), next: () => left.promise };
 }
 
-test("one alone leaves at once; what comes while it is on its way leaves together when the answer is back", async () => {
-  const { add, sent, answer, next } = gathered({ most: 3, mostBytes: 100 });
+test("a single item is sent at once; items added while it is in flight form the next batch", async () => {
+  const { add, sent, answer, next } = createFixture({ maxItems: 3, maxBytes: 100 });
   const first = add(1);
   await next();
   const others = [2, 3, 4, 5].map(add);
@@ -35,8 +35,8 @@ test("one alone leaves at once; what comes while it is on its way leaves togethe
   expect(await Promise.all(others)).toEqual(["answer 2", "answer 3", "answer 4", "answer 5"]);
 });
 
-test("no more bytes leave together than fit, but one always does", async () => {
-  const { add, sent, answer, next } = gathered({ most: 10, mostBytes: 10 });
+test("a batch respects the byte limit, but always has at least one item", async () => {
+  const { add, sent, answer, next } = createFixture({ maxItems: 10, maxBytes: 10 });
   const all = [40, 6, 4, 1].map(add);
   await next();
   for (const at of [0, 1]) {

@@ -5,9 +5,14 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { beforeEach, expect, test } from "vitest";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { seedSigner } from "../../lib/keys/signer.ts";
+import { readEntry } from "../../protocol/codec/bundle.ts";
 import { toHex } from "../../protocol/codec/bytes.ts";
-import { checkMessage, creditSheet, creditTransfer, messageSignedBytes } from "../../protocol/codec/payment-message.ts";
-import { readRow } from "../../protocol/codec/sheet.ts";
+import {
+  checkMessage,
+  creditBundle,
+  creditTransfer,
+  messageSignedBytes,
+} from "../../protocol/codec/payment-message.ts";
 import { receiptCode } from "../../protocol/ledger/receipts.ts";
 import {
   SubmitResponse_Outcome as Outcome,
@@ -28,9 +33,9 @@ beforeEach(async () => {
   await start();
 });
 
-const isSheet = (message: Uint8Array): boolean => {
+const isBundle = (message: Uint8Array): boolean => {
   const checked = checkMessage(message);
-  return checked.kind === "ok" && checked.value.header.kind === creditSheet;
+  return checked.kind === "ok" && checked.value.header.kind === creditBundle;
 };
 const notForThem = { outcome: Outcome.REFUSED, reasonCode: "DS0H", reason: "no" };
 const usedBefore = { outcome: Outcome.REFUSED, reasonCode: "DU01", reason: "another message has this message id" };
@@ -53,14 +58,14 @@ const files: readonly (TestFile & { readonly sender: string })[] = [
   payments: payments.map((payment) => ({ ...payment, debtorAgent: sender })),
 }));
 
-test("payments of many banks go under one key, and each is settled, delivered and reported as if it had gone alone", async () => {
+test("many banks' payments share one signature, and each is settled, delivered and reported as if sent unbundled", async () => {
   const answers = await Promise.all(files.map((file) => it.post(writeFile(file), { "x-institution": file.sender })));
   expect(answers.map(({ status }) => status)).toEqual([202, 202, 202]);
-  const sheets = submitted();
-  expect(sheets.reduce((sum, { header }) => sum + header.count, 0)).toBe(3);
+  const bundles = submitted();
+  expect(bundles.reduce((sum, { header }) => sum + header.count, 0)).toBe(3);
   const { publicKey } = seedSigner(seed);
-  for (const { bytes, header } of sheets) {
-    expect([header.kind, header.messageKey]).toEqual([creditSheet, new Uint8Array(publicKey)]);
+  for (const { bytes, header } of bundles) {
+    expect([header.kind, header.messageKey]).toEqual([creditBundle, new Uint8Array(publicKey)]);
     expect(verifyEd25519(publicKey, messageSignedBytes(bytes), header.signature)).toBe(true);
   }
 
@@ -75,10 +80,10 @@ test("payments of many banks go under one key, and each is settled, delivered an
   // The same file again gets its first answer and is not submitted.
   const [first] = files;
   expect((await it.post(writeFile(first), { "x-institution": first!.sender })).status).toBe(202);
-  expect(submitted()).toHaveLength(sheets.length);
+  expect(submitted()).toHaveLength(bundles.length);
 });
 
-test("hundreds of single payments at once are taken, and leave in few sheets", async () => {
+test("hundreds of concurrent single payments are accepted, and sent in few bundles", async () => {
   const many = Array.from({ length: 400 }, (_, i) => {
     const bank = files[i % files.length]!;
     const payments = bank.payments!.map((payment) => ({ ...payment, uetr: uetrAt(100 + i) }));
@@ -86,47 +91,47 @@ test("hundreds of single payments at once are taken, and leave in few sheets", a
   });
   const answers = await Promise.all(many.map((file) => it.post(writeFile(file), { "x-institution": file.sender })));
   expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([202]));
-  // On a busy machine a second validator may also get a sheet, or a payment may go into a second sheet.
-  const sheets = new Map(submitted().map((sheet) => [toHex(sheet.header.privateRoot), sheet]));
-  const payments = sheets.values().flatMap(({ header, records }) => {
-    return Array.from({ length: header.count }, (_, row) => toHex(readRow(records, row).messageKey));
+  // On a busy machine a second validator may also get a bundle, or a payment may go into a second bundle.
+  const bundles = new Map(submitted().map((bundle) => [toHex(bundle.header.privateRoot), bundle]));
+  const payments = bundles.values().flatMap(({ header, records }) => {
+    return Array.from({ length: header.count }, (_, row) => toHex(readEntry(records, row).messageKey));
   });
   expect(new Set(payments).size).toBe(400);
-  expect(sheets.size).toBeLessThan(200);
+  expect(bundles.size).toBeLessThan(200);
 });
 
-test("a bank's own key signs what is above the delegate's limit, or not one payment alone", async () => {
+test("a bank's own key signs payments above the delegate's limit, and multi-payment files", async () => {
   await it.post(writeFile({ payments: [{ amount: "1000.01" }] }));
   await it.post(writeFile({ messageId: "DOLLARS", payments: [{ uetr: uetrAt(5), currency: "USD" }] }));
   await it.post(writeFile({ messageId: "MANY", payments: [{ uetr: uetrAt(6) }, { uetr: uetrAt(7) }] }));
   expect(submitted().map(({ header }) => header.kind)).toEqual([creditTransfer, creditTransfer, creditTransfer]);
 });
 
-test("a sheet that no validator takes leaves each payment to its bank's own key", async () => {
+test("a bundle that no validator accepts falls back to each bank's own key", async () => {
   for (const { seat } of it.swarm.validators)
-    it.swarm.scripts.set(seat, { submit: (message) => (isSheet(message) ? notForThem : undefined) });
+    it.swarm.scripts.set(seat, { submit: (message) => (isBundle(message) ? notForThem : undefined) });
   expect((await it.post(writeFile())).status).toBe(202);
   it.swarm.settle();
   await until(() => it.settledHeight() === 1);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
-  const sheets = it.swarm.validators.map(() => creditSheet);
-  expect(submitted().map(({ header }) => header.kind)).toEqual([...sheets, creditTransfer]);
+  const bundles = it.swarm.validators.map(() => creditBundle);
+  expect(submitted().map(({ header }) => header.kind)).toEqual([...bundles, creditTransfer]);
 });
 
-test("payments are not signed one by one because one validator says that their sheet's id was used, while others are busy", async () => {
+test("payments are not signed one by one because one validator says that their bundle's id was used, while others are busy", async () => {
   const busy = () => {
     throw new ConnectError("full", Code.ResourceExhausted);
   };
   for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { submit: busy });
   it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => usedBefore });
   expect((await it.post(writeFile())).status).toBe(429);
-  expect(new Set(submitted().map(({ header }) => header.kind))).toEqual(new Set([creditSheet]));
+  expect(new Set(submitted().map(({ header }) => header.kind))).toEqual(new Set([creditBundle]));
 });
 
 test.each([
   { says: "its id was used", answer: usedBefore },
   { says: "a block has it", answer: { outcome: Outcome.ACCEPTED, height: 1n } },
-])("no payment of a new sheet is looked up because one validator says that $says", async ({ answer }) => {
+])("no payment of a new bundle is looked up because one validator says that $says", async ({ answer }) => {
   it.swarm.pass(Date.now());
   await until(() => it.settledHeight() === 1);
   let questions = 0;
@@ -140,11 +145,11 @@ test.each([
   expect([it.swarm.submissions.length, questions]).toEqual([2, 0]);
 });
 
-test("a sheet that one validator drops, and no other takes any more, leaves each payment to its bank's own key", async () => {
+test("a bundle that one validator drops, and no other accepts any more, falls back to each bank's own key", async () => {
   const [liar, ...others] = it.swarm.validators.map(({ seat }) => seat);
   it.swarm.scripts.set(liar!, { submit: () => ({ outcome: Outcome.ACCEPTED }) });
   for (const seat of others)
-    it.swarm.scripts.set(seat, { submit: (message) => (isSheet(message) ? notForThem : undefined) });
+    it.swarm.scripts.set(seat, { submit: (message) => (isBundle(message) ? notForThem : undefined) });
   expect((await it.post(writeFile())).status).toBe(202);
   it.swarm.scripts.delete(liar!);
   it.swarm.pass(Date.now() + 5_000);
@@ -154,11 +159,11 @@ test("a sheet that one validator drops, and no other takes any more, leaves each
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
 
-test("what the delegate may not pay today, as the chain finds, is paid by the bank's own key, and nobody hears otherwise", async () => {
+test("a payment above the delegate's daily limit is paid with the bank's own key, and no rejection is reported", async () => {
   expect((await it.post(writeFile())).status).toBe(202);
   it.swarm.settle(() => receiptCode("delegate-limit"));
   await until(() => it.swarm.submissions.length === 2);
-  expect(submitted().map(({ header }) => header.kind)).toEqual([creditSheet, creditTransfer]);
+  expect(submitted().map(({ header }) => header.kind)).toEqual([creditBundle, creditTransfer]);
   it.swarm.settle();
   await until(() => it.settledHeight() === 2);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
@@ -174,7 +179,7 @@ test("after a restart, too, the bank's own key pays what the delegate may not, a
   it.swarm.settle(() => receiptCode("delegate-limit"));
   await start();
   await until(() => it.swarm.submissions.length === 2);
-  expect(submitted().map(({ header }) => header.kind)).toEqual([creditSheet, creditTransfer]);
+  expect(submitted().map(({ header }) => header.kind)).toEqual([creditBundle, creditTransfer]);
   it.swarm.settle(() => receiptCode("insufficient-funds"));
   await until(() => it.settledHeight() === 2);
   expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AM04" } }] });
@@ -184,7 +189,7 @@ test("after a restart, too, the bank's own key pays what the delegate may not, a
   while ((await readdir(folder)).length > 0);
 });
 
-test("a payment that another gateway settled long ago gets that outcome, though its new sheet leaves none", async () => {
+test("a payment that another gateway settled long ago gets that outcome, though its new bundle leaves none", async () => {
   await it.post(writeFile());
   it.swarm.settle();
   await it.stop();
@@ -197,7 +202,7 @@ test("a payment that another gateway settled long ago gets that outcome, though 
   await it.stop();
   await start(other);
   for (const { seat } of it.swarm.validators)
-    it.swarm.scripts.set(seat, { submit: (message) => (isSheet(message) ? undefined : usedBefore) });
+    it.swarm.scripts.set(seat, { submit: (message) => (isBundle(message) ? undefined : usedBefore) });
   expect((await it.post(writeFile())).status).toBe(202);
   it.swarm.settle(undefined, Date.now() + 20_000);
   await expect.poll(async () => (await it.statusOf()).status, { timeout: 4_500 }).toBe("ACSC");

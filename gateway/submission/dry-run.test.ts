@@ -1,4 +1,4 @@
-/** Dry runs: a bank sees what would become of a file, and nothing is executed. */
+/** Dry runs predict a file's outcome without executing it. */
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { asSender, harness, until } from "../testing/harness.ts";
 const it = harness();
 
 const inJson = { ...asSender, accept: "application/json" };
-const look = (file: TestFile, headers: Record<string, string> = inJson, query = "?dry-run") =>
+const postDryRun = (file: TestFile, headers: Record<string, string> = inJson, query = "?dry-run") =>
   it.post(writeFile(file), headers, query);
 /** Sets the bank's balance; by default it covers everything. */
 const balance = (amount: bigint, more: object = {}) => {
@@ -27,11 +27,11 @@ const written = () => {
   });
 };
 
-test("a dry run gives the answer that the file gets when it is sent, and leaves nothing behind", async () => {
+test("a dry run returns the same response as a submission, and stores nothing", async () => {
   balance(1_000_000n);
   const before = written();
   const file = { payments: [{}, { debtorIban: "DE00370400440532013000" }, { creditorAgent: "DEUTDEFFXXX" }] };
-  const foreseen = await look(file);
+  const foreseen = await postDryRun(file);
   expect(foreseen.status).toBe(200);
   expect([foreseen.headers.get("location"), foreseen.headers.get("x-message-id")]).toEqual([null, null]);
   const { time: _, ...seen } = (await foreseen.json()) as { time: string };
@@ -48,10 +48,10 @@ test("a dry run gives the answer that the file gets when it is sent, and leaves 
   });
 });
 
-test("what the ledger would refuse now is told with its reason, payment by payment", async () => {
+test("payments that the ledger would reject now are reported with their reasons", async () => {
   balance(25_000n, { paymentLimit: 15_000n });
   const payments = [{}, { amount: "200.00" }, { amount: "140.00" }, { amount: "20.00" }, { amount: "40.00" }];
-  const answer = await look({ payments });
+  const answer = await postDryRun({ payments });
   expect([answer.status, await answer.json()]).toMatchObject([
     200,
     {
@@ -65,7 +65,7 @@ test("what the ledger would refuse now is told with its reason, payment by payme
       ],
     },
   ]);
-  const all = await look({ payments }, { ...inJson, "x-atomicity": "message" });
+  const all = await postDryRun({ payments }, { ...inJson, "x-atomicity": "message" });
   expect([all.status, await all.json()]).toMatchObject([
     422,
     {
@@ -78,51 +78,53 @@ test("what the ledger would refuse now is told with its reason, payment by payme
   ]);
 });
 
-test("a payment that was told before is a duplicate, unless it did not settle", async () => {
+test("a previously submitted payment is a duplicate, unless it did not settle", async () => {
   balance(1_000_000n);
   await it.post(writeFile({ payments: [{}, {}] }));
   const again = { messageId: "FILE-2", payments: [{}, {}, { uetr: uetrAt(3) }] };
   const told = { payments: [{ reason: { code: "DU03" } }, { reason: { code: "DU03" } }, { status: "ACTC" }] };
-  expect(await (await look(again)).json()).toMatchObject(told);
+  expect(await (await postDryRun(again)).json()).toMatchObject(told);
   it.swarm.settle((payment) => (payment === 1 ? receiptCode("insufficient-funds") : 0));
   await until(() => it.settledHeight() === 1);
-  expect(await (await look(again)).json()).toMatchObject({
+  expect(await (await postDryRun(again)).json()).toMatchObject({
     payments: [{ reason: { code: "DU03" } }, { status: "ACTC" }, { status: "ACTC" }],
   });
 });
 
-test("an old file is not read again for each of its payments that another one repeats: it may be large", async () => {
+test("an old, possibly large file is not reread for each duplicate payment", async () => {
   balance(1_000_000n);
   await it.post(writeFile({ payments: [{}, {}] }));
   it.swarm.settle();
   await until(() => it.settledHeight() === 1);
   const find = vi.spyOn(it.gateway.intake, "find");
   const duplicate = { reason: { code: "DU03" } };
-  const again = await look({ messageId: "FILE-2", payments: [{}, {}] });
+  const again = await postDryRun({ messageId: "FILE-2", payments: [{}, {}] });
   expect(await again.json()).toMatchObject({ payments: [duplicate, duplicate] });
   // Whether the file itself was sent before.
   expect(find).toHaveBeenCalledTimes(1);
 });
 
-test("a file that was told before gets its first answer, also from another gateway", async () => {
+test("a previously submitted file gets its first response, also from another gateway", async () => {
   balance(1_000_000n);
   const first = await (await it.post(writeFile())).text();
-  const again = await look({}, asSender);
+  const again = await postDryRun({}, asSender);
   expect([again.status, again.headers.get("x-repeated"), await again.text()]).toEqual([200, "true", first]);
-  const other = await look({ payments: [{ amount: "1.00" }] });
+  const other = await postDryRun({ payments: [{ amount: "1.00" }] });
   expect(await other.json()).toMatchObject({ reasons: [{ code: "DU01" }] });
 
   it.swarm.settle();
   await it.stop();
   await it.start({ dataDir: join(it.folder, "other") });
-  const elsewhere = await look({});
+  const elsewhere = await postDryRun({});
   expect([elsewhere.headers.get("x-repeated"), await elsewhere.json()]).toMatchObject(["true", { status: "ACTC" }]);
-  expect(await (await look({ payments: [{ amount: "1.00" }] })).json()).toMatchObject({ reasons: [{ code: "DU01" }] });
+  expect(await (await postDryRun({ payments: [{ amount: "1.00" }] })).json()).toMatchObject({
+    reasons: [{ code: "DU01" }],
+  });
 });
 
-test("whoever misspells it pays nothing", async () => {
+test("a misspelt dry-run parameter executes nothing", async () => {
   for (const query of ["?dryrun", "?dry-run=yes", "?dry-run&x=1", "?dry-run=false"]) {
-    const answer = await look({}, asSender, query);
+    const answer = await postDryRun({}, asSender, query);
     expect([answer.status, await answer.json()]).toMatchObject([
       400,
       { detail: expect.stringContaining("nothing was executed") },

@@ -1,52 +1,64 @@
-/** Answers a file as if it were sent, including what the ledger would say of its payments now. */
+/** Returns the result that submitting a file would have, including the ledger's current verdict on each payment. */
 import { parseMessage } from "../../protocol/codec/payment-message.ts";
 import { currencyOf } from "../../protocol/ledger/currencies.ts";
 import { createDryRun, dayOf } from "../../protocol/ledger/dry-run.ts";
-import { takenBefore } from "../chain/message-lookup.ts";
+import { findPriorSubmission } from "../chain/message-lookup.ts";
 import type { UnsignedMessage } from "../chain/messages.ts";
-import { agreedAccounts } from "../http/accounts.ts";
-import { inTurns, turnOfOthers } from "../runtime/scheduler.ts";
-import type { PartState } from "../store/message-state.ts";
-import { executedBefore } from "./duplicates.ts";
-import { answerOf, duplicate, type FileAnswer, refuseAtomic } from "./responses.ts";
-import { reportOn } from "./status.ts";
-import { type Attempt, keysOf, prepare, recordOf, unsignedOf } from "./validate.ts";
+import { readAccounts } from "../http/accounts.ts";
+import { runCooperatively, yieldToEventLoop } from "../runtime/scheduler.ts";
+import type { MessageState } from "../store/message-state.ts";
+import { findDuplicates } from "./duplicates.ts";
+import { type FileResult, rejectAtomicFile, rejectDuplicate, toFileResult } from "./responses.ts";
+import { buildStatusReport } from "./status.ts";
+import {
+  buildFileRecord,
+  buildUnsignedMessages,
+  prepareFile,
+  type SubmissionAttempt,
+  signingKeysOf,
+} from "./validate.ts";
 
-export async function dryRun(attempt: Attempt): Promise<FileAnswer> {
+export async function runDryRun(attempt: SubmissionAttempt): Promise<FileResult> {
   const { options, directory, institution, messageId, transfer, file } = attempt;
-  const prepared = await prepare(attempt);
+  const prepared = await prepareFile(attempt);
   if (prepared.kind !== "prepared") return prepared;
   const { checked } = prepared;
-  const [key] = keysOf(attempt);
+  const [key] = signingKeysOf(attempt);
   if (key === undefined) return { kind: "unavailable", reason: "the institution's key cannot be used now" };
-  const messages = await inTurns(unsignedOf(attempt, prepared, key));
+  const messages = await runCooperatively(buildUnsignedMessages(attempt, prepared, key));
   if (file.atomic && (messages.length > 1 || checked.refused.length > 0))
-    return refuseAtomic(options.now(), transfer, checked.refused);
+    return rejectAtomicFile(options.now(), transfer, checked.refused);
 
-  const taken = await takenBefore(options.validators, directory, institution, messages[0]!, options.submitTimeout);
-  if (taken.kind === "other") return duplicate(options.now(), transfer);
-  const isRepeated = taken.kind === "settled";
+  const prior = await findPriorSubmission(
+    options.validators,
+    directory,
+    institution,
+    messages[0]!,
+    options.submitTimeoutMs,
+  );
+  if (prior.kind === "other") return rejectDuplicate(options.now(), transfer);
+  const isRepeated = prior.kind === "settled";
   const codes = isRepeated
     ? messages.map(() => new Uint8Array(0))
-    : await foresee(attempt, messages, await executedBefore(attempt, checked.payments));
+    : await predictReceipts(attempt, messages, await findDuplicates(attempt, checked.payments));
   if (codes === undefined)
     return { kind: "unavailable", reason: "too few validators agree on the balance of your accounts" };
 
   const time = options.now();
   const unhashed = messages.map((message) => ({ ...message, hash: new Uint8Array(0) }));
-  const record = await inTurns(recordOf(attempt, prepared, unhashed));
-  const parts = codes.map((reasons): PartState => ({ kind: "settled", height: 0, time, reasons }));
-  return answerOf(messageId, await inTurns(reportOn(record, { parts }, "foreseen")), isRepeated);
+  const record = await runCooperatively(buildFileRecord(attempt, prepared, unhashed));
+  const parts = codes.map((reasons): MessageState => ({ kind: "settled", height: 0, time, reasons }));
+  return toFileResult(messageId, await runCooperatively(buildStatusReport(record, { parts }, "foreseen")), isRepeated);
 }
 
 /** Returns the ledger's receipt code for each payment, message by message; undefined while balances are not known. */
-async function foresee(
-  { options, directory, institution }: Attempt,
+async function predictReceipts(
+  { options, directory, institution }: SubmissionAttempt,
   messages: readonly UnsignedMessage[],
   executed: ReadonlySet<number>,
 ): Promise<readonly Uint8Array[] | undefined> {
   const { validators, now } = options;
-  const states = await agreedAccounts({ validators, directory: () => directory }, institution);
+  const states = await readAccounts({ validators, directory: () => directory }, institution);
   if (states === undefined) return undefined;
   const own = new Map(states.accounts.map((account) => [account.index, account]));
   const day = dayOf(Number(states.time));
@@ -77,7 +89,7 @@ async function foresee(
     const from = first;
     codes.push(ledger.execute(parsed.value, (payment) => executed.has(from + payment)));
     first += count;
-    await turnOfOthers();
+    await yieldToEventLoop();
   }
   return codes;
 }

@@ -1,20 +1,20 @@
-/** Rebuilds files from the chain, so that any gateway can report on a file that another one took. */
+/** Rebuilds files from the chain, so that any gateway can report on a file that another one accepted. */
 import { toHex } from "../../protocol/codec/bytes.ts";
 import { messageKey, readRecord } from "../../protocol/codec/payment-message.ts";
-import type { Validator } from "../chain/client.ts";
 import type { Directory } from "../chain/directory.ts";
-import { agreedOutcome, isKnown } from "../chain/message-lookup.ts";
-import { fetchMessage, type OpenedMessage } from "../chain/private-payloads.ts";
+import { isMessageKnown, readMessageOutcome } from "../chain/message-lookup.ts";
+import { fetchMessage, type MessageWithPayload } from "../chain/private-payloads.ts";
+import type { Validator } from "../chain/validator-client.ts";
 import { debtorAgentIn, readPrivateFields } from "../iso20022/private-fields.ts";
 import { isUetr, uuidFromBytes } from "../iso20022/uetr.ts";
-import type { TakeRoom } from "../runtime/responses.ts";
-import { inTurns } from "../runtime/scheduler.ts";
-import type { PartState } from "../store/message-state.ts";
+import type { ReserveCapacity } from "../runtime/responses.ts";
+import { runCooperatively } from "../runtime/scheduler.ts";
+import type { MessageState } from "../store/message-state.ts";
 import type { FilePayment, FileRecord } from "../store/records.ts";
 
-/** Returns a settled message as the record of a file with no other messages; undefined when no gateway made it. */
-export function* fileOfMessage(
-  { message, items }: OpenedMessage,
+/** Returns a settled message as a single-message file record; undefined if no gateway built it. */
+export function* rebuildRecord(
+  { message, items }: MessageWithPayload,
   hash: string,
 ): Generator<void, FileRecord | undefined> {
   const { institution, messageKey: key, expiry, count } = message.header;
@@ -33,11 +33,11 @@ export function* fileOfMessage(
   if (first === undefined) return undefined;
   const { messageId, version } = first;
   const messages = [{ key: toHex(key), hash, count }];
-  return { ...unknown, institution, messageId, version, expiry, digest: hash, payments, messages };
+  return { ...offChainFields, institution, messageId, version, expiry, digest: hash, payments, messages };
 }
 
-/** Returns the same record for one message of a file that this gateway took. */
-export function* partOfFile(record: FileRecord, part: number): Generator<void, FileRecord> {
+/** Returns the same kind of record for one message of a file that this gateway accepted. */
+export function* sliceRecord(record: FileRecord, part: number): Generator<void, FileRecord> {
   const message = record.messages[part]!;
   const from = record.messages.slice(0, part).reduce((sum, { count }) => sum + count, 0);
   const payments: FilePayment[] = [];
@@ -48,63 +48,63 @@ export function* partOfFile(record: FileRecord, part: number): Generator<void, F
     if (payments.length === message.count) break;
     yield;
   }
-  return { ...record, ...unknown, digest: message.hash, payments, messages: [message] };
+  return { ...record, ...offChainFields, digest: message.hash, payments, messages: [message] };
 }
 
 /** Fields of a file that the chain does not hold. */
-const unknown = {
+const offChainFields = {
   received: 0,
   content: undefined,
   original: { creationTime: undefined, numberOfTransactions: undefined, controlSum: undefined },
 } as const;
 
-/** A file's messages, as agreed by validators with more than the faulty power. */
-export interface FileOnChain {
+/** A file's messages, by quorum read. */
+export interface RebuiltFile {
   /** Holds the payments of settled messages only. */
   readonly record: FileRecord;
-  readonly parts: readonly PartState[];
+  readonly parts: readonly MessageState[];
 }
 
 /**
- * Returns a settled message as a file; undefined when it has not settled, `missing` when no validator serves it, `full`
- * without room for its payments.
+ * Returns a settled message as a file; undefined if it has not settled, `missing` if no validator serves it, `full`
+ * without capacity for its payments.
  */
-export async function settledMessage(
+export async function rebuildSettledMessage(
   validators: readonly Validator[],
   directory: Directory,
   institution: number,
   key: Uint8Array,
   timeoutMs: number,
-  takeRoom: TakeRoom,
-): Promise<FileOnChain | "missing" | "full" | undefined> {
-  const settled = await agreedOutcome(validators, directory, institution, key, timeoutMs);
+  reserveCapacity: ReserveCapacity,
+): Promise<RebuiltFile | "missing" | "full" | undefined> {
+  const settled = await readMessageOutcome(validators, directory, institution, key, timeoutMs);
   if (settled === undefined) return undefined;
   const { height, outcome } = settled;
-  if (!takeRoom(outcome.settled + outcome.rejected)) return "full";
+  if (!reserveCapacity(outcome.settled + outcome.rejected)) return "full";
   const opened = await fetchMessage(validators, outcome, height, timeoutMs);
-  const record = opened && (await inTurns(fileOfMessage(opened, toHex(outcome.message))));
+  const record = opened && (await runCooperatively(rebuildRecord(opened, toHex(outcome.message))));
   if (record === undefined) return "missing";
   return { record, parts: [{ kind: "settled", height: Number(height), time: 0, reasons: outcome.reasons }] };
 }
 
-/** Returns undefined when validators know no such file, `missing` when too few tell, otherwise as for one message. */
-export async function fileOnChain(
+/** Returns undefined if validators know no such file, `missing` without a quorum, otherwise as for one message. */
+export async function rebuildFile(
   validators: readonly Validator[],
   directory: Directory,
   institution: number,
   messageId: string,
   timeoutMs: number,
-  takeRoom: TakeRoom,
-): Promise<FileOnChain | "missing" | "full" | undefined> {
-  const found: FileOnChain[] = [];
+  reserveCapacity: ReserveCapacity,
+): Promise<RebuiltFile | "missing" | "full" | undefined> {
+  const found: RebuiltFile[] = [];
   for (;;) {
     const key = messageKey(messageId, found.length + 1);
-    const settled = await settledMessage(validators, directory, institution, key, timeoutMs, takeRoom);
+    const settled = await rebuildSettledMessage(validators, directory, institution, key, timeoutMs, reserveCapacity);
     if (settled === "missing" || settled === "full") return settled;
-    const isThere = settled !== undefined || (await isKnown(validators, directory, institution, key, timeoutMs));
-    if (isThere === undefined) return "missing";
-    if (!isThere) break;
-    found.push(settled ?? { record: unsettled, parts: [{ kind: "pending" }] });
+    const exists = settled !== undefined || (await isMessageKnown(validators, directory, institution, key, timeoutMs));
+    if (exists === undefined) return "missing";
+    if (!exists) break;
+    found.push(settled ?? { record: pendingPlaceholder, parts: [{ kind: "pending" }] });
   }
   const [first] = found;
   if (first === undefined) return undefined;
@@ -114,9 +114,9 @@ export async function fileOnChain(
   return { record, parts: found.flatMap(({ parts }) => parts) };
 }
 
-/** Stands for a message whose payments are not known yet. */
-const unsettled: FileRecord = {
-  ...unknown,
+/** Placeholder for a message whose payments are not known yet. */
+const pendingPlaceholder: FileRecord = {
+  ...offChainFields,
   institution: 0,
   messageId: "",
   digest: "",

@@ -1,171 +1,185 @@
-/** Finds out what the chain did with a message of this gateway's files, also in blocks that this gateway never got. */
-import { pause } from "../../lib/async/sleep.ts";
+/** Reconciles this gateway's messages with the chain, including blocks that the gateway never received. */
+import { sleep } from "../../lib/async/sleep.ts";
 import { toHex } from "../../protocol/codec/bytes.ts";
 import {
   type SettledBlock,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { Validator } from "../chain/client.ts";
 import type { Directory } from "../chain/directory.ts";
-import { type Settled, settledBefore } from "../chain/message-lookup.ts";
-import { paidBy } from "../chain/messages.ts";
+import { readSettledByDeadline, type SettledOutcome } from "../chain/message-lookup.ts";
+import { paymentsDigest } from "../chain/messages.ts";
 import { fetchMessage } from "../chain/private-payloads.ts";
-import { askAlike } from "../chain/quorum-read.ts";
-import type { SettlingOptions } from "../delivery/dispatcher.ts";
+import { quorumRead } from "../chain/quorum-read.ts";
+import type { Validator } from "../chain/validator-client.ts";
+import type { DispatcherOptions } from "../delivery/dispatcher.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
-import { inTurns } from "../runtime/scheduler.ts";
-import type { FileState, Part } from "../store/file-states.ts";
-import type { Intake } from "../store/store.ts";
-import { partOfFile } from "./rebuild.ts";
+import { runCooperatively } from "../runtime/scheduler.ts";
+import type { FilePart, FileState } from "../store/file-states.ts";
+import type { Store } from "../store/store.ts";
+import { sliceRecord } from "./rebuild.ts";
 
-/** Pending messages that validators are asked about at once. */
-const LOOKED_UP_AT_ONCE = 16;
-/** Pause before validators are asked again, ms. */
-const LOOK_UP_PAUSE = 250;
-/** The log tells after this many rounds that no block is taken. */
-const LOGGED_ROUND = 20;
+/** Pending messages that are looked up concurrently. */
+const LOOKUP_CONCURRENCY = 16;
+/** Delay before validators are queried again. */
+const RETRY_DELAY_MS = 250;
+/** Rounds after which a warning reports that block processing is stalled. */
+const WARN_AFTER_ROUNDS = 20;
 /** Receipt code of payments that were rejected in a block that validators no longer keep. */
-const FORGOTTEN = 255;
+const PRUNED_RECEIPT = 255;
 
-interface FateOptions {
+interface ReconciliationOptions {
   readonly validators: readonly Validator[];
   readonly directory: () => Directory | undefined;
-  readonly intake: Intake;
+  readonly intake: Store;
   /** Milliseconds. */
-  readonly submitTimeout: number;
+  readonly submitTimeoutMs: number;
 }
 
-type Fate =
-  /** This message, or the same payments in other words, has an outcome, which the intake now has, too. */
-  | "same"
+type ReconciliationResult =
+  /** This message, or an equivalent one with the same payments, has an outcome, which is now in the store. */
+  | "matched"
   /** Other payments settled under the message's id. */
-  | "others"
+  | "id-conflict"
   /** Nothing settled under the message's id. */
   | "unsettled"
-  /** Something settled under the message's id in a later block: the intake waits for that. */
-  | "later"
-  /** Too few validators tell. */
-  | "unknown";
+  /** A message with this id settled in a later block, which the store now waits for. */
+  | "settled-later"
+  /** Too few validators gave matching replies. */
+  | "no-quorum";
 
-interface Outlived {
-  /** Hashes of messages that may have settled so long ago that validators have forgotten it. */
+interface ExpiredMessages {
+  /** Hashes of messages that may have settled so long ago that validators have pruned the result. */
   readonly untold: ReadonlySet<string>;
-  /** Hashes of single payments that their senders gave up. */
-  readonly givenUp: ReadonlySet<string>;
+  /** Hashes of single payments that their senders abandoned. */
+  readonly abandoned: ReadonlySet<string>;
 }
 
 /**
- * Adopts the outcomes of messages that outlived their expiry and did settle: through another gateway, or in blocks
- * that this one never got. Silence is no outcome, so validators are asked until they have told of every message.
- * `isAfterGap`: this gateway lacks the blocks before this one, and messages may have settled there.
+ * Adopts the outcomes of expired messages that did settle: through another gateway, or in blocks that this one never
+ * received. A missing reply is not an outcome, so this retries until every message has a quorum. `isAfterGap`: the
+ * gateway lacks the preceding blocks, in which messages may have settled.
  */
-export async function lookUpOutlived(
-  options: FateOptions & Pick<SettlingOptions, "log" | "signal" | "files">,
+export async function reconcileExpired(
+  options: ReconciliationOptions & Pick<DispatcherOptions, "log" | "signal" | "files">,
   block: SettledBlock,
   isAfterGap: boolean,
-): Promise<Outlived> {
+): Promise<ExpiredMessages> {
   const { intake, log, signal } = options;
-  const outlived = () => intake.outlived(Number(block.time), Number(block.height));
-  const givenUp = new Set(isAfterGap ? [] : outlived().flatMap((part) => (isGivenUp(part, options) ? part.hash : [])));
-  const told = new Set([...givenUp, ...block.messages.map(({ message }) => toHex(message))]);
-  const untold = () => outlived().filter(({ hash }) => !told.has(hash));
-  const forgotten = new Set<string>();
+  const expired = () => intake.findExpired(Number(block.time), Number(block.height));
+  const abandoned = new Set(
+    isAfterGap ? [] : expired().flatMap((part) => (isAbandoned(part, options) ? part.hash : [])),
+  );
+  const resolved = new Set([...abandoned, ...block.messages.map(({ message }) => toHex(message))]);
+  const unresolved = () => expired().filter(({ hash }) => !resolved.has(hash));
+  const pruned = new Set<string>();
   let round = 0;
-  for (let parts = untold(); parts.length > 0 && !signal.aborted; parts = untold()) {
-    if (++round === LOGGED_ROUND)
-      log.warn({ messages: parts.length }, "validators do not tell whether expired messages settled: all wait");
-    for (let at = 0; at < parts.length; at += LOOKED_UP_AT_ONCE)
+  for (let parts = unresolved(); parts.length > 0 && !signal.aborted; parts = unresolved()) {
+    if (++round === WARN_AFTER_ROUNDS)
+      log.warn(
+        { messages: parts.length },
+        "no quorum on whether expired messages settled: block processing is stalled",
+      );
+    for (let at = 0; at < parts.length; at += LOOKUP_CONCURRENCY)
       await Promise.all(
-        parts.slice(at, at + LOOKED_UP_AT_ONCE).map(async (part) => {
-          const fate = await lookUp(options, part, block);
-          if (fate !== "unknown") told.add(part.hash);
-          if (fate === "unsettled" && isAfterGap && isForgotten(options, part, block)) forgotten.add(part.hash);
+        parts.slice(at, at + LOOKUP_CONCURRENCY).map(async (part) => {
+          const result = await reconcileMessage(options, part, block);
+          if (result !== "no-quorum") resolved.add(part.hash);
+          if (result === "unsettled" && isAfterGap && mayBePruned(options, part, block)) pruned.add(part.hash);
         }),
       );
-    if (parts.some(({ hash }) => !told.has(hash))) await pause(LOOK_UP_PAUSE, signal);
+    if (parts.some(({ hash }) => !resolved.has(hash))) await sleep(RETRY_DELAY_MS, signal);
   }
-  if (forgotten.size > 0)
+  if (pruned.size > 0)
     log.error(
-      { messages: forgotten.size },
-      "nobody knows any more whether expired messages settled: see the audit trail",
+      { messages: pruned.size },
+      "the outcome of expired messages can no longer be determined: see the audit trail",
     );
-  return { untold: forgotten, givenUp };
+  return { untold: pruned, abandoned };
 }
 
 /**
- * True for a single payment that nobody was told is accepted, and that is not on its way now. While a swarm is full or
- * stands still thousands of them expire, and outcomes of all banks would wait while validators are asked about each. So
- * these are asked only when somebody wants to know (`judged`), and nothing is said of the payment until then.
+ * True for a single payment that was never acknowledged and is not in flight. While a swarm is overloaded or stalled,
+ * thousands of them expire, and reconciling each would delay all banks' outcomes. They are reconciled on demand
+ * (`reconcileAbandoned`), and not reported until then.
  */
-const isGivenUp = ({ file, institution, messageId }: Part, { files }: Pick<SettlingOptions, "files">): boolean =>
-  !file.answered && file.parts.length === 1 && !files().isBeingSent(institution, messageId);
+const isAbandoned = (
+  { file, institution, messageId }: FilePart,
+  { files }: Pick<DispatcherOptions, "files">,
+): boolean => !file.answered && file.parts.length === 1 && !files().isInFlight(institution, messageId);
 
-/** True when validators may have forgotten the message: they remember it for the chain's expiry window, by their time. */
-function isForgotten({ directory }: FateOptions, { file }: Part, { time }: SettledBlock): boolean {
+/** True if validators may have pruned the message: they retain it for the chain's expiry window, by their clocks. */
+function mayBePruned({ directory }: ReconciliationOptions, { file }: FilePart, { time }: SettledBlock): boolean {
   return Math.max(Date.now(), Number(time)) - file.received > 0.9 * (directory()?.expiryWindow ?? 0);
 }
 
-/** Looks up what became of a message up to this block, and adopts its outcome. */
-export async function lookUp(
-  options: FateOptions,
-  part: Part,
+/** Reads a message's outcome up to this block from the chain, and adopts it. */
+export async function reconcileMessage(
+  options: ReconciliationOptions,
+  part: FilePart,
   block: Pick<SettledBlock, "height" | "time">,
-): Promise<Fate> {
+): Promise<ReconciliationResult> {
   const { intake } = options;
   const directory = options.directory();
-  const found = directory && (await settledUpTo(options, directory, part, block.height));
-  if (directory === undefined || found === undefined) return "unknown";
+  const found = directory && (await readSettlementUpTo(options, directory, part, block.height));
+  if (directory === undefined || found === undefined) return "no-quorum";
   if (found === "unsettled") return found;
   if (found.height > block.height) {
-    intake.postpone(part, Number(found.height));
-    return "later";
+    intake.deferExpiry(part, Number(found.height));
+    return "settled-later";
   }
   const time = Number(block.time);
-  const reasons = await reasonsIn(options, directory, part, found, time);
+  const reasons = await resolveReasons(options, directory, part, found, time);
   if (typeof reasons === "string") return reasons;
-  // A block that this gateway never got counts as the newest one that it has.
-  const height = Math.min(Number(found.height), intake.taken);
-  await intake.catchUp(height, time, [part.institution, part.key, reasons]);
-  return "same";
+  // An outcome in a block that this gateway never received is recorded at its newest applied height.
+  const height = Math.min(Number(found.height), intake.appliedHeight);
+  await intake.adoptOutcome(height, time, [part.institution, part.key, reasons]);
+  return "matched";
 }
 
 /**
- * Makes sure of a single payment that expired before its sender was told that it is accepted. No validator was asked
- * then, and another gateway may have made it. Returns its file as it is known now; undefined if validators do not tell.
+ * Reconciles a single payment that expired before it was acknowledged. No validator was queried at expiry, and another
+ * gateway may have made it. Returns the file's current state; undefined if that cannot be determined yet.
  */
-export async function judged(options: FateOptions, file: FileState, now: number): Promise<FileState | undefined> {
+export async function reconcileAbandoned(
+  options: ReconciliationOptions,
+  file: FileState,
+  now: number,
+): Promise<FileState | undefined> {
   const { answered, parts, institution, messageId } = file;
   if (answered || parts.length > 1 || parts[0]?.kind !== "expired") return file;
   const { intake } = options;
-  const [message] = (await intake.record(file))?.messages ?? [];
+  const [message] = (await intake.loadRecord(file))?.messages ?? [];
   if (message === undefined) return undefined;
-  const newest = { height: BigInt(intake.taken), time: BigInt(now) };
-  const fate = await lookUp(options, { file, institution, messageId, part: 0, ...message }, newest);
-  return fate === "unknown" || fate === "later" ? undefined : intake.find(institution, messageId);
+  const newest = { height: BigInt(intake.appliedHeight), time: BigInt(now) };
+  const result = await reconcileMessage(options, { file, institution, messageId, part: 0, ...message }, newest);
+  return result === "no-quorum" || result === "settled-later" ? undefined : intake.find(institution, messageId);
 }
 
 /** What settled under a message's id; without an outcome when validators no longer keep the block. */
-type Found = Pick<Settled, "height"> & Partial<Settled>;
+type FoundSettlement = Pick<SettledOutcome, "height"> & Partial<SettledOutcome>;
 
 /**
- * Returns what settled up to the block at `last`; undefined unless more than the faulty power says the same. A greater
- * height is that of a later block that has it: a copy of the file that another gateway sends may expire later.
+ * Quorum read of what settled up to block `last`; undefined without a quorum. A greater height means that it settled in
+ * a later block: a copy of the file sent by another gateway may expire later.
  */
-function settledUpTo(
-  { validators, submitTimeout: timeoutMs }: FateOptions,
+function readSettlementUpTo(
+  { validators, submitTimeoutMs: timeoutMs }: ReconciliationOptions,
   directory: Directory,
-  { institution, key }: Part,
+  { institution, key }: FilePart,
   last: bigint,
-): Promise<Found | "unsettled" | undefined> {
+): Promise<FoundSettlement | "unsettled" | undefined> {
   const messageKey = Buffer.from(key, "hex");
-  const ask = async ({ getAccounts, getMessage }: Validator["client"]): Promise<Found | "unsettled" | undefined> => {
+  const query = async ({
+    getAccounts,
+    getMessage,
+  }: Validator["client"]): Promise<FoundSettlement | "unsettled" | undefined> => {
     // The order matters: a validator that has executed the last block knows all that settled up to there.
     const { height: executed } = await getAccounts({ institution }, { timeoutMs });
     const { state, height, outcome } = await getMessage({ institution, messageKey }, { timeoutMs });
     if (state === State.SETTLED) return outcome && height <= last ? { height, outcome } : { height };
     return executed < last || (state === State.ORDERED && height <= last) ? undefined : "unsettled";
   };
-  return askAlike(validators, directory, ask, (found) => {
+  return quorumRead(validators, directory, query, (found) => {
     if (found === "unsettled") return found;
     const { message = [], reasons = [] } = found.outcome ?? {};
     return [found.height, ...[message, reasons].map((bytes) => Buffer.from(bytes).toString("hex"))].join("/");
@@ -173,41 +187,42 @@ function settledUpTo(
 }
 
 /** Returns one reason byte for each payment of the message; empty when all settled. */
-async function reasonsIn(
-  options: FateOptions,
+async function resolveReasons(
+  options: ReconciliationOptions,
   directory: Directory,
-  part: Part,
-  { height, outcome }: Found,
+  part: FilePart,
+  { height, outcome }: FoundSettlement,
   time: number,
-): Promise<Uint8Array | Exclude<Fate, "same">> {
-  if (outcome === undefined) return reasonsOfEach(options, directory, part, time);
+): Promise<Uint8Array | Exclude<ReconciliationResult, "matched">> {
+  if (outcome === undefined) return readReasonsPerPayment(options, directory, part, time);
   if (toHex(outcome.message) === part.hash) return outcome.reasons;
-  const opened = await fetchMessage(options.validators, outcome, height, options.submitTimeout);
-  if (opened === undefined) return outcome.settled === 0 ? "unsettled" : reasonsOfEach(options, directory, part, time);
+  const opened = await fetchMessage(options.validators, outcome, height, options.submitTimeoutMs);
+  if (opened === undefined)
+    return outcome.settled === 0 ? "unsettled" : readReasonsPerPayment(options, directory, part, time);
   const { header, records } = opened.message;
-  const { paid, expiry } = (await options.intake.record(part.file))?.messages[part.part] ?? {};
-  const isSame = paid !== undefined && paidBy(records, opened.items).startsWith(paid);
+  const { paid, expiry } = (await options.intake.loadRecord(part.file))?.messages[part.part] ?? {};
+  const isSame = paid !== undefined && paymentsDigest(records, opened.items).startsWith(paid);
   // The id stays free as long as no payment has settled under it, so a message of another gateway that was rejected
   // decides nothing. One with the same expiry is this one, signed by the bank's own key instead of its delegate's.
   if (outcome.settled === 0 && (!isSame || header.expiry !== expiry)) return "unsettled";
-  return paid === undefined || isSame ? outcome.reasons : "others";
+  return paid === undefined || isSame ? outcome.reasons : "id-conflict";
 }
 
-/** Looks up each payment by itself: validators remember that it settled for longer than they may keep its block. */
-async function reasonsOfEach(
-  { validators, intake, submitTimeout }: FateOptions,
+/** Looks up each payment individually: validators may retain its settled status for longer than its block. */
+async function readReasonsPerPayment(
+  { validators, intake, submitTimeoutMs }: ReconciliationOptions,
   directory: Directory,
-  { institution, file, part }: Part,
+  { institution, file, part }: FilePart,
   time: number,
-): Promise<Uint8Array | "unsettled" | "unknown"> {
-  const record = await intake.record(file);
-  if (record === undefined) return "unknown";
+): Promise<Uint8Array | "unsettled" | "no-quorum"> {
+  const record = await intake.loadRecord(file);
+  if (record === undefined) return "no-quorum";
   const reasons: number[] = [];
-  for (const { uetr = "" } of (await inTurns(partOfFile(record, part))).payments) {
+  for (const { uetr = "" } of (await runCooperatively(sliceRecord(record, part))).payments) {
     const id = uuidToBytes(uetr);
-    const isSettled = await settledBefore(validators, directory, institution, id, time, submitTimeout);
-    if (isSettled === undefined) return "unknown";
-    reasons.push(isSettled ? 0 : FORGOTTEN);
+    const isSettled = await readSettledByDeadline(validators, directory, institution, id, time, submitTimeoutMs);
+    if (isSettled === undefined) return "no-quorum";
+    reasons.push(isSettled ? 0 : PRUNED_RECEIPT);
   }
   return reasons.includes(0) ? Uint8Array.from(reasons) : "unsettled";
 }

@@ -1,66 +1,70 @@
-/** Answers to the sender of a file, and the refusals that are given before anything is signed. */
+/** Results of submitting a file, and the rejections that are issued before anything is signed. */
 import type { MessageReject } from "../iso20022/admi002.ts";
 import type { CreditTransfer } from "../iso20022/message.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/pacs002.ts";
 import type { Finding, ReasonCode } from "../iso20022/reasons.ts";
 import type { RefusedPayment } from "../iso20022/validate.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import { inTurns } from "../runtime/scheduler.ts";
-import { refusalReport } from "./status.ts";
+import { runCooperatively } from "../runtime/scheduler.ts";
+import { buildRejectionReport } from "./status.ts";
 
-export type FileAnswer =
+export type FileResult =
   /** Every message of the file was accepted, or was refused by a validator and has its payments rejected. */
   | { readonly kind: "accepted"; readonly messageId: string; readonly report: StatusReport; readonly repeated?: true }
   | { readonly kind: "rejected"; readonly report: StatusReport; readonly repeated?: true }
-  /** The file is no payment order: nothing was executed, and the answer says nothing of the payments that it names. */
+  /** The file is not a payment order: nothing was executed, and the response has no status for its payments. */
   | { readonly kind: "declined"; readonly reject: MessageReject }
   | { readonly kind: "busy"; readonly retryAfterMs: number }
   | { readonly kind: "unavailable"; readonly reason: string };
 
-/** Returns the answer for a report; `repeated` marks one that was given before. */
-export function answerOf(messageId: string, report: StatusReport, repeated = false): FileAnswer {
+/** Wraps a report as a result; `repeated` marks an idempotent replay. */
+export function toFileResult(messageId: string, report: StatusReport, repeated = false): FileResult {
   const more = repeated ? ({ repeated } as const) : {};
   return report.status === "RJCT"
     ? { kind: "rejected", report, ...more }
     : { kind: "accepted", messageId, report, ...more };
 }
 
-export const IS_COPY = {
+export const COPY_REASON = {
   reason: "COPY",
   description:
     "the header marks the file as a copy for information, so nothing was executed; mark a repeated order DUPL",
 };
 
-export const notTaken = (name: string) => ({
+export const unsupportedReason = (name: string) => ({
   reason: "NOTSUPPORTED",
   description: `${name} is not supported here, and nothing was executed: orders are pacs.008.001, status requests pacs.028.001`,
 });
 
-type Why = { readonly reason: string; readonly description: string };
+type DeclineReason = { readonly reason: string; readonly description: string };
 
-export function decline(time: number, reference: string | undefined, why: Why): FileAnswer {
-  return { kind: "declined", reject: { reference, ...why, time } };
+export function declineFile(time: number, reference: string | undefined, cause: DeclineReason): FileResult {
+  return { kind: "declined", reject: { reference, ...cause, time } };
 }
 
-export function duplicate(time: number, { group, version }: CreditTransfer): FileAnswer {
-  return refuse(time, group, version, [
+export function rejectDuplicate(time: number, { group, version }: CreditTransfer): FileResult {
+  return rejectFile(time, group, version, [
     { code: "DU01", element: "GrpHdr/MsgId", message: "this message id was used before with other content" },
   ]);
 }
 
-export function refuseAtomic(time: number, transfer: CreditTransfer, refused: readonly RefusedPayment[]): FileAnswer {
-  const message = "settling all payments or none is only possible if the file fits into one message";
-  const finding = refused[0]?.finding ?? { code: "AM18", element: "GrpHdr/NbOfTxs", message };
-  return refuse(time, transfer.group, transfer.version, [finding]);
-}
-
-/** Refuses a file all of whose payments are refused, with the reason of each. */
-export async function refusePayments(
+export function rejectAtomicFile(
   time: number,
   transfer: CreditTransfer,
   refused: readonly RefusedPayment[],
-): Promise<FileAnswer> {
-  return refuse(time, transfer.group, transfer.version, [], await inTurns(statusesOf(transfer, refused)));
+): FileResult {
+  const message = "settling all payments or none is only possible if the file fits into one message";
+  const finding = refused[0]?.finding ?? { code: "AM18", element: "GrpHdr/NbOfTxs", message };
+  return rejectFile(time, transfer.group, transfer.version, [finding]);
+}
+
+/** Rejects a file whose payments are all invalid, with the reason for each. */
+export async function rejectAllPayments(
+  time: number,
+  transfer: CreditTransfer,
+  refused: readonly RefusedPayment[],
+): Promise<FileResult> {
+  return rejectFile(time, transfer.group, transfer.version, [], await runCooperatively(statusesOf(transfer, refused)));
 }
 
 function* statusesOf(
@@ -80,23 +84,23 @@ type Group = {
   readonly [K in "messageId" | "creationTime" | "numberOfTransactions" | "controlSum"]: string | undefined;
 };
 
-export function refuse(
+export function rejectFile(
   time: number,
   group: Group,
   version: number | undefined,
   findings: readonly Finding[],
   transactions: readonly TransactionStatus[] = [],
-): FileAnswer {
+): FileResult {
   const { messageId, creationTime, numberOfTransactions, controlSum } = group;
   const original = { messageId, creationTime, numberOfTransactions, controlSum };
   return {
     kind: "rejected",
-    report: refusalReport(original, version, findings.map(reasonOfFinding), transactions, time),
+    report: buildRejectionReport(original, version, findings.map(reasonOfFinding), transactions, time),
   };
 }
 
-/** Counts a file once, when its answer is final: a file that must be sent again is counted then. */
-export function* count(metrics: Metrics, answer: FileAnswer): Generator<void, void> {
+/** Counts a file once, when its result is final: a file that must be retried is counted on the retry. */
+export function* recordFileMetrics(metrics: Metrics, answer: FileResult): Generator<void, void> {
   if (answer.kind === "declined") metrics.files.inc({ result: "declined" });
   if (answer.kind !== "accepted" && answer.kind !== "rejected") return;
   const { report, repeated } = answer;
@@ -113,10 +117,10 @@ export function* count(metrics: Metrics, answer: FileAnswer): Generator<void, vo
 }
 
 export function reasonOfFinding(finding: Finding): { code: ReasonCode; message: string } {
-  return { code: finding.code, message: sentenceOf(finding) };
+  return { code: finding.code, message: formatFinding(finding) };
 }
 
-/** Puts the element first, because that is what a person looks for. */
-function sentenceOf({ element, message }: Finding): string {
+/** Puts the element first, which is what a reader searches for. */
+function formatFinding({ element, message }: Finding): string {
   return element === "" ? message : `${element}: ${message}`;
 }

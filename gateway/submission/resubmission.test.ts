@@ -1,4 +1,4 @@
-/** "Accepted" is one validator's word, so the gateway sees to it that every accepted message gets into a block. */
+/** Acceptance is only one validator's claim, so the gateway resubmits until a block includes the message. */
 import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { expect, test } from "vitest";
@@ -6,18 +6,18 @@ import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import type { Validator } from "../chain/client.ts";
 import type { Directory } from "../chain/directory.ts";
+import type { Validator } from "../chain/validator-client.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import type { SentMessage } from "../store/outbox.ts";
 import { uetrAt, writeFile } from "../testing/files.ts";
 import { harness, until } from "../testing/harness.ts";
-import { createFollowUp } from "./resubmission.ts";
+import { createResubmitter } from "./resubmission.ts";
 
 const it = harness();
 const files = ["ONE", "TWO", "THREE", "FOUR"];
 
-/** Sends files of one payment each. As many validators get one first. */
+/** Sends single-payment files, each to a different validator first. */
 async function postAll(): Promise<readonly number[]> {
   const answers: number[] = [];
   for (const [at, messageId] of files.entries())
@@ -46,7 +46,7 @@ test.each(["", ", after a restart of the gateway, too"])(
   },
 );
 
-test("a payment is sent again only within the residency zone that it was made for, whatever zone its bank has now", async () => {
+test("a payment is resubmitted only within its original residency zone, even if its bank's zone has changed", async () => {
   const { seat = "" } = it.swarm.validators.at(-1) ?? {};
   await it.serve(["QSWADEFFXXX"], { zone: "EU" });
   it.swarm.scripts.set(seat, { submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
@@ -57,7 +57,7 @@ test("a payment is sent again only within the residency zone that it was made fo
   expect(it.swarm.submissions.slice(0, 2).map((each) => each.seat)).toEqual([seat, seat]);
 });
 
-test("a file that no validator took before its bank's residency zone changed is paid in the new one", async () => {
+test("a file that no validator accepted before its bank's residency zone changed is paid in the new zone", async () => {
   const submit = () => {
     throw new ConnectError("full", Code.ResourceExhausted);
   };
@@ -76,7 +76,7 @@ test("a file that no validator took before its bank's residency zone changed is 
 test.each([
   { says: "another message has this message id", answer: { outcome: Outcome.REFUSED, reasonCode: "DU01" } },
   { says: "a block has the message", answer: { outcome: Outcome.ACCEPTED, height: 1n } },
-])("a validator that alone says that $says stops no payment", async ({ answer }) => {
+])("a single validator's claim that $says blocks no payment", async ({ answer }) => {
   it.swarm.pass(Date.now());
   await until(() => it.settledHeight() === 1);
   it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => answer });
@@ -86,8 +86,8 @@ test.each([
   expect(await statuses()).toEqual(["ACSC", "ACSC", "ACSC", "ACSC"]);
 });
 
-/** Follows messages to three validators that accept everything. `state`: what they say of any message. */
-function alone(state?: State) {
+/** Tracks messages to three validators that accept everything. `state`: what they report for any message. */
+function createFixture(state?: State) {
   const [asked, blamed]: [string[], string[]] = [[], []];
   const seen = { reached: 0, looks: 0, questions: 0 };
   const seats = ["a", "b", "c"];
@@ -109,24 +109,24 @@ function alone(state?: State) {
     directory: () => (state === undefined ? undefined : directory),
     reached: () => seen.reached,
     metrics: { missing: { inc: ({ seat }: { seat: string }) => blamed.push(seat) } } as unknown as Metrics,
-    submitTimeout: 1_000,
+    submitTimeoutMs: 1_000,
     now: () => 0,
     signal: stop.signal,
   };
-  const followUp = createFollowUp(options, { first: 1, last: 1 });
+  const resubmitter = createResubmitter(options, { first: 1, last: 1 });
   const isPending = () => {
     seen.looks += 1;
     return true;
   };
   const adopt = async () => true;
   const submit = (sent: SentMessage, contents = { validators, isPending, adopt }) =>
-    followUp.submit(sent, [contents], { traceparent: "", timeoutMs: 1_000, first: 1 });
+    resubmitter.submit(sent, [contents], { traceparent: "", timeoutMs: 1_000, first: 1 });
   return { asked, blamed, seen, validators, adopt, submit, stop: () => stop.abort() };
 }
 const anything = { message: new Uint8Array(288), privatePayload: new Uint8Array(9) };
 
-test("a message is sent again only when a later block lacks it, each time to a validator that has not accepted it", async () => {
-  const { asked, blamed, seen, submit, stop } = alone();
+test("a message is resubmitted only if a later block lacks it, each time to a validator that has not accepted it", async () => {
+  const { asked, blamed, seen, submit, stop } = createFixture();
   await submit(anything);
   await until(() => seen.looks > 3);
   expect(asked).toEqual(["b"]);
@@ -137,10 +137,10 @@ test("a message is sent again only when a later block lacks it, each time to a v
   expect(blamed[0]).toBe("b");
 });
 
-test("a message that other validators have waits for blocks with room, and nobody is blamed", async () => {
+test("a message that other validators hold waits for block capacity, and no seat is blamed", async () => {
   await it.post(writeFile());
   const { message, private: privatePayload } = it.swarm.submissions[0]!;
-  const { asked, blamed, seen, submit, stop } = alone(State.PENDING);
+  const { asked, blamed, seen, submit, stop } = createFixture(State.PENDING);
   seen.reached = 5_000;
   await submit({ message, privatePayload });
   await until(() => seen.questions > 9 || asked.length > 1);
@@ -152,8 +152,8 @@ test("a message that other validators have waits for blocks with room, and nobod
   expect(blamed).toEqual([]);
 });
 
-test("a message that is accepted repeatedly is followed once", async () => {
-  const { seen, validators, adopt, submit, stop } = alone();
+test("a message that is accepted repeatedly is tracked once", async () => {
+  const { seen, validators, adopt, submit, stop } = createFixture();
   await submit(anything);
   let looksOfSecond = 0;
   await submit(anything, { validators, isPending: () => ++looksOfSecond > 0, adopt });

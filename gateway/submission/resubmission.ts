@@ -1,38 +1,42 @@
 /**
- * Sees to it that accepted messages get into a block. "Accepted" is one validator's word: it may lie, or lose the
- * message. So one that later blocks lack goes to another validator, byte for byte; it executes once, however many have
- * it. Payments that a sheet could not make are submitted under their banks' own keys: a bank may have named another
- * delegate meanwhile, or the day's limit was reached. All this ends when every payment has an outcome, at the latest by
- * its expiry.
+ * Resubmits accepted messages until a block includes them. Acceptance is one validator's claim: it may be Byzantine, or
+ * lose the message. A message missing from later blocks goes to another validator byte for byte, and still executes
+ * once. Payments that a bundle could not make are resubmitted under their banks' own keys: a bank may have changed its
+ * delegate, or the daily limit was reached. Tracking ends when every payment has an outcome, at the latest on expiry.
  */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { toHex } from "../../protocol/codec/bytes.ts";
-import { idOf, messageHash, parseMessage } from "../../protocol/codec/payment-message.ts";
+import { messageHash, messageIdOf, parseMessage } from "../../protocol/codec/payment-message.ts";
 import { receiptCode } from "../../protocol/ledger/receipts.ts";
-import { type Submission, type SubmitOptions, submit, type Validator } from "../chain/client.ts";
+import { ALL_INSTITUTIONS } from "../chain/block-follower.ts";
 import type { Directory } from "../chain/directory.ts";
-import { ALL_INSTITUTIONS } from "../chain/follower.ts";
-import { agreedOutcome, isKnown } from "../chain/message-lookup.ts";
+import { isMessageKnown, readMessageOutcome } from "../chain/message-lookup.ts";
+import {
+  type SubmitOptions,
+  type SubmitResult,
+  submitWithFailover,
+  type Validator,
+} from "../chain/validator-client.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import { createOpenMessages, type SentMessage } from "../store/outbox.ts";
+import { createOutbox, type SentMessage } from "../store/outbox.ts";
 
-/** Delays before looking whether a message has an outcome, ms, doubling from the first to the last. */
-const LOOKS = { first: 1_000, last: 60_000 };
+/** Backoff between checks for a message's outcome, doubling from the first to the last. */
+const CHECK_BACKOFF_MS = { first: 1_000, last: 60_000 };
 /**
- * A block made this long after a message's acceptance should have it, ms: leaders propose what they hold. Blocks may be
- * full, so one that other validators have gets longer, but not forever: they may have a forged one with its id.
+ * A block made this long after a message's acceptance should include it: leaders propose what they hold. Blocks may be
+ * full, so a message that other validators hold gets longer, but not forever: they may hold a forgery with its id.
  */
-const PATIENCE = { unknown: 1_000, known: 10_000 };
+const INCLUSION_DEADLINE_MS = { unknown: 1_000, known: 10_000 };
 
-/** Outcomes of a row after which its message is submitted under its bank's own key, or its first outcome adopted. */
-const ownKeyMayPay: ReadonlySet<number> = new Set(
+/** Receipts of a bundle entry after which it is resubmitted under its bank's own key, or its first outcome adopted. */
+const retryUnbundledReceipts: ReadonlySet<number> = new Set(
   (["bad-signature", "delegate-limit", "repeated-message"] as const).map(receiptCode),
 );
 
-/** A message of a bank's file, which was sent by itself or as a row of a sheet. */
-export interface Followed {
+/** A message of a bank's file, sent on its own or as a bundle entry. */
+export interface TrackedMessage {
   /** Validators that may see it. */
   readonly validators: readonly Validator[];
   /** True while no outcome of the message is known. */
@@ -41,138 +45,146 @@ export interface Followed {
    * Adopts an outcome that the message has on the chain already, if a validator's answer hints at one. Returns false
    * when the message must be submitted again.
    */
-  readonly adopt: (answer: Submission) => Promise<boolean>;
+  readonly adopt: (answer: SubmitResult) => Promise<boolean>;
   /**
-   * Submits a row under its institution's own key, and adopts the answer. Returns false when no validator could take it
-   * now. Absent for a message that was sent by itself.
+   * Submits a bundle entry under its institution's own key, and adopts the result. Returns false if no validator could
+   * accept it now. Absent for an unbundled message.
    */
-  readonly resubmitAlone?: () => Promise<boolean>;
+  readonly resubmitUnbundled?: () => Promise<boolean>;
 }
 
-/** What a sent message contains, in order; undefined for what needs no follow-up. */
-type Contents = readonly (Followed | undefined)[];
+/** The contents of a sent message, in order; undefined for those that need no tracking. */
+type Contents = readonly (TrackedMessage | undefined)[];
 
-export interface FollowUp {
-  /** Submits a signed message. Once it is accepted, its follow-up has begun, and a restart does not end that. */
-  submit(sent: SentMessage, contents: readonly Followed[], how: SubmitOptions): Promise<Submission>;
-  /** Goes on with the messages that had no outcome when the gateway stopped. */
+export interface Resubmitter {
+  /** Submits a signed message. Once accepted, it is tracked, also across restarts. */
+  submit(sent: SentMessage, contents: readonly TrackedMessage[], submitOptions: SubmitOptions): Promise<SubmitResult>;
+  /** Resumes tracking of the messages that had no outcome when the gateway stopped. */
   resume(contentsOf: (sent: SentMessage) => Contents): Promise<void>;
   /** Returns true while a payment in an accepted message has no outcome. */
   hasOpen(): boolean;
 }
 
-export interface FollowUpOptions {
+export interface ResubmitterOptions {
   readonly dataDir: string;
   readonly directory: () => Directory | undefined;
-  /** Returns the time up to which blocks have what was accepted, ms since the Unix epoch. */
-  readonly reached: () => number;
+  /** Returns the acceptance time up to which messages are included in blocks, ms since the Unix epoch. */
+  readonly includedUpTo: () => number;
   readonly metrics: Pick<Metrics, "missing">;
-  readonly submitTimeout: number;
+  readonly submitTimeoutMs: number;
   readonly now: () => number;
   readonly signal: AbortSignal;
 }
 
-export function createFollowUp(options: FollowUpOptions, looks = LOOKS): FollowUp {
-  const { reached, now, signal } = options;
-  const open = createOpenMessages(join(options.dataDir, "open-messages"));
-  // Releases without `open-messages` kept sheets there. They hold private payloads, so they must not stay. This line
+export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK_BACKOFF_MS): Resubmitter {
+  const { includedUpTo, now, signal } = options;
+  const outbox = createOutbox(join(options.dataDir, "open-messages"));
+  // Releases without `open-messages` kept bundles there. They hold private payloads, so they must not stay. This line
   // can go when nobody upgrades from such a release any more.
-  void rm(join(options.dataDir, "sheets"), { recursive: true, force: true }).catch(() => {});
-  /** Messages that are followed, by hash in hexadecimal. */
-  const followed = new Map<string, Contents>();
+  void rm(join(options.dataDir, "bundles"), { recursive: true, force: true }).catch(() => {});
+  /** Tracked messages, by hash in hexadecimal. */
+  const tracked = new Map<string, Contents>();
 
-  /** Follows a message unless that has begun before. `seat`: who accepted it; undefined after a restart. */
-  async function follow(hash: Uint8Array, contents: Contents, seat?: string): Promise<void> {
+  /** Tracks a message, unless already tracked. `seat`: the validator that accepted it; undefined after a restart. */
+  async function track(hash: Uint8Array, contents: Contents, seat?: string): Promise<void> {
     const name = toHex(hash);
-    if (followed.has(name)) return;
-    followed.set(name, contents);
+    if (tracked.has(name)) return;
+    tracked.set(name, contents);
     const acceptedBy = seat === undefined ? [] : [seat];
     let since = now();
-    for (let after = looks.first; ; after = Math.min(2 * after, looks.last)) {
+    for (let delayMs = backoffMs.first; ; delayMs = Math.min(2 * delayMs, backoffMs.last)) {
       // The signal does not end the delay: each new listener would be compared with those of all other messages.
-      await delay(after, undefined, { ref: false });
+      await delay(delayMs, undefined, { ref: false });
       if (signal.aborted) return;
       const pending = contents.find((one) => one?.isPending());
       if (pending === undefined) break;
-      const rows = await rowsLeft(options, hash, contents, pending);
-      if (rows === "none") break;
-      // While blocks are late for everybody, or still have what came before, the message is not missing.
-      const waited = reached() - since;
-      if (rows === "some" || waited < PATIENCE.unknown) continue;
-      const sent = await open.find(hash);
-      const answer = sent && (await sendAgain(options, sent, pending, acceptedBy, waited));
+      const remaining = await retryFailedEntries(options, hash, contents, pending);
+      if (remaining === "none") break;
+      // The message is not missing while the chain is stalled or still includes earlier messages.
+      const waitedMs = includedUpTo() - since;
+      if (remaining === "some" || waitedMs < INCLUSION_DEADLINE_MS.unknown) continue;
+      const sent = await outbox.find(hash);
+      const answer = sent && (await resubmitMessage(options, sent, pending, acceptedBy, waitedMs));
       if (answer === undefined) continue;
       since = now();
-      // Another gateway may have settled the message before, which the first validator asked did not say.
-      if (pending.resubmitAlone === undefined) await pending.adopt(answer);
-      // A sheet's delegate may sign for these banks no more. Or all its payments were made before: it has no outcome
-      // then, however many validators take it.
-      else if ((answer.kind === "refused" || acceptedBy.length > 2) && (await payAlone(contents))) break;
+      // Another gateway may have settled the message already, which the first validator did not report.
+      if (pending.resubmitUnbundled === undefined) await pending.adopt(answer);
+      // The bundle's delegate may no longer sign for these banks. Or all its payments are duplicates: it then gets no
+      // outcome, however many validators accept it.
+      else if ((answer.kind === "refused" || acceptedBy.length > 2) && (await resubmitEntries(contents))) break;
     }
-    // A file that stays is found to be over after the next start.
-    await open.remove(hash).catch(() => {});
-    followed.delete(name);
+    // A leftover outbox file is cleaned up after the next start.
+    await outbox.remove(hash).catch(() => {});
+    tracked.delete(name);
   }
 
   return {
-    async submit(sent, contents, how) {
+    async submit(sent, contents, submitOptions) {
       const { validators = [] } = contents[0] ?? {};
-      const answer = await submit(validators, sent.message, sent.privatePayload, { ...how, signal });
+      const answer = await submitWithFailover(validators, sent.message, sent.privatePayload, {
+        ...submitOptions,
+        signal,
+      });
       if (answer.kind !== "accepted") return answer;
       const hash = messageHash(sent.message);
-      // Without the file, the message is not sent again.
-      await open.add(hash, sent).catch(() => {});
-      void follow(hash, contents, answer.seat);
+      // If the outbox write fails, the message is not resubmitted.
+      await outbox.add(hash, sent).catch(() => {});
+      void track(hash, contents, answer.seat);
       return answer;
     },
     async resume(contentsOf) {
-      for (const hash of await open.all()) {
-        const sent = await open.find(hash);
-        void follow(hash, sent === undefined ? [] : contentsOf(sent));
+      for (const hash of await outbox.all()) {
+        const sent = await outbox.find(hash);
+        void track(hash, sent === undefined ? [] : contentsOf(sent));
       }
     },
-    hasOpen: () => followed.values().some((contents) => contents.some((one) => one?.isPending())),
+    hasOpen: () => tracked.values().some((contents) => contents.some((one) => one?.isPending())),
   };
 }
 
-/** Does what can be done now for the rows of an executed sheet; undefined for any other message. */
-async function rowsLeft(
-  { directory, submitTimeout }: FollowUpOptions,
+/** Retries the failed entries of an executed bundle, and returns whether any remain; undefined for other messages. */
+async function retryFailedEntries(
+  { directory, submitTimeoutMs }: ResubmitterOptions,
   hash: Uint8Array,
   contents: Contents,
-  { validators, resubmitAlone }: Followed,
+  { validators, resubmitUnbundled }: TrackedMessage,
 ): Promise<"some" | "none" | undefined> {
   const known = directory();
-  if (resubmitAlone === undefined || known === undefined) return undefined;
-  const settled = await agreedOutcome(validators, known, ALL_INSTITUTIONS, hash, submitTimeout);
+  if (resubmitUnbundled === undefined || known === undefined) return undefined;
+  const settled = await readMessageOutcome(validators, known, ALL_INSTITUTIONS, hash, submitTimeoutMs);
   if (settled === undefined) return undefined;
-  const left = contents.filter((_, i) => ownKeyMayPay.has(settled.outcome.reasons[i] ?? 0));
-  return (await payAlone(left)) ? "none" : "some";
+  const left = contents.filter((_, i) => retryUnbundledReceipts.has(settled.outcome.reasons[i] ?? 0));
+  return (await resubmitEntries(left)) ? "none" : "some";
 }
 
-/** Submits pending rows under their banks' own keys. Returns false when no validator could take one of them now. */
-async function payAlone(rows: Contents): Promise<boolean> {
-  const done = await Promise.all(rows.map((row) => (row?.isPending() ? row.resubmitAlone?.() : true)));
+/** Submits pending entries under their banks' own keys. Returns false if no validator could accept one of them now. */
+async function resubmitEntries(entries: Contents): Promise<boolean> {
+  const done = await Promise.all(entries.map((entry) => (entry?.isPending() ? entry.resubmitUnbundled?.() : true)));
   return !done.includes(false);
 }
 
 /**
- * Submits the same bytes to a validator that has not accepted them before, if there is one. Returns undefined when
- * there is no need yet: blocks reach `waited` ms past the last submission, and other validators have the message.
+ * Submits the same bytes to a validator that has not accepted them, if there is one. Returns undefined if it is too
+ * early: blocks are `waitedMs` past the last submission, and other validators hold the message.
  */
-async function sendAgain(
-  options: FollowUpOptions,
+async function resubmitMessage(
+  options: ResubmitterOptions,
   { message, privatePayload }: SentMessage,
-  { validators }: Followed,
+  { validators }: TrackedMessage,
   acceptedBy: string[],
-  waited: number,
-): Promise<Submission | undefined> {
-  const { metrics, submitTimeout: timeoutMs, signal } = options;
-  const isHeld = await isHeldBy(validators, message, options);
-  if (isHeld && waited < PATIENCE.known) return undefined;
+  waitedMs: number,
+): Promise<SubmitResult | undefined> {
+  const { metrics, submitTimeoutMs: timeoutMs, signal } = options;
+  const isHeld = await isHeldByQuorum(validators, message, options);
+  if (isHeld && waitedMs < INCLUSION_DEADLINE_MS.known) return undefined;
   const others = validators.filter(({ seat }) => !acceptedBy.includes(seat));
-  const how = { traceparent: "", timeoutMs, first: messageHash(message)[0] ?? 0, signal };
-  const answer = await submit(others.length > 0 ? others : validators, message, privatePayload, how);
+  const submitOptions = { traceparent: "", timeoutMs, first: messageHash(message)[0] ?? 0, signal };
+  const answer = await submitWithFailover(
+    others.length > 0 ? others : validators,
+    message,
+    privatePayload,
+    submitOptions,
+  );
   if (answer.kind !== "accepted") return answer;
   const last = acceptedBy.at(-1);
   if (last !== undefined && !isHeld && answer.height === 0) metrics.missing.inc({ seat: last });
@@ -181,14 +193,14 @@ async function sendAgain(
 }
 
 /** True when validators with more than the faulty power have a message with this one's id. */
-async function isHeldBy(
+async function isHeldByQuorum(
   validators: readonly Validator[],
   message: Uint8Array,
-  { directory, submitTimeout }: FollowUpOptions,
+  { directory, submitTimeoutMs }: ResubmitterOptions,
 ): Promise<boolean> {
   const [known, parsed] = [directory(), parseMessage(message)];
   if (known === undefined || parsed.kind === "refused") return false;
   const { header } = parsed.value;
-  const id = idOf(header, messageHash(message));
-  return (await isKnown(validators, known, header.institution, id, submitTimeout)) === true;
+  const id = messageIdOf(header, messageHash(message));
+  return (await isMessageKnown(validators, known, header.institution, id, submitTimeoutMs)) === true;
 }

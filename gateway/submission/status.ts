@@ -3,13 +3,13 @@ import { createHash } from "node:crypto";
 import { reasonOf } from "../chain/receipts.ts";
 import type { Status, StatusReason, StatusReport, TransactionStatus } from "../iso20022/pacs002.ts";
 import { REASONS } from "../iso20022/reasons.ts";
-import { encode } from "../runtime/scheduler.ts";
+import { encodeChunks } from "../runtime/scheduler.ts";
 import type { FileState } from "../store/file-states.ts";
-import type { PartState } from "../store/message-state.ts";
+import type { MessageState } from "../store/message-state.ts";
 import type { FileRecord } from "../store/records.ts";
 
-/** The time that a report is about: the acceptance of the file, now, or its execution as a dry run foresees it. */
-export type Moment = "accepted" | "now" | "foreseen";
+/** The time that a report describes: the file's acceptance, now, or its execution as predicted by a dry run. */
+export type ReportTime = "accepted" | "now" | "foreseen";
 
 /** True when a pending message is in a block already; callers that need to know ask a validator. */
 export type IsOrdered = (part: number) => boolean;
@@ -17,10 +17,10 @@ export type IsOrdered = (part: number) => boolean;
 const NOT_ORDERED: IsOrdered = () => false;
 
 /** Reports on a recorded file. The report for `accepted` never changes. */
-export function* reportOn(
+export function* buildStatusReport(
   record: FileRecord,
   file: Pick<FileState, "parts">,
-  moment: Moment,
+  moment: ReportTime,
   isOrdered: IsOrdered = NOT_ORDERED,
 ): Generator<void, StatusReport> {
   // The state is copied, so that changes during the work do not mix into this report.
@@ -44,7 +44,7 @@ export function* reportOn(
 function* transactionsOf(
   record: FileRecord,
   state: Pick<FileState, "parts">,
-  moment: Moment,
+  moment: ReportTime,
   isOrdered: IsOrdered,
 ): Generator<TransactionStatus> {
   let part = 0;
@@ -67,17 +67,22 @@ function* transactionsOf(
 
 type Outcome = { readonly status: TransactionStatus["status"]; readonly reason: StatusReason | undefined };
 
-const UNTOLD =
+const INDETERMINATE_MESSAGE =
   "whether it settled before it expired is not known here any more: look it up in the audit trail before you send it again";
 
-function outcomeOf(part: PartState | undefined, position: number, moment: Moment, ordered: () => boolean): Outcome {
+function outcomeOf(
+  part: MessageState | undefined,
+  position: number,
+  moment: ReportTime,
+  ordered: () => boolean,
+): Outcome {
   if (part?.kind === "refused") return { status: "RJCT", reason: { code: part.code, message: part.message } };
   if (part === undefined || moment === "accepted") return { status: "ACTC", reason: undefined };
   switch (part.kind) {
     case "pending":
       return { status: ordered() ? "ACSP" : "ACTC", reason: undefined };
     case "untold":
-      return { status: "ACTC", reason: { code: "NARR", message: UNTOLD } };
+      return { status: "ACTC", reason: { code: "NARR", message: INDETERMINATE_MESSAGE } };
     case "expired":
       return { status: "RJCT", reason: { code: "AB03", message: REASONS.AB03 } };
     case "settled": {
@@ -99,7 +104,7 @@ export function groupStatus(transactions: readonly Pick<TransactionStatus, "stat
 }
 
 /** Reports on a file that was refused before anything was signed. */
-export function refusalReport(
+export function buildRejectionReport(
   original: StatusReport["original"],
   version: number | undefined,
   reasons: readonly StatusReason[],
@@ -124,7 +129,7 @@ function* reportId(
 ): Generator<void, string> {
   const id = createHash("sha256").update(JSON.stringify([institution, messageId, digest]).slice(0, -1));
   if (transactions === undefined) id.update(',"accepted"]');
-  else for (const piece of yield* encode(statusesOf(transactions))) id.update(piece);
+  else for (const piece of yield* encodeChunks(statusesOf(transactions))) id.update(piece);
   return `S${id.digest("hex").slice(0, 34)}`;
 }
 

@@ -1,41 +1,41 @@
-/** Checks of a file before signing: is it a payment order, was it sent before, and which of its payments are valid? */
+/** Checks before signing: message type, idempotency, and validation of each payment. */
 import { bytesEqual, toHex } from "../../protocol/codec/bytes.ts";
-import type { Validator } from "../chain/client.ts";
-import { type Directory, missingZone } from "../chain/directory.ts";
-import { isSettled } from "../chain/message-lookup.ts";
+import { type Directory, missingZoneError } from "../chain/directory.ts";
+import { isFileSettled } from "../chain/message-lookup.ts";
 import { buildMessages, fitsPrivateContent, type UnsignedMessage } from "../chain/messages.ts";
 import type { InstitutionKey, Keys } from "../chain/signing.ts";
+import type { Validator } from "../chain/validator-client.ts";
 import { parseDateTime } from "../iso20022/fields.ts";
 import type { CreditTransfer } from "../iso20022/message.ts";
-import type { Parsed } from "../iso20022/parse.ts";
+import type { ParseResult } from "../iso20022/parse.ts";
 import { isUetr } from "../iso20022/uetr.ts";
-import { type Checked, validateInTurns } from "../iso20022/validate.ts";
+import { type ValidationResult, validateIncrementally } from "../iso20022/validate.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import { inTurns } from "../runtime/scheduler.ts";
+import { runCooperatively } from "../runtime/scheduler.ts";
 import type { FileState } from "../store/file-states.ts";
 import { isDone } from "../store/message-state.ts";
 import type { FilePayment, FileRecord } from "../store/records.ts";
-import type { Intake } from "../store/store.ts";
-import type { Sheets } from "./bundles.ts";
-import { NotKnownYet, withDuplicates } from "./duplicates.ts";
-import { judged } from "./reconciliation.ts";
+import type { Store } from "../store/store.ts";
+import type { Bundles } from "./bundles.ts";
+import { markLateDuplicates, OutcomePendingError } from "./duplicates.ts";
+import { reconcileAbandoned } from "./reconciliation.ts";
 import {
-  answerOf,
-  decline,
-  duplicate,
-  type FileAnswer,
-  IS_COPY,
-  notTaken,
+  COPY_REASON,
+  declineFile,
+  type FileResult,
   reasonOfFinding,
-  refuse,
-  refusePayments,
+  rejectAllPayments,
+  rejectDuplicate,
+  rejectFile,
+  toFileResult,
+  unsupportedReason,
 } from "./responses.ts";
-import type { FollowUp } from "./resubmission.ts";
-import { reportOn } from "./status.ts";
+import type { Resubmitter } from "./resubmission.ts";
+import { buildStatusReport } from "./status.ts";
 
 /** A file as received. */
 export interface ReceivedFile {
-  readonly parsed: Parsed;
+  readonly parsed: ParseResult;
   /** SHA-256 of the file's bytes, hexadecimal. */
   readonly digest: string;
   /** All payments or none, which is possible only for a file that fits one message. */
@@ -43,87 +43,91 @@ export interface ReceivedFile {
 }
 
 /** An institution that this gateway signs for. */
-export interface Client {
+export interface ClientInstitution {
   readonly bic: string;
   readonly keys: Keys;
   readonly zone: string | undefined;
 }
 
-export interface FileOptions {
+export interface SubmissionOptions {
   readonly validators: readonly Validator[];
   readonly directory: () => Directory | undefined;
-  readonly intake: Intake;
+  readonly intake: Store;
   readonly metrics: Metrics;
-  readonly sheets: Sheets;
-  readonly followUp: FollowUp;
+  readonly bundles: Bundles;
+  readonly resubmitter: Resubmitter;
   /** Milliseconds. */
-  readonly messageLifetime: number;
-  readonly submitTimeout: number;
+  readonly messageLifetimeMs: number;
+  readonly submitTimeoutMs: number;
   readonly now: () => number;
 }
 
 /** An institution that the chain knows, and for which this gateway submits messages. */
 export interface Sender {
-  readonly options: FileOptions;
-  readonly client: Client;
+  readonly options: SubmissionOptions;
+  readonly client: ClientInstitution;
   readonly directory: Directory;
   readonly institution: number;
 }
 
-/** A payment order of such an institution. */
-export interface Attempt extends Sender {
+/** One attempt of such an institution to submit a payment order. */
+export interface SubmissionAttempt extends Sender {
   readonly kind: "attempt";
   readonly messageId: string;
   readonly transfer: CreditTransfer;
   readonly file: ReceivedFile;
 }
 
-/** Returns the attempt, or the answer to a file that cannot become one. */
-export function begin(options: FileOptions, client: Client, file: ReceivedFile): Attempt | FileAnswer {
+/** Starts an attempt, or returns the result for a file that cannot be submitted. */
+export function beginAttempt(
+  options: SubmissionOptions,
+  client: ClientInstitution,
+  file: ReceivedFile,
+): SubmissionAttempt | FileResult {
   const directory = options.directory();
   const institution = directory?.institution(client.bic);
   if (directory === undefined) return { kind: "unavailable", reason: "the chain's directory is not known yet" };
   if (institution === undefined)
     return { kind: "unavailable", reason: "the institution is not in the chain's directory yet" };
-  const order = orderIn(file.parsed, options.now());
+  const order = extractPaymentOrder(file.parsed, options.now());
   if (order.kind !== "order") return order;
   const { transfer } = order;
   const messageId = transfer.group.messageId ?? "";
   return { kind: "attempt", options, client, directory, institution, messageId, transfer, file };
 }
 
-/** Returns the payment order in a file, or the answer (dated `now`) to a file that holds none. */
-export function orderIn(
-  parsed: Parsed,
+/** Returns the payment order in a file, or the rejection (dated `now`) of a file without one. */
+export function extractPaymentOrder(
+  parsed: ParseResult,
   now: number,
-): { readonly kind: "order"; readonly transfer: CreditTransfer } | FileAnswer {
-  if (parsed.kind === "other") return decline(now, parsed.references.get("MsgId"), notTaken(parsed.name));
-  if (parsed.kind === "refused") return refuse(now, parsed.group, parsed.version, [parsed.finding]);
+): { readonly kind: "order"; readonly transfer: CreditTransfer } | FileResult {
+  if (parsed.kind === "other") return declineFile(now, parsed.references.get("MsgId"), unsupportedReason(parsed.name));
+  if (parsed.kind === "refused") return rejectFile(now, parsed.group, parsed.version, [parsed.finding]);
   const { transfer } = parsed;
   const { header, group } = transfer;
-  if (header.copy === "COPY" || header.copy === "CODU") return decline(now, group.messageId, IS_COPY);
+  if (header.copy === "COPY" || header.copy === "CODU") return declineFile(now, group.messageId, COPY_REASON);
   return { kind: "order", transfer };
 }
 
-/** Identifies a file by its bytes and by its payments. */
-export interface Told {
+/** Idempotency fingerprint: digests of a file's bytes and of its payments. */
+export interface FileFingerprint {
   readonly digest: string;
   readonly content: string | undefined;
 }
 
-export function toldBy({ file, transfer }: Attempt): Told {
+export function fingerprintOf({ file, transfer }: SubmissionAttempt): FileFingerprint {
   return { digest: file.digest, content: transfer.content };
 }
 
 /** True for the same bytes, or the same payments in another envelope, version, copy mark or creation time. */
-export function isSame(first: Told, again: Told): boolean {
-  return first.digest === again.digest || first.content === again.content;
+export function isSameFile(first: FileFingerprint, retry: FileFingerprint): boolean {
+  return first.digest === retry.digest || first.content === retry.content;
 }
 
 /** A file with payments that may be signed. */
-export interface Prepared {
+export interface PreparedFile {
   readonly kind: "prepared";
-  readonly checked: Checked & { readonly kind: "checked" };
+  readonly checked: ValidationResult & { readonly kind: "checked" };
   /** ms since the Unix epoch. */
   readonly expiry: number;
   /** Record of an earlier attempt that got no answer. */
@@ -132,71 +136,78 @@ export interface Prepared {
   readonly isRepeated: boolean;
 }
 
-/** Checks a file against earlier attempts and against the rules. */
-export async function prepare(attempt: Attempt): Promise<Prepared | FileAnswer> {
+/** Runs the idempotency check against earlier attempts, then validates the file. */
+export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedFile | FileResult> {
   const { options, client, directory, institution, messageId, transfer } = attempt;
-  const before = await options.intake.find(institution, messageId);
-  if (before !== undefined && !isSame(before, toldBy(attempt))) return duplicate(options.now(), transfer);
+  const existing = await options.intake.find(institution, messageId);
+  if (existing !== undefined && !isSameFile(existing, fingerprintOf(attempt)))
+    return rejectDuplicate(options.now(), transfer);
   // A part may have settled although the rest was never submitted.
-  if (before !== undefined && (before.answered || isDone(before.parts))) return again(attempt, before);
-  // Its messages would name no zone, and a record of them would refuse the file once the configuration is right.
-  const misplaced = missingZone(directory, client.zone);
-  if (misplaced !== undefined) return { kind: "unavailable", reason: misplaced };
+  if (existing !== undefined && (existing.answered || isDone(existing.parts))) return replayResult(attempt, existing);
+  // Its messages would have no zone, and recording them would block the file after the configuration is fixed.
+  const zoneError = missingZoneError(directory, client.zone);
+  if (zoneError !== undefined) return { kind: "unavailable", reason: zoneError };
 
-  const record = before && (await options.intake.record(before));
-  // Dates are judged as of the first attempt.
-  const inTime = await check(attempt, record?.received ?? options.now());
+  const record = existing && (await options.intake.loadRecord(existing));
+  // Dates are validated as of the first attempt.
+  const withDates = await validateFile(attempt, record?.received ?? options.now());
   // A file that another gateway settled in time is not refused as late here.
-  const late = isLate(inTime);
+  const late = isLate(withDates);
   const isRepeated =
     record === undefined &&
     late &&
-    (await isSettled(options.validators, directory, institution, messageId, options.submitTimeout));
-  const atAnyTime = late ? await check(attempt) : inTime;
-  const checked = isRepeated || !late ? atAnyTime : await withDuplicates(attempt, inTime, atAnyTime).catch(notKnownYet);
+    (await isFileSettled(options.validators, directory, institution, messageId, options.submitTimeoutMs));
+  const withoutDates = late ? await validateFile(attempt) : withDates;
+  const checked =
+    isRepeated || !late
+      ? withoutDates
+      : await markLateDuplicates(attempt, withDates, withoutDates).catch(toUnavailable);
   if (checked.kind === "unavailable") return checked;
-  if (checked.kind === "refused") return refuse(options.now(), transfer.group, transfer.version, checked.findings);
-  if (checked.payments.length === 0) return refusePayments(options.now(), transfer, checked.refused);
-  const lifetime = Math.min(options.messageLifetime, Math.floor(directory.expiryWindow * 0.9));
+  if (checked.kind === "refused") return rejectFile(options.now(), transfer.group, transfer.version, checked.findings);
+  if (checked.payments.length === 0) return rejectAllPayments(options.now(), transfer, checked.refused);
+  const lifetime = Math.min(options.messageLifetimeMs, Math.floor(directory.expiryWindow * 0.9));
   const expiry = record?.expiry ?? expiryOf(transfer, lifetime, options.now());
   return { kind: "prepared", checked, expiry, record, isRepeated };
 }
 
 /** Validates the file. Dates are checked against `now` (ms since the Unix epoch), or not at all without it. */
-function check(attempt: Attempt, now?: number): Promise<Checked> {
+function validateFile(attempt: SubmissionAttempt, now?: number): Promise<ValidationResult> {
   const { options, client, directory, institution, messageId, transfer } = attempt;
   const fits = (transaction: CreditTransfer["transactions"][number]): boolean =>
     fitsPrivateContent(transfer.version, messageId, transfer.group.paymentType, transaction);
-  const toldAs = (transactionId: string, debtorAgent: string | undefined) =>
-    options.intake.toldAs(institution, transactionId, debtorAgent);
-  return inTurns(validateInTurns(transfer, client.bic, directory, fits, now, toldAs));
+  const findUetr = (transactionId: string, debtorAgent: string | undefined) =>
+    options.intake.findUetr(institution, transactionId, debtorAgent);
+  return runCooperatively(validateIncrementally(transfer, client.bic, directory, fits, now, findUetr));
 }
 
-function notKnownYet(error: unknown): FileAnswer & { readonly kind: "unavailable" } {
-  if (!(error instanceof NotKnownYet)) throw error;
+function toUnavailable(error: unknown): FileResult & { readonly kind: "unavailable" } {
+  if (!(error instanceof OutcomePendingError)) throw error;
   return { kind: "unavailable", reason: "whether it has settled in time is not known yet" };
 }
 
-/** Repeats the first answer to the letter. A file that expired before it was accepted is answered as expired. */
-async function again(attempt: Attempt, before: FileState): Promise<FileAnswer> {
+/**
+ * Idempotent replay: returns the first response verbatim. A file that expired before acceptance is reported as expired.
+ */
+async function replayResult(attempt: SubmissionAttempt, existing: FileState): Promise<FileResult> {
   const { options, messageId, transfer, file } = attempt;
-  const state = await judged(options, before, options.now());
+  const state = await reconcileAbandoned(options, existing, options.now());
   if (state === undefined) return { kind: "unavailable", reason: "whether it has settled is not known yet" };
-  const record = await options.intake.record(state);
+  const record = await options.intake.loadRecord(state);
   if (record === undefined) return { kind: "unavailable", reason: "the file's record is no longer kept" };
-  if (before.digest !== file.digest && (await isCorrected(attempt, record))) return duplicate(options.now(), transfer);
+  if (existing.digest !== file.digest && (await isCorrected(attempt, record)))
+    return rejectDuplicate(options.now(), transfer);
   const moment = state.answered || state.parts.every(({ kind }) => kind === "settled") ? "accepted" : "now";
-  return answerOf(messageId, await inTurns(reportOn(record, state, moment)), true);
+  return toFileResult(messageId, await runCooperatively(buildStatusReport(record, state, moment)), true);
 }
 
-/** True if the file was corrected: a payment that was refused at the first attempt is right as it is now. */
-async function isCorrected(attempt: Attempt, { payments, received }: FileRecord): Promise<boolean> {
+/** True if the file was corrected: a payment that was rejected at the first attempt is now valid. */
+async function isCorrected(attempt: SubmissionAttempt, { payments, received }: FileRecord): Promise<boolean> {
   if (payments.every(({ refused }) => refused === undefined)) return false;
-  const checked = await check(attempt, received);
+  const checked = await validateFile(attempt, received);
   return checked.kind === "checked" && checked.payments.some(({ index }) => payments[index]?.refused !== undefined);
 }
 
-function isLate(checked: Checked): boolean {
+function isLate(checked: ValidationResult): boolean {
   const findings = checked.kind === "refused" ? checked.findings : checked.refused.map(({ finding }) => finding);
   return findings.some(({ code }) => code === "DT05" || code === "TM01");
 }
@@ -212,42 +223,42 @@ function expiryOf({ group }: CreditTransfer, lifetime: number, now: number): num
   return Math.min((isRecent ? created : now) + lifetime, deadline ?? Number.POSITIVE_INFINITY);
 }
 
-/** Returns the keys, the one registered on the chain first: the file may name the next one already, or an old one. */
-export function keysOf({ client, directory, institution }: Sender): readonly InstitutionKey[] {
+/** Returns the keys, the one registered on chain first: the key file may name the next key already, or an old one. */
+export function signingKeysOf({ client, directory, institution }: Sender): readonly InstitutionKey[] {
   const known = directory.institutions.get(institution)?.key;
   const isKnown = ({ signer }: InstitutionKey) => known !== undefined && bytesEqual(signer.publicKey, known);
   const keys = client.keys.all();
   return [...keys.filter(isKnown), ...keys.filter((key) => !isKnown(key))];
 }
 
-/** Makes the messages of a file: the same for the same file at every gateway of the institution. */
-export function unsignedOf(
-  { client: { zone }, directory, institution, messageId, transfer, file: { atomic } }: Attempt,
-  { checked, expiry }: Prepared,
+/** Builds a file's messages deterministically: every gateway of the institution gets the same bytes. */
+export function buildUnsignedMessages(
+  { client: { zone }, directory, institution, messageId, transfer, file: { atomic } }: SubmissionAttempt,
+  { checked, expiry }: PreparedFile,
   { salts }: InstitutionKey,
 ): Generator<void, readonly UnsignedMessage[]> {
   return buildMessages(transfer, messageId, checked.payments, { institution, directory, zone, atomic, expiry, salts });
 }
 
-type Remembered = Pick<Attempt, "institution" | "messageId" | "transfer"> & {
-  readonly options: Pick<FileOptions, "now">;
+type RecordInput = Pick<SubmissionAttempt, "institution" | "messageId" | "transfer"> & {
+  readonly options: Pick<SubmissionOptions, "now">;
   readonly file: Pick<ReceivedFile, "digest">;
 };
 
-/** Returns the record of a file that the intake keeps. */
-export function* recordOf(
-  { options, institution, messageId, transfer, file }: Remembered,
-  { checked, expiry }: Pick<Prepared, "checked" | "expiry">,
+/** Builds a file's record for the store. */
+export function* buildFileRecord(
+  { options, institution, messageId, transfer, file }: RecordInput,
+  { checked, expiry }: Pick<PreparedFile, "checked" | "expiry">,
   messages: readonly (UnsignedMessage & { readonly hash: Uint8Array })[],
 ): Generator<void, FileRecord> {
   const { group, transactions, version } = transfer;
   const payments: FilePayment[] = [];
   // `checked` lists valid and refused payments separately, each in the order of the file.
-  let fine = 0;
+  let valid = 0;
   let refused = 0;
   for (const [index, transaction] of transactions.entries()) {
     const finding = checked.refused[refused]?.index === index ? checked.refused[refused++]?.finding : undefined;
-    const uetr = finding === undefined ? checked.payments[fine++]?.uetr : transaction.uetr;
+    const uetr = finding === undefined ? checked.payments[valid++]?.uetr : transaction.uetr;
     payments.push({
       instructionId: transaction.instructionId,
       endToEndId: transaction.endToEndId,

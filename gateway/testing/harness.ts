@@ -11,7 +11,7 @@ import { afterEach, beforeEach } from "vitest";
 import { type Gateway, openGateway } from "../gateway.ts";
 import { createGatewayServer } from "../http/server.ts";
 import { parseConfig } from "../runtime/config.ts";
-import { BANKS, startSwarm, type TestSwarm } from "./swarm.ts";
+import { BANKS, startSwarm, type TestSwarm } from "./fake-swarm.ts";
 
 export const asSender = { "x-institution": "QSWADEFFXXX" };
 
@@ -50,7 +50,7 @@ export async function until(holds: () => boolean): Promise<void> {
 }
 
 /** Resolves once the gateway is ready, or with false when it has to open other records, as its process then does. */
-async function serves(gateway: Gateway): Promise<boolean> {
+async function awaitReady(gateway: Gateway): Promise<boolean> {
   let isOutdated = false;
   void gateway.outdated.then(() => {
     isOutdated = true;
@@ -92,7 +92,7 @@ export function harness(): Harness {
         })),
         dataDir: join(folder, "data"),
         allowInsecureInstitutionHeader: true,
-        submitTimeout: 2000,
+        submitTimeoutMs: 2000,
         ...more,
       });
       if (config.kind === "invalid") throw new Error(config.message);
@@ -103,7 +103,7 @@ export function harness(): Harness {
       server.listen(0, "127.0.0.1");
       await once(server, "listening");
       base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-      if (await serves(gateway)) return;
+      if (await awaitReady(gateway)) return;
       await it.stop();
       await it.start(more, webhook, now);
     },

@@ -7,11 +7,11 @@ const end = shell.indexOf("</FIToFICstmrCdtTrf>");
 const payment = shell.slice(start, end).replace(uetrAt(1), "REFERENCE");
 
 /** Makes a file of about this many bytes. */
-type Make = (bytes: number, messageId: string) => Buffer<ArrayBuffer>;
+type FileFactory = (bytes: number, messageId: string) => Buffer<ArrayBuffer>;
 
-/** Repeats `one` as often as there is room. */
+/** Repeats `one` until the size is reached. */
 const filled =
-  (before: string, one: (at: number) => string, after: string): Make =>
+  (before: string, one: (at: number) => string, after: string): FileFactory =>
   (bytes, messageId) => {
     const pieces: string[] = [];
     for (let size = before.length + after.length; size < bytes; size += pieces.at(-1)!.length)
@@ -24,8 +24,8 @@ const filled =
 const payments = (change: (text: string, at: number) => string) =>
   filled(shell.slice(0, start), (at) => change(payment.replace("REFERENCE", uetrAt(at + 1)), at), shell.slice(end));
 
-/** Makes a file of one payment in which `place` becomes `before`, as many `one` as there is room for, and `after`. */
-function within(place: string, before: string, one: string, after: string): Make {
+/** Builds a single-payment file in which `place` is replaced by `before`, as many `one` as fit, and `after`. */
+function within(place: string, before: string, one: string, after: string): FileFactory {
   const file = writeFile();
   const at = file.indexOf(place);
   return filled(file.slice(0, at) + before, () => one, after + file.slice(at + place.length));
@@ -35,8 +35,8 @@ const remittance = "<RmtInf><Ustrd>Invoice 7</Ustrd></RmtInf>";
 const wide = (one: string) => within(remittance, "<SplmtryData>", one, "</SplmtryData>");
 const manyNames = Array.from({ length: 5_000 }, (_, at) => ` p:a${at}=""`).join("");
 
-/** Makers of files, by what the file has much of. */
-export const LARGE_FILES: Readonly<Record<string, Make>> = {
+/** File factories, by the dimension in which the file is large. */
+export const LARGE_FILES: Readonly<Record<string, FileFactory>> = {
   payments: payments((text) => text),
   "payments with all the details there is room for": payments((text) =>
     text.replace("Invoice 7", `${"Invoice &amp; 7 ".repeat(900)}`),
@@ -69,7 +69,7 @@ export const LARGE_FILES: Readonly<Record<string, Make>> = {
   attributes: wide(`<a${manyNames.replaceAll("p:", "")}/>`),
   "attributes of a long namespace": wide(`<a xmlns:p="${"u".repeat(20_000)}"${manyNames}/>`),
   entities: wide("<a>&amp;&#65;&lt;&#x41;</a>"),
-  "entities that nobody declared": wide("&a;"),
+  "undeclared entities": wide("&a;"),
   comments: wide("<!-- a -->"),
   "elements between comments": wide("<!-- a --><a/>"),
   instructions: wide("<?a b?><a/>"),

@@ -6,7 +6,7 @@
 let longest = 0;
 let before = 0;
 
-function look(): void {
+function sample(): void {
   const { user, system } = process.threadCpuUsage();
   const now = (user + system) / 1000;
   longest = Math.max(longest, now - before);
@@ -24,10 +24,10 @@ process.on("message", () => process.send?.(longestTurn()));
 process.channel?.unref();
 
 function turn(): void {
-  look();
+  sample();
   // Unreferenced, because the loop would otherwise spin for ever with nothing else to do.
   setImmediate(turn).unref();
 }
-look();
+sample();
 longest = 0;
 turn();

@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { createTurns } from "./cooperative-scheduler.ts";
+import { createCooperativeScheduler } from "./cooperative-scheduler.ts";
 
 /** A clock that only work moves, and the time worked in each turn of the event loop, ms. */
-function world() {
+function createFixture() {
   const turns = [0];
   const ends: (() => void)[] = [];
   let now = 0;
@@ -36,27 +36,27 @@ function world() {
 const longestStep = 0.4;
 const steps = fc.array(fc.double({ min: 0.01, max: longestStep, noNaN: true }), { minLength: 1, maxLength: 100 });
 
-test("no turn of the loop is long, whatever there is to do, and everything is done", async () => {
+test("no event loop iteration is long, and all work completes", async () => {
   const works = fc.array(fc.record({ sender: fc.constantFrom("a", "b", "c"), steps }), { maxLength: 30 });
   await fc.assert(
     fc.asyncProperty(works, async (all) => {
-      const { turns, clock, work, run } = world();
-      const inTurns = createTurns(clock);
+      const { turns, clock, work, run } = createFixture();
+      const inTurns = createCooperativeScheduler(clock);
       const done = all.map(({ sender, steps }) => inTurns({ sender }, work(steps)));
       await run();
       await Promise.all(done);
       const asked = turns.shift()!;
       // Immediate work is limited to 2 ms per sender, plus the half millisecond that began within them.
       expect(asked).toBeLessThan(3 * (2 + 0.5 + longestStep));
-      // What waits takes as long as all else at most.
+      // Queued work takes at most as long as all other work.
       for (const turn of turns) expect(turn).toBeLessThan(2 * (2 + 0.5 + longestStep));
     }),
   );
 });
 
-test("what is short is done at once, though others have piled up long work, and their own short work soon", async () => {
-  const { clock, work, run } = world();
-  const inTurns = createTurns(clock);
+test("short work runs at once despite other senders' backlog, and their short work runs soon", async () => {
+  const { clock, work, run } = createFixture();
+  const inTurns = createCooperativeScheduler(clock);
   const long = Array.from({ length: 20 }, () => inTurns({ sender: "a" }, work(Array(100).fill(0.4))));
   const short = inTurns({ sender: "b" }, work([0.2]));
   const own = inTurns({ sender: "a" }, work([0.2]));
@@ -67,9 +67,9 @@ test("what is short is done at once, though others have piled up long work, and 
   expect(Math.max(...(await Promise.all(long)))).toBeGreaterThan(300);
 });
 
-test("long work goes on, however much short work of the same sender keeps coming", async () => {
-  const { clock, work, run, turns } = world();
-  const inTurns = createTurns(clock);
+test("long work is not starved by the same sender's short work", async () => {
+  const { clock, work, run, turns } = createFixture();
+  const inTurns = createCooperativeScheduler(clock);
   const [payments, files] = [{ sender: "a" }, { sender: "a" }];
   const file = inTurns(files, work(Array(20).fill(0.4)));
   const more = () => {
@@ -83,8 +83,8 @@ test("long work goes on, however much short work of the same sender keeps coming
 });
 
 test("however many requests come, the earlier ones are not overtaken", async () => {
-  const { clock, work, run, turns } = world();
-  const inTurns = createTurns(clock);
+  const { clock, work, run, turns } = createFixture();
+  const inTurns = createCooperativeScheduler(clock);
   const ask = () => inTurns({ sender: "a" }, work([0.2]));
   const first = Array.from({ length: 100 }, ask);
   const later: Promise<number>[] = [];

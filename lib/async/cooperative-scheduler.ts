@@ -1,16 +1,15 @@
 /**
- * Runs long work in small pieces. Work that grows with a sender's input is a generator that yields often; all such work
- * together gets half a millisecond of each turn of the event loop. Senders share that time equally. So do the long
- * requests of one sender and all its short ones, which are served in order: nobody waits for another's large file or
- * many files.
+ * Cooperative scheduler for long work. Work that grows with a sender's input is a generator that yields often; all such
+ * work shares half a millisecond of each event loop iteration. Senders share that time equally. So do each long request
+ * of a sender and the FIFO queue of its short ones: no request waits for another's large file or many files.
  */
 import { FairQueue } from "./fair-queue.ts";
 
 /**
- * Least time for work that waits in each turn of the event loop, ms. A step that has begun is not cut short. A payment
- * needs several turns, and may wait this long in each while another's file is read.
+ * Minimum time slice for queued work per event loop iteration. A running step is not preempted. A payment needs several
+ * iterations, and may wait this long in each while another sender's file is read.
  */
-const AT_ONCE_MS = 0.5;
+const TIME_SLICE_MS = 0.5;
 /** A sender that is ahead of the others by less than this starts at once, unless its own work waits already, ms. */
 const SHORT_MS = 2;
 /** Work after which a request counts as long, ms. */
@@ -21,12 +20,14 @@ export interface Request {
   readonly sender: string;
 }
 
-export interface TurnsClock {
+export interface SchedulerClock {
   /** Milliseconds. */
   now(): { readonly monotonic: number };
-  /** CPU time of this thread, ms, so that nobody is charged for other processes; if absent, elapsed time counts. */
+  /**
+   * CPU time of this thread, ms, so that senders are not charged for other processes; if absent, elapsed time counts.
+   */
   worked?(): number;
-  /** Resolves after everything else that waits has had its turn. */
+  /** Yields to the event loop. */
   yield(): Promise<void>;
 }
 
@@ -37,77 +38,77 @@ interface Work {
 }
 
 /** Waiting work of one sender: that of each long request, and that of all short ones (`undefined`). */
-type Waiting = FairQueue<Request | undefined, Work>;
+type SenderQueue = FairQueue<Request | undefined, Work>;
 
-/** Runs work in turns with all other work; short work is done at once. */
-export type InTurns = <Result>(request: Request, work: Generator<void, Result>) => Promise<Result>;
+/** Runs work in time slices, interleaved with all other work; short work runs at once. */
+export type CooperativeScheduler = <Result>(request: Request, work: Generator<void, Result>) => Promise<Result>;
 
 /**
- * `busyMs`: most time for work that waits in each turn of a busy loop, ms. Up to there it takes as long as everything
- * else. By default it does not: everything else goes first.
+ * `busyMs`: maximum time for queued work per iteration of a busy event loop. Up to that limit it gets as much time as
+ * all other work. By default other work has priority.
  */
-export function createTurns(clock: TurnsClock, busyMs = AT_ONCE_MS): InTurns {
+export function createCooperativeScheduler(clock: SchedulerClock, busyMs = TIME_SLICE_MS): CooperativeScheduler {
   /** Each sender's queue, once for every piece of its waiting work. */
-  const senders = new FairQueue<string, Waiting>();
-  const waitingOf = new Map<string, Waiting>();
+  const senders = new FairQueue<string, SenderQueue>();
+  const queues = new Map<string, SenderQueue>();
   const spent = new WeakMap<Request, number>();
-  let isTurnComing = false;
-  /** When everything else got its turn. */
-  let left = 0;
+  let isScheduled = false;
+  /** When the scheduler last yielded. */
+  let yieldedAt = 0;
   const now = () => clock.now().monotonic;
   const worked = () => clock.worked?.() ?? now();
   const shareOf = (request: Request) => ((spent.get(request) ?? 0) < LONG_MS ? undefined : request);
 
-  /** Does a piece of the work; undefined when the work is finished. */
-  function begin({ request, step }: Work): { readonly took: number } | undefined {
+  /** Runs one time slice; undefined when the work is finished. */
+  function runSlice({ request, step }: Work): { readonly took: number } | undefined {
     const [began, before] = [now(), worked()];
     let isDone: boolean;
     do isDone = step();
-    while (!isDone && now() - began < AT_ONCE_MS);
+    while (!isDone && now() - began < TIME_SLICE_MS);
     const took = worked() - before;
     senders.charge(request.sender, took);
     spent.set(request, (spent.get(request) ?? 0) + took);
     if (!isDone) return { took };
     // Finished work is charged too: otherwise a sender's long work would wait as long as short work keeps coming.
-    const others = waitingOf.get(request.sender);
+    const others = queues.get(request.sender);
     if (others?.first() !== undefined) others.charge(shareOf(request), took);
     return undefined;
   }
 
-  function wait(work: Work, took: number): void {
+  function enqueue(work: Work, took: number): void {
     const { sender } = work.request;
-    const waiting: Waiting = waitingOf.get(sender) ?? new FairQueue();
-    waitingOf.set(sender, waiting);
+    const waiting: SenderQueue = queues.get(sender) ?? new FairQueue();
+    queues.set(sender, waiting);
     waiting.add(shareOf(work.request), work);
     waiting.charge(shareOf(work.request), took);
     senders.add(sender, waiting);
-    if (isTurnComing) return;
-    isTurnComing = true;
-    leave();
+    if (isScheduled) return;
+    isScheduled = true;
+    yieldAndResume();
   }
 
-  function leave(): void {
-    left = now();
-    void clock.yield().then(turn);
+  function yieldAndResume(): void {
+    yieldedAt = now();
+    void clock.yield().then(runQueued);
   }
 
-  function turn(): void {
+  function runQueued(): void {
     const began = now();
-    const most = Math.min(Math.max(AT_ONCE_MS, began - left), busyMs);
+    const budgetMs = Math.min(Math.max(TIME_SLICE_MS, began - yieldedAt), busyMs);
     do {
       const work = senders.next()?.next();
       if (work === undefined) {
-        isTurnComing = false;
+        isScheduled = false;
         return;
       }
-      const begun = begin(work);
-      if (begun !== undefined) wait(work, begun.took);
-    } while (now() - began < most);
-    leave();
+      const begun = runSlice(work);
+      if (begun !== undefined) enqueue(work, begun.took);
+    } while (now() - began < budgetMs);
+    yieldAndResume();
   }
 
-  const isFree = (request: Request) =>
-    senders.ahead(request.sender) < SHORT_MS && !waitingOf.get(request.sender)?.has(shareOf(request));
+  const mayRunNow = (request: Request) =>
+    senders.ahead(request.sender) < SHORT_MS && !queues.get(request.sender)?.has(shareOf(request));
 
   return <Result>(request: Request, work: Generator<void, Result>) => {
     const { promise, resolve, reject } = Promise.withResolvers<Result>();
@@ -121,13 +122,13 @@ export function createTurns(clock: TurnsClock, busyMs = AT_ONCE_MS): InTurns {
         return true;
       }
     };
-    const begun = isFree(request) ? begin({ request, step }) : { took: 0 };
-    if (begun !== undefined) wait({ request, step }, begun.took);
+    const begun = mayRunNow(request) ? runSlice({ request, step }) : { took: 0 };
+    if (begun !== undefined) enqueue({ request, step }, begun.took);
     return promise;
   };
 }
 
-/** Does the work in one go, for programs that serve nobody meanwhile. */
-export function atOnce<Result>(work: Generator<void, Result>): Result {
+/** Runs the work synchronously, for programs that serve no requests meanwhile. */
+export function runToCompletion<Result>(work: Generator<void, Result>): Result {
   for (let step = work.next(); ; step = work.next()) if (step.done === true) return step.value;
 }

@@ -1,13 +1,13 @@
 /**
- * Timeouts that first let pending input be read. Node runs due timers before it reads its sockets, so a process that
- * was kept from the CPU would miss answers that arrived in time.
+ * Timeouts that first let pending input be read. Node runs due timers before it reads its sockets, so a CPU-starved
+ * process would miss responses that arrived in time.
  */
 /** Calls back after this time, once everything that arrived until then has been read. The result cancels. */
-export function afterReading(milliseconds: number, call: () => void): () => void {
+export function setTimeoutAfterIo(timeoutMs: number, callback: () => void): () => void {
   let read: NodeJS.Immediate | undefined;
   const timer = setTimeout(() => {
-    read = setImmediate(call);
-  }, milliseconds);
+    read = setImmediate(callback);
+  }, timeoutMs);
   return () => {
     clearTimeout(timer);
     clearImmediate(read);
@@ -15,9 +15,9 @@ export function afterReading(milliseconds: number, call: () => void): () => void
 }
 
 /** `AbortSignal.timeout`, except that everything that arrived in time is read first. */
-export function deadline(milliseconds: number): AbortSignal {
+export function deadline(timeoutMs: number): AbortSignal {
   const controller = new AbortController();
-  const late = AbortSignal.timeout(milliseconds);
+  const late = AbortSignal.timeout(timeoutMs);
   late.addEventListener("abort", () => setImmediate(() => controller.abort(late.reason)), { once: true });
   return controller.signal;
 }

@@ -19,7 +19,7 @@ const event = fc.oneof(
   fc.record({ served: fc.integer({ min: 1, max: 30 }) }),
 );
 
-test("as long as two have something that waits, neither is served more than the other but for an item each", () => {
+test("two backlogged parties get equal service, to within one item each", () => {
   fc.assert(
     fc.property(fc.array(event, { maxLength: 60 }), (events) => {
       const queue = new FairQueue<string, { readonly who: string; readonly work: number }>();
@@ -53,7 +53,7 @@ test("as long as two have something that waits, neither is served more than the 
   );
 });
 
-test("whoever was not there is next, however much the others have been served or have piled up", () => {
+test("a new party is served next, whatever the others' service or backlog", () => {
   const queue = new FairQueue<string, string>();
   for (let i = 0; i < 1_000; i++) queue.add("many", "one of many");
   for (let i = 0; i < 500; i++) {

@@ -3,63 +3,63 @@
  * new party is next, however much others have queued, and idle time earns no credit.
  */
 
-interface Share<Item> {
+interface PartyQueue<Item> {
   /** Service received, in the unit of `charge`, counted as if the party had always taken its share. */
   served: number;
   readonly waiting: Item[];
 }
 
-export class FairQueue<Who, Item> {
-  private readonly shares = new Map<Who, Share<Item>>();
+export class FairQueue<Party, Item> {
+  private readonly queues = new Map<Party, PartyQueue<Item>>();
   /** `served` of the party served last, before that service. */
-  private now = 0;
+  private virtualTime = 0;
 
   /** Adds an item behind those of the same party. */
-  add(who: Who, item: Item): void {
-    const share = this.shares.get(who) ?? { served: this.now, waiting: [] };
-    if (share.waiting.length === 0) share.served = Math.max(share.served, this.now);
+  add(party: Party, item: Item): void {
+    const share = this.queues.get(party) ?? { served: this.virtualTime, waiting: [] };
+    if (share.waiting.length === 0) share.served = Math.max(share.served, this.virtualTime);
     share.waiting.push(item);
-    this.shares.set(who, share);
+    this.queues.set(party, share);
   }
 
   /** Returns the item that `next` would take out. */
   first(): Item | undefined {
-    return this.least()?.waiting[0];
+    return this.leastServed()?.waiting[0];
   }
 
-  /** Returns whether the party has something that waits. */
-  has(who: Who): boolean {
-    return (this.shares.get(who)?.waiting.length ?? 0) > 0;
+  /** Returns whether the party has queued items. */
+  has(party: Party): boolean {
+    return (this.queues.get(party)?.waiting.length ?? 0) > 0;
   }
 
   /** Takes out the first item of the party that was served least. */
   next(): Item | undefined {
-    const least = this.least();
+    const least = this.leastServed();
     if (least === undefined) return undefined;
-    this.now = least.served;
+    this.virtualTime = least.served;
     return least.waiting.shift();
   }
 
-  private least(): Share<Item> | undefined {
-    let least: Share<Item> | undefined;
-    for (const [who, share] of this.shares) {
+  private leastServed(): PartyQueue<Item> | undefined {
+    let least: PartyQueue<Item> | undefined;
+    for (const [party, share] of this.queues) {
       if (share.waiting.length > 0) {
         if (least === undefined || share.served < least.served) least = share;
         // A party that is not ahead can be forgotten: it would return like a new one.
-      } else if (share.served <= this.now) this.shares.delete(who);
+      } else if (share.served <= this.virtualTime) this.queues.delete(party);
     }
     return least;
   }
 
-  /** Adds the cost of serving an item of `who`. Call it before another item is taken out. */
-  charge(who: Who, cost: number): void {
-    const share = this.shares.get(who) ?? { served: this.now, waiting: [] };
-    share.served = Math.max(share.served, this.now) + cost;
-    this.shares.set(who, share);
+  /** Adds the cost of serving an item of `party`. Call it before another item is dequeued. */
+  charge(party: Party, cost: number): void {
+    const share = this.queues.get(party) ?? { served: this.virtualTime, waiting: [] };
+    share.served = Math.max(share.served, this.virtualTime) + cost;
+    this.queues.set(party, share);
   }
 
-  /** Returns how much more `who` was served than the party served last, in the unit of `charge`. */
-  ahead(who: Who): number {
-    return Math.max(0, (this.shares.get(who)?.served ?? this.now) - this.now);
+  /** Returns how much more service `party` received than the party served last, in the unit of `charge`. */
+  ahead(party: Party): number {
+    return Math.max(0, (this.queues.get(party)?.served ?? this.virtualTime) - this.virtualTime);
   }
 }

@@ -1,13 +1,13 @@
-import { createSequence, type Sequence } from "./mutex.ts";
+import { createMutex, type Mutex } from "./mutex.ts";
 
-/** Does an institution's work one piece after the other. Those of other institutions do not wait for it. */
-export type OneAtATime = <Result>(institution: number, work: () => Promise<Result>) => Promise<Result>;
+/** A mutex per institution: serializes its work without blocking other institutions. */
+export type KeyedMutex = <Result>(institution: number, work: () => Promise<Result>) => Promise<Result>;
 
-export function createOneAtATime(): OneAtATime {
-  const own = new Map<number, Sequence>();
+export function createKeyedMutex(): KeyedMutex {
+  const mutexes = new Map<number, Mutex>();
   return (institution, work) => {
-    const sequence = own.get(institution) ?? createSequence();
-    own.set(institution, sequence);
-    return sequence(work);
+    const mutex = mutexes.get(institution) ?? createMutex();
+    mutexes.set(institution, mutex);
+    return mutex(work);
   };
 }

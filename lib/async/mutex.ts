@@ -1,7 +1,7 @@
-/** Does work one piece after the other, in the order in which it came, whether earlier pieces fail or not. */
-export type Sequence = <Result>(work: () => Promise<Result>) => Promise<Result>;
+/** An async mutex: runs tasks one at a time in FIFO order, whether or not earlier ones fail. */
+export type Mutex = <Result>(work: () => Promise<Result>) => Promise<Result>;
 
-export function createSequence(): Sequence {
+export function createMutex(): Mutex {
   let last: Promise<void> = Promise.resolve();
   return (work) => {
     const done = last.then(work);

@@ -1,39 +1,39 @@
-/** Divides a limited capacity among parties, so that however many take part, something is left for the next. */
-export interface Shares<Who = string> {
-  /** Amount taken by all parties. */
-  readonly taken: number;
-  /** Takes an amount; false when too little is left, in all or for this party. */
-  take(who: Who, amount: number): boolean;
-  /** Returns an amount that was taken. */
-  give(who: Who, amount: number): void;
+/** Divides a limited capacity among parties, so that some always remains for a new party. */
+export interface Quota<Party = string> {
+  /** Amount held by all parties. */
+  readonly used: number;
+  /** Acquires an amount; false if too little is left, in total or for this party. */
+  tryAcquire(party: Party, amount: number): boolean;
+  /** Releases an acquired amount. */
+  release(party: Party, amount: number): void;
 }
 
 /**
- * Creates a capacity of `most`, of which one party alone may have `ofOne`. The less is left, the less each may have:
- * the limit stays in the same proportion to the rest as for one party alone (dynamic thresholds: Choudhury and Hahne,
- * 1998). A party that has nothing yet may take all that is left.
+ * Creates a quota of `capacity`, of which a single party may hold `maxPerParty`. The less is left, the less each may
+ * hold: the limit keeps the same ratio to the free capacity as for a single party (dynamic thresholds: Choudhury and
+ * Hahne, 1998). A party that holds nothing may acquire all that is left.
  */
-export function createShares<Who = string>(most: number, ofOne: number): Shares<Who> {
-  const own = new Map<Who, number>();
-  let taken = 0;
+export function createQuota<Party = string>(capacity: number, maxPerParty: number): Quota<Party> {
+  const held = new Map<Party, number>();
+  let total = 0;
   return {
-    get taken() {
-      return taken;
+    get used() {
+      return total;
     },
-    take(who, amount) {
-      const before = own.get(who) ?? 0;
-      const left = most - taken - amount;
-      const isFair = before === 0 || (before + amount) * (most - ofOne) <= left * ofOne;
+    tryAcquire(party, amount) {
+      const before = held.get(party) ?? 0;
+      const left = capacity - total - amount;
+      const isFair = before === 0 || (before + amount) * (capacity - maxPerParty) <= left * maxPerParty;
       if (left < 0 || !isFair) return false;
-      taken += amount;
-      own.set(who, before + amount);
+      total += amount;
+      held.set(party, before + amount);
       return true;
     },
-    give(who, amount) {
-      const mine = (own.get(who) ?? 0) - amount;
-      taken -= amount;
-      if (mine > 0) own.set(who, mine);
-      else own.delete(who);
+    release(party, amount) {
+      const mine = (held.get(party) ?? 0) - amount;
+      total -= amount;
+      if (mine > 0) held.set(party, mine);
+      else held.delete(party);
     },
   };
 }

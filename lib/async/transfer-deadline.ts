@@ -1,26 +1,29 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 
-export interface Patience {
-  /** Aborts when the time is over. */
+export interface TransferDeadline {
+  /** Aborts at the deadline. */
   readonly signal: AbortSignal;
-  /** Gives a second more. */
+  /** Extends the deadline by one second. */
   readonly extend: () => void;
 }
 
-/** Bounds a transfer by its size: it may take this time, ms, and a second for each part that came. */
-export function createPatience(milliseconds: number): Patience {
-  const over = new AbortController();
-  let left = milliseconds;
+/**
+ * A deadline for streamed transfers. Each received chunk extends it by one second, so large transfers finish and
+ * stalled ones abort with DEADLINE_EXCEEDED.
+ */
+export function createTransferDeadline(initialMs: number): TransferDeadline {
+  const controller = new AbortController();
+  let remainingMs = initialMs;
   function wait(): void {
-    if (left === 0) return over.abort(new ConnectError("it took too long", Code.DeadlineExceeded));
-    setTimeout(wait, left).unref();
-    left = 0;
+    if (remainingMs === 0) return controller.abort(new ConnectError("it took too long", Code.DeadlineExceeded));
+    setTimeout(wait, remainingMs).unref();
+    remainingMs = 0;
   }
   wait();
   return {
-    signal: over.signal,
+    signal: controller.signal,
     extend: () => {
-      left += 1_000;
+      remainingMs += 1_000;
     },
   };
 }

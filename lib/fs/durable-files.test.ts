@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { watchSyncs } from "../testing/syncs.ts";
+import { watchSyncs } from "../testing/fsync-spy.ts";
 import { makeFolder, replaceFile } from "./durable-files.ts";
 
 let root: string;

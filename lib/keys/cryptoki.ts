@@ -55,7 +55,7 @@ const user = 1;
 
 /** Loads the module, finds the token and logs in. Call it once in a process. */
 export function openToken({ module, labels }: TokenReference, pin: string): Session {
-  const call = load(module);
+  const call = loadModule(module);
   call("C_Initialize", null);
   const slot = findSlot(call, labels);
   const opened = ulong();
@@ -82,7 +82,7 @@ export function openToken({ module, labels }: TokenReference, pin: string): Sess
   };
 }
 
-function load(module: string): Call {
+function loadModule(module: string): Call {
   const list = ulong();
   try {
     // `deep` makes the module prefer its own libraries to those of the same names in Node.
@@ -184,7 +184,7 @@ const namesOf = ({ object, id }: ObjectReference) => [
   ...(object === undefined ? [] : [[attribute.label, Buffer.from(object)] as const]),
   ...(id === undefined ? [] : [[attribute.id, Buffer.from(id, "hex")] as const]),
 ];
-const wordsOf = ({ object, id }: ObjectReference) => [object, id && `id ${id}`].filter(Boolean).join(", ");
+const describeKey = ({ object, id }: ObjectReference) => [object, id && `id ${id}`].filter(Boolean).join(", ");
 
 function findKey(call: Call, session: bigint, key: ObjectReference): bigint {
   const kind = [
@@ -192,24 +192,26 @@ function findKey(call: Call, session: bigint, key: ObjectReference): bigint {
     [attribute.keyType, ulong(edwards)],
   ] as const;
   const [handle, ...more] = findObjects(call, session, [...kind, ...namesOf(key)]);
-  if (handle === undefined) throw new DeviceError("key", `the token has no ed25519 key that is called ${wordsOf(key)}`);
+  if (handle === undefined)
+    throw new DeviceError("key", `the token has no ed25519 key that is called ${describeKey(key)}`);
   if (more.length > 0)
-    throw new DeviceError("key", `the token has several keys that are called ${wordsOf(key)}: add an id`);
+    throw new DeviceError("key", `the token has several keys that are called ${describeKey(key)}: add an id`);
   return handle;
 }
 
 /** Reads the public key, which has the same id as the private one, or the same label where keys have no ids. */
 function publicKeyOf(call: Call, session: bigint, handle: bigint, key: ObjectReference): Uint8Array {
-  const id = read(call, session, handle, attribute.id);
+  const id = readAttribute(call, session, handle, attribute.id);
   const name = id.length > 0 ? [[attribute.id, id] as const] : namesOf(key);
-  const [half] = findObjects(call, session, [[attribute.class, ulong(classes.publicKey)], ...name]);
-  if (half === undefined) throw new DeviceError("key", `the token has no public key beside ${wordsOf(key)}`);
+  const [publicHandle] = findObjects(call, session, [[attribute.class, ulong(classes.publicKey)], ...name]);
+  if (publicHandle === undefined)
+    throw new DeviceError("key", `the token has no public key beside ${describeKey(key)}`);
   // Some devices return the 32 bytes alone, others in a DER string.
-  return read(call, session, half, attribute.point).subarray(-32);
+  return readAttribute(call, session, publicHandle, attribute.point).subarray(-32);
 }
 
 /** Reads an attribute's value of at most 256 bytes. */
-function read(call: Call, session: bigint, handle: bigint, type: number): Buffer {
+function readAttribute(call: Call, session: bigint, handle: bigint, type: number): Buffer {
   const bytes = template([[type, Buffer.alloc(256)]]);
   call("C_GetAttributeValue", session, handle, bytes, 1);
   return bytes.subarray(24, 24 + Number(bytes.readBigUInt64LE(16)));

@@ -7,7 +7,7 @@ import { fork } from "node:child_process";
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { afterReading } from "../async/deadline.ts";
+import { setTimeoutAfterIo } from "../async/deadline.ts";
 import type { Failure } from "./failure.ts";
 import type { DeviceReference, ObjectReference } from "./reference.ts";
 
@@ -18,23 +18,23 @@ export type Task =
   /** The answer is the signature. */
   | { readonly kind: "sign"; readonly key: ObjectReference; readonly bytes: Uint8Array };
 
-export type Answer = { readonly kind: "done"; readonly bytes: Uint8Array } | Failure;
+export type TaskResult = { readonly kind: "done"; readonly bytes: Uint8Array } | Failure;
 
 export interface Device {
-  readonly ask: (task: Exclude<Task, { readonly kind: "open" }>) => Promise<Answer>;
+  readonly request: (task: Exclude<Task, { readonly kind: "open" }>) => Promise<TaskResult>;
   readonly close: () => void;
 }
 
 /** Timeout of any request to a device, including the connection to it. */
 const deadlineMs = 10_000;
 /** Shortest time between attempts to open a session, however many callers need one. */
-const pauseMs = 2_000;
+const reopenDelayMs = 2_000;
 
 /** Argument with which the kubectl plugin acts as lib/keys/main.ts: it is a single file without a path for programs. */
-export const deviceWord = "use-device";
+export const deviceSubcommand = "use-device";
 const here: string | undefined = import.meta.filename;
 /** Images have one file for each program. */
-const program = here ? join(dirname(here), here.endsWith(".mjs") ? "keys.mjs" : "main.ts") : deviceWord;
+const program = here ? join(dirname(here), here.endsWith(".mjs") ? "keys.mjs" : "main.ts") : deviceSubcommand;
 
 export function createDevice(device: DeviceReference): Device {
   /** Digests of refused PINs. None is tried twice, because a token locks after a few failures. */
@@ -55,14 +55,14 @@ export function createDevice(device: DeviceReference): Device {
         `the token refused the PIN in ${pinFile}, which is not tried again: put the right one there`,
       );
     const started = startSession();
-    const answer = await started.ask({ kind: "open", device, pin });
+    const answer = await started.request({ kind: "open", device, pin });
     if (answer.kind === "done") return started;
     started.end();
     if (answer.fault === "pin") refused.add(digest);
     return answer;
   }
 
-  async function current(): Promise<Session | Failure> {
+  async function currentSession(): Promise<Session | Failure> {
     if (session) return session;
     const opening = open();
     session = opening;
@@ -70,15 +70,15 @@ export function createDevice(device: DeviceReference): Device {
     const forget = () => {
       if (session === opening) session = undefined;
     };
-    if (opened.kind === "failed") setTimeout(forget, pauseMs).unref();
+    if (opened.kind === "failed") setTimeout(forget, reopenDelayMs).unref();
     else void opened.ended.then(forget);
     return opened;
   }
 
-  async function once(task: Task): Promise<Answer> {
-    const opened = await current();
+  async function attempt(task: Task): Promise<TaskResult> {
+    const opened = await currentSession();
     if (opened.kind === "failed") return opened;
-    const answer = await opened.ask(task);
+    const answer = await opened.request(task);
     if (answer.kind === "failed" && answer.fault === "session") {
       opened.end();
       await opened.ended;
@@ -87,12 +87,12 @@ export function createDevice(device: DeviceReference): Device {
   }
 
   return {
-    async ask(task) {
+    async request(task) {
       const existing = session;
-      const answer = await once(task);
+      const answer = await attempt(task);
       // A device drops sessions when it restarts, or after a long idle time.
       const lost = existing !== undefined && session !== existing;
-      return answer.kind === "failed" && lost ? once(task) : answer;
+      return answer.kind === "failed" && lost ? attempt(task) : answer;
     },
     close() {
       closed = true;
@@ -109,7 +109,7 @@ const readPin = (file: string) =>
 
 interface Session {
   readonly kind: "session";
-  readonly ask: (task: Task) => Promise<Answer>;
+  readonly request: (task: Task) => Promise<TaskResult>;
   readonly end: () => void;
   readonly ended: Promise<void>;
 }
@@ -123,40 +123,40 @@ function startSession(): Session {
     execArgv: [],
     stdio: ["ignore", "ignore", "ignore", "ipc"],
   });
-  const waiting = new Map<number, (answer: Answer) => void>();
+  const waiting = new Map<number, (answer: TaskResult) => void>();
   const ended = Promise.withResolvers<void>();
-  let asked = 0;
-  let late = false;
-  const gone = () => {
-    const reason = late
+  let nextId = 0;
+  let timedOut = false;
+  const failPending = () => {
+    const reason = timedOut
       ? `the device has not answered for ${deadlineMs / 1_000} s`
       : "the process that uses the device has ended: its PKCS #11 module may be at fault";
     for (const settle of waiting.values()) settle(failure("session", reason));
     waiting.clear();
     ended.resolve();
   };
-  child.on("message", ({ id, answer }: { readonly id: number; readonly answer: Answer }) => {
+  child.on("message", ({ id, answer }: { readonly id: number; readonly answer: TaskResult }) => {
     waiting.get(id)?.(answer);
     waiting.delete(id);
   });
-  child.once("error", gone);
-  child.once("exit", gone);
+  child.once("error", failPending);
+  child.once("exit", failPending);
   return {
     kind: "session",
     ended: ended.promise,
     end: () => void child.kill("SIGKILL"),
-    ask: (task) =>
+    request: (task) =>
       new Promise((resolve) => {
-        const id = asked++;
-        const cancel = afterReading(deadlineMs, () => {
-          late = true;
+        const id = nextId++;
+        const cancel = setTimeoutAfterIo(deadlineMs, () => {
+          timedOut = true;
           child.kill("SIGKILL");
         });
         waiting.set(id, (answer) => {
           cancel();
           resolve(answer);
         });
-        child.send({ id, task }, (error) => error && gone());
+        child.send({ id, task }, (error) => error && failPending());
       }),
   };
 }

@@ -66,7 +66,7 @@ test("a signed payment message: no byte of it can change", () => {
   }
 });
 
-test("keys and signatures that are none are refused, never thrown", () => {
+test("malformed keys and signatures are rejected without throwing", () => {
   const message = new Uint8Array(32);
   const signature = signer.sign(message);
   const property = fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), (key) => {

@@ -4,7 +4,7 @@ export interface Failure {
   readonly kind: "failed";
   /** `pin`: the device refuses the PIN; `key`: it refuses the key, or has none; `session`: the session is unusable. */
   readonly fault: "pin" | "key" | "session";
-  /** A sentence without secrets. */
+  /** An error message without secrets. */
   readonly reason: string;
 }
 

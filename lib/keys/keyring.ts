@@ -1,13 +1,13 @@
 /** Opens keys from files and devices, and keeps the processes that use the devices. */
 import { readFile } from "node:fs/promises";
 import { createDevice, type Device } from "./device.ts";
-import { type DeviceReference, type KeyReference, namesDevice, parseReference } from "./reference.ts";
+import { type DeviceReference, isDeviceReference, type KeyReference, parseReference } from "./reference.ts";
 import { checkedSigner, type OpenedKey, seedSigner } from "./signer.ts";
 
 export interface Keyring {
   readonly open: (reference: KeyReference) => Promise<OpenedKey>;
-  /** Opens a key as typed by a person: a key file's path, or the reference that could be in such a file. */
-  readonly openTyped: (text: string) => Promise<OpenedKey>;
+  /** Opens a key from a command-line argument: a key file's path, or a reference that such a file could contain. */
+  readonly openArgument: (text: string) => Promise<OpenedKey>;
   readonly close: () => void;
 }
 
@@ -25,10 +25,10 @@ export function createKeyring(): Keyring {
     if (reference.kind === "seed") return { kind: "opened", signer: seedSigner(reference.seed) };
     const { key } = reference;
     const device = deviceOf(reference.device);
-    const found = await device.ask({ kind: "find", key });
+    const found = await device.request({ kind: "find", key });
     if (found.kind === "failed") return found;
     const signer = checkedSigner(found.bytes, async (bytes) => {
-      const answer = await device.ask({ kind: "sign", key, bytes });
+      const answer = await device.request({ kind: "sign", key, bytes });
       return answer.kind === "failed" ? answer : { kind: "signed", signature: answer.bytes };
     });
     return { kind: "opened", signer };
@@ -36,12 +36,12 @@ export function createKeyring(): Keyring {
 
   return {
     open,
-    async openTyped(text) {
-      const content = namesDevice(text) ? text : await readFile(text, "utf8").catch(() => undefined);
+    async openArgument(text) {
+      const content = isDeviceReference(text) ? text : await readFile(text, "utf8").catch(() => undefined);
       if (content === undefined) return { kind: "failed", reason: `${text} cannot be read` };
       const read = parseReference(content);
       if (read.kind === "ok") return open(read.reference);
-      return { kind: "failed", reason: namesDevice(text) ? read.reason : `${text}: ${read.reason}` };
+      return { kind: "failed", reason: isDeviceReference(text) ? read.reason : `${text}: ${read.reason}` };
     },
     close() {
       for (const device of devices.values()) device.close();

@@ -55,7 +55,7 @@ afterAll(() => {
 
 test("a key in AWS KMS signs, by the algorithm that others can verify", async () => {
   const keyring = createKeyring();
-  const opened = await keyring.openTyped(arn);
+  const opened = await keyring.openArgument(arn);
   if (opened.kind === "failed") throw new Error(opened.reason);
   const bytes = Buffer.from("pay");
   const signed = await opened.signer.sign(bytes);
@@ -71,9 +71,9 @@ test("a key in AWS KMS signs, by the algorithm that others can verify", async ()
   keyring.close();
 });
 
-test("what AWS refuses is told in its words; a key of another kind, and a signature by another key, are no use", async () => {
+test("AWS errors are passed on verbatim; a wrong key type and a signature by another key are rejected", async () => {
   const keyring = createKeyring();
-  const opened = await keyring.openTyped(arn);
+  const opened = await keyring.openArgument(arn);
   if (opened.kind === "failed") throw new Error(opened.reason);
   key = createPrivateKey(generateKeyPairSync("ed25519").privateKey.export({ format: "pem", type: "pkcs8" }).toString());
   expect(await opened.signer.sign(new Uint8Array(32))).toMatchObject({
@@ -86,6 +86,6 @@ test("what AWS refuses is told in its words; a key of another kind, and a signat
   });
   denied = false;
   key = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey;
-  expect(await keyring.openTyped(arn)).toMatchObject({ reason: expect.stringContaining("ECC_NIST_EDWARDS25519") });
+  expect(await keyring.openArgument(arn)).toMatchObject({ reason: expect.stringContaining("ECC_NIST_EDWARDS25519") });
   keyring.close();
 });

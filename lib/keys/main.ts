@@ -2,7 +2,7 @@
  * The process that uses a device for another one (device.ts). It receives its tasks and the PIN from that process, so
  * that no command line or environment shows them.
  */
-import type { Answer, Task } from "./device.ts";
+import type { Task, TaskResult } from "./device.ts";
 import { DeviceError } from "./failure.ts";
 import type { DeviceReference, ObjectReference } from "./reference.ts";
 
@@ -21,7 +21,7 @@ const open = async (device: DeviceReference, pin: string): Promise<Session> =>
 
 let session: Session | undefined;
 
-async function perform(task: Task): Promise<Answer> {
+async function runTask(task: Task): Promise<TaskResult> {
   try {
     if (task.kind === "open") {
       session = await open(task.device, task.pin);
@@ -37,9 +37,9 @@ async function perform(task: Task): Promise<Answer> {
 }
 
 process.on("message", async ({ id, task }: { readonly id: number; readonly task: Task }) => {
-  const answer = await perform(task);
+  const answer = await runTask(task);
   process.send?.({ id, answer });
 });
-// Ctrl-C in a terminal must not stop signatures under way: this process ends with its parent instead.
+// Ctrl-C in a terminal must not interrupt signing: this process ends with its parent instead.
 process.on("SIGINT", () => {});
 process.once("disconnect", () => process.exit());

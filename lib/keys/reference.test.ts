@@ -41,7 +41,7 @@ test.each([
   ["an escape that is none", `pkcs11:token=%zz;object=b?${module}&${pin}`, "token without a value"],
   ["an alias, which can come to mean another key", "arn:aws:kms:eu-central-1:111122223333:alias/pay", "no alias"],
   ["something else", "4711", "neither"],
-])("%s is refused in a sentence that repeats no secret", (_, text, sentence) => {
+])("%s is refused with a message that reveals no secret", (_, text, sentence) => {
   const read = parseReference(text);
   expect(read).toEqual({ kind: "invalid", reason: expect.stringContaining(sentence) });
   expect(JSON.stringify(read)).not.toContain("4711");

@@ -1,6 +1,6 @@
 /**
- * The content of a key file: an ed25519 seed, or the place of a key in a device, as a PKCS #11 URI (RFC 7512) or the
- * ARN of a key in AWS KMS. A place is no secret.
+ * The content of a key file: an ed25519 seed, or a reference to a key in a device, as a PKCS #11 URI (RFC 7512) or an
+ * AWS KMS ARN. A reference is not secret.
  */
 
 /** A PKCS #11 token, and the PIN to use it. */
@@ -40,7 +40,7 @@ type TokenLabel = (typeof tokenLabels)[number];
 const isDevice = /^(pkcs11|arn):/;
 
 /** True for text that names a key in a device, not a file. */
-export const namesDevice = (text: string): boolean => isDevice.test(text);
+export const isDeviceReference = (text: string): boolean => isDevice.test(text);
 
 /** Reads the content of a key file. */
 export function parseReference(content: string): ReferenceResult {
@@ -72,7 +72,7 @@ function parseUri(uri: string): ReferenceResult {
     const [name = "", ...value] = part.split("=");
     if (name === "pin-value")
       return invalid(
-        "pin-value shows the PIN to whoever reads this: put it into a file, and name that with pin-source",
+        "pin-value shows the PIN to any reader of this URI: put it into a file, and name that with pin-source",
       );
     if (!known.includes(name))
       return invalid(

@@ -2,7 +2,7 @@
 import { ed25519Signer, verifyEd25519 } from "./ed25519.ts";
 
 /** A signature of 64 bytes, or why the key cannot be used now. The reason contains no secret. */
-export type Signed =
+export type SignResult =
   | { readonly kind: "signed"; readonly signature: Uint8Array }
   | { readonly kind: "failed"; readonly reason: string };
 
@@ -10,7 +10,7 @@ export interface Signer {
   /** ed25519 public key, 32 bytes. */
   readonly publicKey: Uint8Array;
   /** Signs at most 4,096 bytes, the limit of AWS KMS. The same bytes get the same signature (RFC 8032). */
-  readonly sign: (bytes: Uint8Array) => Promise<Signed>;
+  readonly sign: (bytes: Uint8Array) => Promise<SignResult>;
 }
 
 export type OpenedKey =

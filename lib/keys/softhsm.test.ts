@@ -2,13 +2,13 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { createKeyring, type Keyring } from "./keyring.ts";
-import { type Signed, type Signer, seedSigner } from "./signer.ts";
+import { type Signer, type SignResult, seedSigner } from "./signer.ts";
 import { createSoftHsm, hasSoftHsm, needsSoftHsm, type SoftHsm, userPin } from "./testing/softhsm.ts";
 
 const seed = Buffer.alloc(32, 5);
 const bytes = Buffer.from("pay");
 const publicKeyOf = ({ publicKey }: Signer) => Buffer.from(publicKey).toString("hex");
-const signatureOf = (signed: Signed) =>
+const signatureOf = (signed: SignResult) =>
   signed.kind === "signed" ? Buffer.from(signed.signature).toString("hex") : signed.reason;
 
 /** Returns the ids of processes that hold a session. */
@@ -26,7 +26,7 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
   let device: SoftHsm;
   let keyring: Keyring;
   const open = async (object = "pay", token = "bank") => {
-    const opened = await keyring.openTyped(device.uri(token, object));
+    const opened = await keyring.openArgument(device.uri(token, object));
     if (opened.kind === "failed") throw new Error(opened.reason);
     return opened.signer;
   };
@@ -42,7 +42,7 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
     device.close();
   });
 
-  test("signs as the same key in a file does; nobody sees the PIN, and one session does for all", async () => {
+  test("signs like the same key in a file; the PIN is never exposed, and all keys share one session", async () => {
     device.addKey("bank", "other", Buffer.alloc(32, 6));
     const signer = await open();
     const other = await open("other");
@@ -58,24 +58,24 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
       expect(readFileSync(`/proc/${id}/${shown}`, "utf8")).not.toContain(userPin);
   });
 
-  test("a wrong PIN is tried once, however often the key is asked for; the right one counts as soon as it is there", async () => {
+  test("a wrong PIN is tried only once; a corrected one takes effect at once", async () => {
     writeFileSync(device.pinFile, "0815");
     for (let time = 0; time < 3; time++)
-      expect(await keyring.openTyped(device.uri("bank", "pay"))).toMatchObject({
+      expect(await keyring.openArgument(device.uri("bank", "pay"))).toMatchObject({
         reason: expect.stringMatching(/PIN/),
       });
     expect(device.logins()).toBe(1);
     writeFileSync(device.pinFile, userPin);
-    await expect.poll(async () => (await keyring.openTyped(device.uri("bank", "pay"))).kind).toBe("opened");
+    await expect.poll(async () => (await keyring.openArgument(device.uri("bank", "pay"))).kind).toBe("opened");
   });
 
-  test("a session that is lost is replaced, and the signature comes", async () => {
+  test("a lost session is reopened, and signing succeeds", async () => {
     const signer = await open();
     for (const id of sessions()) process.kill(Number(id), "SIGKILL");
     expect(await signer.sign(bytes)).toMatchObject({ kind: "signed" });
   });
 
-  test("who closes it leaves no process behind, whatever was asked for meanwhile", async () => {
+  test("closing leaves no process behind, even with pending requests", async () => {
     const signer = await open();
     const asked = signer.sign(bytes);
     keyring.close();
@@ -84,7 +84,7 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
     await expect.poll(sessions).toEqual([]);
   });
 
-  test("a key that takes another's name signs nothing in its place, and is itself when it is opened anew", async () => {
+  test("a key that takes over another's label does not sign for it, and works once reopened", async () => {
     const signer = await open();
     device.removeKey("bank", "pay");
     device.addKey("bank", "pay", Buffer.alloc(32, 7));
@@ -92,9 +92,9 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
     expect(publicKeyOf(await open())).toBe(publicKeyOf(seedSigner(Buffer.alloc(32, 7))));
   });
 
-  test("what is not there is named, with what is", async () => {
+  test("a missing token or key is named, with the available ones", async () => {
     const fails = async (text: string) => {
-      const opened = await keyring.openTyped(text);
+      const opened = await keyring.openArgument(text);
       return opened.kind === "failed" ? opened.reason : "opened";
     };
     expect(await fails(device.uri("bank", "none"))).toContain("no ed25519 key");

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { afterEach, expect, test } from "vitest";
-import { inOrder } from "./pipelining.ts";
+import { limitPipelining } from "./pipelining.ts";
 
 const closers: (() => void)[] = [];
 afterEach(() => {
@@ -14,7 +14,7 @@ async function send(count: number): Promise<{ client: Socket; asked: (string | u
   const asked: (string | undefined)[] = [];
   const open: ServerResponse[] = [];
   const server = createServer(
-    inOrder(({ url }, response) => {
+    limitPipelining(({ url }, response) => {
       asked.push(url);
       open.push(response);
     }),
@@ -29,7 +29,7 @@ async function send(count: number): Promise<{ client: Socket; asked: (string | u
   return { client, asked, open };
 }
 
-test("requests that come at once are served one after the other", async () => {
+test("pipelined requests are served sequentially", async () => {
   const { client, asked, open } = await send(3);
   client.resume();
   for (const served of [["/0"], ["/0", "/1"], ["/0", "/1", "/2"]]) {
@@ -38,7 +38,7 @@ test("requests that come at once are served one after the other", async () => {
   }
 });
 
-test("a thousand requests in a packet cost no more than one, and the connection", async () => {
+test("a thousand requests in one packet cost no more than one, and close the connection", async () => {
   const { client, asked } = await send(1_000);
   await new Promise((resolve) => client.resume().once("close", resolve));
   expect(asked).toEqual(["/0"]);

@@ -4,9 +4,9 @@ import type { AddressInfo } from "node:net";
 import { Code, createClient } from "@connectrpc/connect";
 import { afterAll, expect, test } from "vitest";
 import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { startServerBeside } from "../testing/late-process.ts";
-import { createSession } from "./session.ts";
-import { validatorTransport } from "./validator-transport.ts";
+import { startWorkerServer } from "../testing/worker-server.ts";
+import { createSession } from "./http2-session.ts";
+import { createValidatorTransport } from "./validator-transport.ts";
 
 const largest = 1_000;
 const ends: (() => unknown)[] = [];
@@ -15,11 +15,11 @@ afterAll(() => Promise.all(ends.map((end) => end())));
 function clientOf(url: string) {
   const session = createSession(url, () => ({}));
   ends.push(session.end);
-  return createClient(AdminService, validatorTransport(url, session, largest));
+  return createClient(AdminService, createValidatorTransport(url, session, largest));
 }
 
 /** Calls a server with this answer and returns the outcome. */
-async function asked(answer: (response: Http2ServerResponse) => void) {
+async function callServer(answer: (response: Http2ServerResponse) => void) {
   const server = createServer((_, response) => answer(response));
   await once(server.listen(0, "127.0.0.1"), "listening");
   ends.push(() => server.close());
@@ -54,29 +54,29 @@ test.each<[string, (response: Http2ServerResponse) => void, Code]>([
     Code.Unavailable,
   ],
 ])("%s is an error with its code", async (_, answer, code) => {
-  await expect(asked(answer)).rejects.toMatchObject({ code });
+  await expect(callServer(answer)).rejects.toMatchObject({ code });
 });
 
-test("nobody there is an error, too", async () => {
+test("an unreachable server is an error too", async () => {
   await expect(clientOf("http://127.0.0.1:1").getStatus({})).rejects.toMatchObject({ code: Code.Unavailable });
 });
 
-test("an answer that came while the process was late is an answer; without one the call ends in time", async () => {
-  const server = await startServerBeside("http2", "application/proto", "");
+test("a response that arrived while the event loop was blocked is accepted; without one the call times out", async () => {
+  const server = await startWorkerServer("http2", "application/proto", "");
   ends.push(server.close);
   const client = clientOf(server.url);
   const timeoutMs = 300;
   server.blockAtRequest(2 * timeoutMs);
   expect(await client.getStatus({}, { timeoutMs })).toMatchObject({ notReady: "" });
-  const silent = await startServerBeside("http2", "application/proto", "");
+  const silent = await startWorkerServer("http2", "application/proto", "");
   ends.push(silent.close);
   await expect(clientOf(silent.url).getStatus({}, { timeoutMs: 20 })).rejects.toMatchObject({
     code: Code.DeadlineExceeded,
   });
 });
 
-test("who gives a call up hears so", async () => {
-  const silent = await startServerBeside("http2", "application/proto", "");
+test("a cancelled call rejects", async () => {
+  const silent = await startWorkerServer("http2", "application/proto", "");
   ends.push(silent.close);
   const stop = new AbortController();
   const call = clientOf(silent.url).getStatus({}, { signal: stop.signal });

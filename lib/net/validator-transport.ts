@@ -7,30 +7,32 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import { errorFromJsonBytes, validateResponse } from "@connectrpc/connect/protocol-connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
-import { afterReading } from "../async/deadline.ts";
-import type { Session } from "./session.ts";
+import { setTimeoutAfterIo } from "../async/deadline.ts";
+import type { Session } from "./http2-session.ts";
 
-/** Creates a transport to `url`; answers above `largest` bytes are refused, and those that arrived in time are read. */
-export function validatorTransport(url: string, session: Session, largest: number): Transport {
+/**
+ * Creates a transport to `url`. Responses above `maxBytes` are rejected; those that arrived in time are always read.
+ */
+export function createValidatorTransport(url: string, session: Session, maxBytes: number): Transport {
   const library = createConnectTransport({
     httpVersion: "2",
     baseUrl: url,
     sessionManager: session,
-    readMaxBytes: largest,
+    readMaxBytes: maxBytes,
   });
   const base = new URL(url).pathname.replace(/\/$/, "");
   return {
     ...library,
     async unary(method, signal, timeoutMs, header, input) {
       const path = `${base}/${method.parent.typeName}/${method.name}`;
-      const given = header && Object.fromEntries(new Headers(header));
-      const stream = await session.request("POST", path, { ...given, "content-type": "application/proto" }, {});
-      const { answer, giveUp } = readAnswer(stream, largest);
+      const extraHeaders = header && Object.fromEntries(new Headers(header));
+      const stream = await session.request("POST", path, { ...extraHeaders, "content-type": "application/proto" }, {});
+      const { answer, giveUp } = readResponse(stream, maxBytes);
       const abort = () => giveUp(ConnectError.from(signal?.reason, Code.Canceled));
       signal?.addEventListener("abort", abort);
       if (signal?.aborted) abort();
-      const late = () => giveUp(new ConnectError(`no answer in ${timeoutMs} ms`, Code.DeadlineExceeded));
-      const cancel = timeoutMs === undefined ? () => {} : afterReading(timeoutMs, late);
+      const onTimeout = () => giveUp(new ConnectError(`no answer in ${timeoutMs} ms`, Code.DeadlineExceeded));
+      const cancel = timeoutMs === undefined ? () => {} : setTimeoutAfterIo(timeoutMs, onTimeout);
       try {
         stream.end(toBinary(method.input, create(method.input, input)));
         const message = fromBinary(method.output, await answer);
@@ -50,33 +52,33 @@ export function validatorTransport(url: string, session: Session, largest: numbe
   };
 }
 
-type Answered = IncomingHttpHeaders & IncomingHttpStatusHeader;
+type ResponseHeaders = IncomingHttpHeaders & IncomingHttpStatusHeader;
 
 /** Rejects with a ConnectError: the server's, UNAVAILABLE if it gave no answer, or the reason for giving up. */
-function readAnswer(stream: ClientHttp2Stream, largest: number) {
+function readResponse(stream: ClientHttp2Stream, maxBytes: number) {
   const { promise: answer, resolve, reject } = Promise.withResolvers<Uint8Array>();
-  const pieces: Uint8Array[] = [];
+  const chunks: Uint8Array[] = [];
   const giveUp = (error: ConnectError) => {
     // A stream does not report its end while the connection is still being opened.
     reject(error);
     stream.close(constants.NGHTTP2_CANCEL);
   };
   let size = 0;
-  let headers: Answered = {};
+  let headers: ResponseHeaders = {};
   stream.once("response", (received) => {
     headers = received;
   });
   stream.on("data", (piece: Uint8Array) => {
-    pieces.push(piece);
+    chunks.push(piece);
     size += piece.length;
-    if (size > largest) giveUp(new ConnectError(`the answer is above ${largest} bytes`, Code.ResourceExhausted));
+    if (size > maxBytes) giveUp(new ConnectError(`the answer is above ${maxBytes} bytes`, Code.ResourceExhausted));
   });
   stream.once("end", () => {
-    const body = pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces);
+    const body = chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
     // A stream that was cut ends, too, and a part of an answer may read like a whole one.
     if (body.length < Number(headers["content-length"] ?? 0)) return;
     if (headers[":status"] === 200 && headers["content-type"] === "application/proto") resolve(body);
-    else if (headers[":status"] !== undefined) reject(errorOf(headers, body));
+    else if (headers[":status"] !== undefined) reject(decodeError(headers, body));
   });
   stream.on("error", (error) => {
     // A validator refuses further calls while a connection has too much open or unread: it is busy, not gone.
@@ -87,7 +89,7 @@ function readAnswer(stream: ClientHttp2Stream, largest: number) {
   return { answer, giveUp };
 }
 
-function errorOf({ ":status": status, ...headers }: Answered, body: Uint8Array): unknown {
+function decodeError({ ":status": status, ...headers }: ResponseHeaders, body: Uint8Array): unknown {
   const fields = new Headers(Object.entries(headers).map(([name, value]) => [name, String(value)]));
   try {
     const { unaryError } = validateResponse("unary", true, Number(status), fields);

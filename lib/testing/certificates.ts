@@ -37,7 +37,7 @@ export async function makeAuthority(name = "CN=authority"): Promise<Authority> {
 let issued = 10;
 
 /** Issues a certificate for the loopback address, or for a DNS name. */
-export async function issue(authority: Authority, subject: string, dns?: string): Promise<Issued> {
+export async function issueCertificate(authority: Authority, subject: string, dns?: string): Promise<Issued> {
   const keys = await crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
   const certificate = await x509.X509CertificateGenerator.create(
     {
@@ -59,7 +59,7 @@ export async function issue(authority: Authority, subject: string, dns?: string)
 }
 
 /** Returns the authority's list of revoked certificates, PEM. */
-export async function revoke(authority: Authority, ...certificates: readonly Issued[]): Promise<string> {
+export async function createCrl(authority: Authority, ...certificates: readonly Issued[]): Promise<string> {
   const entries = certificates.map(({ cert }) => ({ serialNumber: new x509.X509Certificate(cert).serialNumber }));
   const [now, day] = [Date.now(), 86_400_000];
   const list = await x509.X509CrlGenerator.create(

@@ -20,7 +20,7 @@ data:
     if is("Ready").status == "True" then return health("Healthy", "Ready") end
     -- Payments do not settle. Before its first block a chain has lost nothing.
     local quorum = is("QuorumAvailable").reason
-    if quorum == "QuorumLost" or quorum == "TooFewReports" or quorum == "AdmissionNeeded" then
+    if quorum == "QuorumLost" or quorum == "TooFewReports" or quorum == "AdmissionRequired" then
       return health("Degraded", "QuorumAvailable")
     end
     if is("Progressing").status == "True" then return health("Progressing", "Progressing") end
@@ -37,7 +37,7 @@ data:
         health.status = "Degraded"
         return health
       end
-      if condition.status == "Unknown" and condition.reason ~= "NotAsked" then
+      if condition.status == "Unknown" and condition.reason ~= "NotRequested" then
         health.status = "Progressing"
         return health
       end

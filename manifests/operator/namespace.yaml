@@ -378,17 +378,17 @@ spec:
   validations:
     - expression: size(variables.refused_repositories) == 0
       messageExpression: "variables.refused_repositories[0].split('=')[0] + ' is not allowed: an image runs with the keys of
-        the swarm. Who installed the operator can add it to imagePolicy.repositories.'"
+        the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
     - expression: size(variables.refused_endpoints) == 0
       messageExpression: "variables.refused_endpoints[0].split('=')[0] + ' is not allowed: it would receive every balance, or
-        the headers in a Secret. Who installed the operator can add it to editorPolicy.endpoints.'"
+        the headers in a Secret. The administrator of the operator can add it to editorPolicy.endpoints.'"
     - expression: size(variables.refused_clusterIssuers) == 0
       messageExpression: "variables.refused_clusterIssuers[0].split('=')[0] + ' is not allowed: other tenants might get
-        certificates in the name of a bank from this issuer. Who installed the operator can add it to
+        certificates in the name of a bank from this issuer. The administrator of the operator can add it to
         editorPolicy.clusterIssuers.'"
     - expression: size(variables.refused_podAnnotations) == 0
       messageExpression: "variables.refused_podAnnotations[0].split('=')[0] + ' is not allowed: some annotations make other
-        programs of a cluster mount Secrets into a pod. Who installed the operator can add it to
+        programs of a cluster mount Secrets into a pod. The administrator of the operator can add it to
         editorPolicy.podAnnotations.'"
 ---
 apiVersion: admissionregistration.k8s.io/v1

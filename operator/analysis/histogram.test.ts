@@ -1,7 +1,7 @@
 /** Rank comparison of histograms. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { merged, probabilityAbove, quantile, sizeOf } from "./histogram.ts";
+import { mergeHistograms, probabilityAbove, quantile, sizeOf } from "./histogram.ts";
 import type { Histogram } from "./window.ts";
 
 const bounds = [1, 2, 4, 8];
@@ -10,7 +10,7 @@ const histogram = fc
   .filter((counts) => counts.some((count) => count > 0))
   .map((counts): Histogram => ({ bounds, counts }));
 
-test("whoever is above, both sides see it alike", () => {
+test("the comparison is symmetric", () => {
   fc.assert(
     fc.property(histogram, histogram, (a, b) => {
       expect((probabilityAbove(a, b, 1) ?? 0) + (probabilityAbove(b, a, 1) ?? 0)).toBeCloseTo(1, 9);
@@ -39,7 +39,7 @@ test("it is the share of pairs when every value has a bucket of its own", () => 
   );
 });
 
-test("a side without values is no side", () => {
+test("an empty histogram cannot be compared", () => {
   const empty: Histogram = { bounds, counts: [0, 0, 0, 0, 0] };
   const full: Histogram = { bounds, counts: [1, 0, 0, 0, 0] };
   expect(probabilityAbove(empty, full, 1)).toBeUndefined();
@@ -56,6 +56,6 @@ test("quantiles lie in their bucket", () => {
 
 test("only histograms of the same bounds are added", () => {
   const one: Histogram = { bounds, counts: [1, 2, 3, 4, 5] };
-  expect(sizeOf(merged(one, one) ?? one)).toBe(30);
-  expect(merged(one, { bounds: [1, 2, 4, 9], counts: one.counts })).toBeUndefined();
+  expect(sizeOf(mergeHistograms(one, one) ?? one)).toBe(30);
+  expect(mergeHistograms(one, { bounds: [1, 2, 4, 9], counts: one.counts })).toBeUndefined();
 });

@@ -8,9 +8,9 @@ import type { Histogram } from "./window.ts";
 export const sizeOf = ({ counts }: Histogram): number => counts.reduce((sum, count) => sum + count, 0);
 
 /** Adds two histograms; undefined when their bounds differ. */
-export function merged(a: Histogram, b: Histogram): Histogram | undefined {
-  const alike = a.bounds.length === b.bounds.length && a.bounds.every((bound, i) => bound === b.bounds[i]);
-  if (!alike) return undefined;
+export function mergeHistograms(a: Histogram, b: Histogram): Histogram | undefined {
+  const sameBounds = a.bounds.length === b.bounds.length && a.bounds.every((bound, i) => bound === b.bounds[i]);
+  if (!sameBounds) return undefined;
   return { bounds: a.bounds, counts: a.counts.map((count, i) => count + (b.counts[i] ?? 0)) };
 }
 
@@ -28,8 +28,8 @@ export function probabilityAbove(a: Histogram, b: Histogram, scale: number): num
   for (const [i, to] of edges.entries()) {
     const from = edges[i - 1];
     if (from === undefined) continue;
-    const shareB = within(b, edgesB, from, to) / sizeB;
-    above += (within(a, edgesA, from, to) / sizeA) * (belowB + shareB / 2);
+    const shareB = countWithin(b, edgesB, from, to) / sizeB;
+    above += (countWithin(a, edgesA, from, to) / sizeA) * (belowB + shareB / 2);
     belowB += shareB;
   }
   return above;
@@ -56,7 +56,7 @@ function edgesOf({ bounds }: Histogram, scale: number): readonly number[] {
 }
 
 /** Number of values in an interval that crosses no bound. */
-function within({ counts }: Histogram, edges: readonly number[], from: number, to: number): number {
+function countWithin({ counts }: Histogram, edges: readonly number[], from: number, to: number): number {
   const i = edges.findLastIndex((edge) => edge <= from);
   const [low, high] = [edges[i], edges[i + 1]];
   if (low === undefined || high === undefined) return 0;

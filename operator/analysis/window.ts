@@ -13,7 +13,7 @@ export interface Analysis {
 }
 
 /** Number of events among a number of trials. */
-export interface Share {
+export interface Proportion {
   readonly trials: number;
   readonly events: number;
 }
@@ -32,11 +32,11 @@ export interface Histogram {
 export interface SeatWindow {
   readonly seat: string;
   /** Views that the seat timed out of, among those it entered, as its peers report. */
-  readonly timeouts?: Share | undefined;
+  readonly timeouts?: Proportion | undefined;
   /** Final blocks without the seat's vote, as its peers report. */
-  readonly missed?: Share | undefined;
+  readonly missed?: Proportion | undefined;
   /** Rejected messages among those submitted to the seat. */
-  readonly rejections?: Share | undefined;
+  readonly rejections?: Proportion | undefined;
   /** Time from a proposal to its finality, seconds. */
   readonly finality?: Histogram | undefined;
   /** Blocks between the newest final height that its peers know and the one it has executed, at the window's end. */

@@ -2,9 +2,9 @@
 import { z } from "zod";
 import { anyText, listMap } from "./spec/fields.ts";
 
-/** Conditions of a ValidatorSwarm. The operator sets all of them at its first visit. */
+/** Conditions of a ValidatorSwarm. The operator sets all of them in its first reconcile. */
 export const swarmConditions = {
-  Ready: "Every seat that the spec asks for votes, and a gateway takes payments.",
+  Ready: "Every desired seat is voting, and a gateway accepts payments.",
   Progressing: "The operator is changing the swarm, or waits until it can.",
   GenesisMatches: "The chain started from the spec's `genesis`.",
   Degraded: "A seat that should vote does not.",
@@ -12,7 +12,7 @@ export const swarmConditions = {
   QuorumAvailable: "Enough voting power is seen voting to form a quorum.",
   RolloutHealthy: "No rollout is halted or rolled back.",
   EvictionAllowed: "A seat's pod may be evicted now, for example by `kubectl drain`.",
-  GatewaysAvailable: "A gateway takes payments, or the spec asks for none.",
+  GatewaysAvailable: "A gateway accepts payments, or the spec requests none.",
   CheckpointFresh:
     "The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones.",
 } as const;
@@ -21,18 +21,18 @@ export const swarmConditions = {
 export const checkpointConditions = {
   Complete: "The manifest and all chunks are written, and were read back.",
   Verified: "A scratch validator was restored from the checkpoint and reached a later certified state root.",
-  TrailsStored: "The store got what it lacked of the validators' audit trails.",
+  TrailsStored: "The missing parts of the validators' audit trails were uploaded to the store.",
 } as const;
 
 /** Removes conditions that are not in the table from a stored status: a newer release may have written them. */
-export function withoutForeign(status: unknown, table: Readonly<Record<string, string>>): unknown {
+export function withoutUnknownConditions(status: unknown, table: Readonly<Record<string, string>>): unknown {
   const { conditions } = Object(status);
   if (!Array.isArray(conditions)) return status;
   return { ...Object(status), conditions: conditions.filter((each) => Object(each).type in table) };
 }
 
 /** Schema of a list of conditions, whose types are the table's keys. */
-export function conditionsOf<Type extends string>(table: Readonly<Record<Type, string>>) {
+export function conditionsSchema<Type extends string>(table: Readonly<Record<Type, string>>) {
   const types = Object.keys(table) as [Type, ...Type[]];
   const condition = z.strictObject({
     type: z.enum(types).meta({ description: "Name of the condition." }),

@@ -13,7 +13,7 @@ const schema = z.object({
   generation: count,
   epoch: count,
   power: z.object({ total: count, available: count, fault: count, budgetLeft: count }),
-  /** The disruption that the permit is held for; "" when it is free. */
+  /** The disruption that holds the disruption lock; "" when the lock is free. */
   underWay: z.string().max(1_024),
   /** The next actions, in order. */
   next: z.array(z.object({ what: sentence, reason: z.string().max(1_024), message: sentence })).max(10_000),
@@ -48,7 +48,7 @@ export function readExplanation(data: unknown): Explanation | undefined {
  * Formats the explanation for a terminal, without a final line break. `idle` says why nothing is done, if that is
  * known.
  */
-export function explanationText({ power, epoch, underWay, next, waits }: Explanation, idle = ""): string {
+export function formatExplanation({ power, epoch, underWay, next, waits }: Explanation, idle = ""): string {
   const { total, available, fault, budgetLeft } = power;
   const blocked = waits.map(({ topic, reason, message }) => `  ${topic}, ${reason}\n    ${message}`);
   return [

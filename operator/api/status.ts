@@ -2,8 +2,8 @@
  * `status` of a ValidatorSwarm. Nothing in it changes every second; tools ask the validators themselves for heights.
  */
 import { z } from "zod";
-import { conditionsOf, swarmConditions, withoutForeign } from "./conditions.ts";
-import { parseStored } from "./object.ts";
+import { parseStored } from "./common.ts";
+import { conditionsSchema, swarmConditions, withoutUnknownConditions } from "./conditions.ts";
 import { anyText, listMap } from "./spec/fields.ts";
 import { metric } from "./spec/rollout.ts";
 
@@ -21,7 +21,7 @@ const entries = <Entry extends z.ZodObject>(entry: Entry, keys: readonly string[
 const power = z.strictObject({
   total: count().meta({ description: "Total voting power (W) of the current validator set." }),
   available: count().meta({ description: "Voting power that a quorum of fresh reports saw voting." }),
-  fault: count().meta({ description: "F: most voting power that may fail." }),
+  fault: count().meta({ description: "F: maximum voting power that may fail." }),
   faultBudgetLeft: count().meta({
     description: "Voting power that may still fail, or be taken down, without stopping the swarm.",
   }),
@@ -43,10 +43,10 @@ const seat = z.strictObject({
 const transactionKind = () =>
   z.enum(["set-members", "rotate-seat", "change-learners", "set-parameters", "activate-protocol"]);
 
-const permit = z.strictObject({
+const disruptionLock = z.strictObject({
   id: anyText(253).meta({ description: "Identifies the disruption." }),
   purpose: z.enum(["restart", "drain", "membership", "parameters"]).meta({
-    description: "Why the permit is held. Only former releases use `drain`.",
+    description: "Why the disruption lock is held. Only former releases use `drain`.",
   }),
   seats: z.array(name()).max(100).meta({ description: "Seats whose voting power is at stake." }),
   identities: z
@@ -55,12 +55,12 @@ const permit = z.strictObject({
     .meta({ description: "Identities that are not deleted during the disruption." }),
   power: count().meta({ description: "Voting power that is taken down in addition to what is unavailable already." }),
   podUid: anyText(63).optional().meta({ description: "Pod that is replaced, for `restart`." }),
-  takenAt: time().meta({ description: "When the permit was taken." }),
+  takenAt: time().meta({ description: "When the disruption lock was acquired." }),
 });
 
 const membershipChange = z.strictObject({
   id: anyText(253).meta({ description: "Identifies the transaction." }),
-  kind: transactionKind().meta({ description: "What the transaction asks the chain for." }),
+  kind: transactionKind().meta({ description: "Kind of the governance transaction." }),
   epoch: count().meta({ description: "Epoch in which the transaction is valid." }),
   seats: z.array(name()).max(100).meta({ description: "Seats that change." }),
   powerMoved: count().meta({ description: "Voting power that changes hands, at most F: max(added, removed)." }),
@@ -87,20 +87,20 @@ const finding = z.strictObject({
   windows: count().meta({ description: "Number of time windows that were compared, the same for all seats." }),
   changedSamples: count().meta({ description: "Samples of the changed seats: views, messages or moments." }),
   othersSamples: count().meta({ description: "Samples of the other seats." }),
-  changedFigure: number().meta({
+  changedValue: number().meta({
     description:
-      "Figure of the changed seats. Share of events; for latencies the 95th percentile, seconds; for lags the mean, blocks.",
+      "Value for the changed seats. Proportion of events; for latencies the 95th percentile, seconds; for lags the mean, blocks.",
   }),
-  othersFigure: number().meta({ description: "The same figure of the other seats." }),
+  othersValue: number().meta({ description: "The same value for the other seats." }),
   excess: number().meta({
     description:
       "By how much the changed seats are worse than the margin allows, mean over the windows. Below 0: they are not.",
   }),
   t: number().meta({ description: "Student's t of that mean." }),
   p: number().meta({
-    description: "Highest probability of such evidence if the opposite were true, however often it is looked at.",
+    description: "Always-valid p-value: it holds however often the test is evaluated.",
   }),
-  message: anyText(1_024).meta({ description: "The result in a sentence." }),
+  message: anyText(1_024).meta({ description: "Human-readable result." }),
 });
 
 const rollout = z.strictObject({
@@ -127,7 +127,7 @@ const rollout = z.strictObject({
   excludedDefectsPerMillion: count()
     .optional()
     .meta({ description: "Rate of defective payments that these results exclude with 95 % confidence, per million." }),
-  paused: z.boolean().default(false).meta({ description: "Whether a person has paused the rollout." }),
+  paused: z.boolean().default(false).meta({ description: "Whether a user has paused the rollout." }),
   waitingFor: anyText(1_024).default("").meta({ description: "What the rollout waits for; empty: nothing." }),
   analysis: entries(finding, ["metric"], 5).meta({
     description: "Comparison of the seats that moved with the others, since the last step.",
@@ -155,7 +155,7 @@ const canary = z.strictObject({
 
 const side = z.strictObject({
   samples: count().meta({ description: "Samples." }),
-  figure: number().meta({ description: "Sum of the events, or of the windows' figures." }),
+  figure: number().meta({ description: "Sum of the events, or of the per-window values." }),
 });
 
 const tallies = () =>
@@ -178,11 +178,11 @@ const tallies = () =>
 
 const trial = z.strictObject({
   trial: anyText(64).meta({ description: "Identifies the trial." }),
-  terms: anyText(64).meta({ description: "Identifies the terms by which it is judged." }),
+  terms: anyText(64).meta({ description: "Identifies the criteria by which the trial is evaluated." }),
   seats: z.array(name()).max(33).meta({ description: "Seats that were chosen." }),
   chosenAt: time().meta({ description: "When the seats were chosen, or could start again." }),
   since: time().optional().meta({ description: "When all of these seats voted with the overrides." }),
-  idleSince: time().optional().meta({ description: "Since when the trial is interrupted." }),
+  idleSince: time().optional().meta({ description: "When the trial was interrupted." }),
   counted: count().meta({ description: "End of the newest window that is counted, ms since the Unix epoch." }),
   tallies: tallies(),
   outcome: z
@@ -197,7 +197,7 @@ const trial = z.strictObject({
 
 const failure = {
   reason: anyText(80).meta({ description: "Reason, one word." }),
-  message: anyText(1_024).meta({ description: "Reason in a sentence." }),
+  message: anyText(1_024).meta({ description: "Human-readable reason." }),
   again: z.boolean().meta({ description: "Whether the same release may be tried again, because it is not at fault." }),
   at: time().meta({ description: "When the rollout failed." }),
   moved: count().meta({ description: "Seats that green identities held at that time." }),
@@ -209,15 +209,15 @@ const greenRollout = z.strictObject({
   stage: z.enum(stages).meta({ description: "Stage of the rollout." }),
   since: time().meta({ description: "When the stage began." }),
   began: time().meta({ description: "When the rollout began." }),
-  idleSince: time().optional().meta({ description: "Since when the swarm hibernates or is paused." }),
-  heldSince: time().optional().meta({ description: "Since when a person has paused the rollout." }),
-  gatewaysSince: time().optional().meta({ description: "Since when the promotion has waited for gateways." }),
+  idleSince: time().optional().meta({ description: "When the swarm was hibernated or paused." }),
+  heldSince: time().optional().meta({ description: "When a user paused the rollout." }),
+  gatewaysSince: time().optional().meta({ description: "When the promotion started waiting for gateways." }),
   seats: entries(
     z.strictObject({
       seat: name().meta({ description: "Seat." }),
       blue: count().meta({ description: "Generation of the blue identity, to which the seat can return." }),
       green: count().meta({ description: "Generation of the green identity." }),
-      blueBarred: z.boolean().optional().meta({
+      blueIneligible: z.boolean().optional().meta({
         description: "Whether the seat cannot return to its blue identity, because its green was replaced since.",
       }),
     }),
@@ -232,14 +232,14 @@ const greenRollout = z.strictObject({
     z.strictObject({
       identity: anyText(80).meta({ description: "The green identity." }),
       why: z.enum(["behind", "silent", "unreported"]).meta({ description: "What is wrong with the identity." }),
-      since: time().meta({ description: "Since when it is wrong." }),
+      since: time().meta({ description: "When the identity became unhealthy." }),
       height: count().optional().meta({ description: "Height at which the identity has stood since then, blocks." }),
     }),
     ["identity"],
     200,
   ).meta({ description: "Green identities that are not healthy." }),
   consented: z.boolean().meta({ description: "Whether the promotion may begin." }),
-  before: anyText(80).meta({ description: "Last order given with `swarm` before the rollout began." }),
+  before: anyText(80).meta({ description: "Last rollout command issued with `swarm` before the rollout began." }),
   evidence: z
     .strictObject({
       blocks: count().meta({ description: "Blocks." }),
@@ -286,7 +286,7 @@ const lossReason = () =>
     "rolled-back",
   ]);
 
-/** The operator's memory between visits. */
+/** State that the operator persists between reconciles. */
 const memory = z.strictObject({
   seats: entries(
     z.strictObject({
@@ -302,7 +302,7 @@ const memory = z.strictObject({
   lost: entries(
     z.strictObject({
       identity: anyText(80).meta({ description: "Name of the identity." }),
-      since: time().meta({ description: "Since when the identity is missing." }),
+      since: time().meta({ description: "When the identity went missing." }),
       why: lossReason().meta({ description: "What is wrong with the identity." }),
     }),
     ["identity"],
@@ -331,7 +331,7 @@ const governance = z.strictObject({
   threshold: count().meta({ description: "Number of signatures that a governance transaction needs." }),
   keys: z.array(digest()).max(32).meta({
     description:
-      "Ed25519 public keys that govern everything, hexadecimal. Empty: nobody can change money or institutions.",
+      "Ed25519 public keys that govern everything, hexadecimal. Empty: no key can change money or institutions.",
   }),
   operators: z.array(digest()).max(8).optional().meta({
     description: "Ed25519 public keys of operators, each of which governs validators, but no money. Unset: none.",
@@ -344,18 +344,18 @@ const governance = z.strictObject({
       id: digest().meta({ description: "SHA-256 of the transaction, hexadecimal." }),
       outcome: z.enum(["Pending", "Granted", "Refused", "Overtaken"]).meta({
         description:
-          "Answer of the chain. Overtaken: another transaction was executed first, and no validator knows this one.",
+          "Outcome on the chain. Overtaken: another transaction was executed first, and no validator knows this one.",
       }),
       message: anyText(1_024).meta({ description: "Reason, or what the transaction waits for; may be empty." }),
     })
     .optional()
-    .meta({ description: "Last governance transaction that people submitted (`swarm govern`)." }),
+    .meta({ description: "Last governance transaction submitted by a user (`swarm govern`)." }),
 });
 
-/** The schema of the status, which is absent until the first visit. */
+/** Schema of the status, which is absent until the first reconcile. */
 export const status = z.strictObject({
   observedGeneration: count().default(0).meta({ description: "Generation of the spec that this status describes." }),
-  conditions: conditionsOf(swarmConditions)
+  conditions: conditionsSchema(swarmConditions)
     .default([])
     .meta({
       description: Object.entries(swarmConditions)
@@ -368,9 +368,8 @@ export const status = z.strictObject({
   epoch: count().default(0).meta({ description: "Epoch of the current validator set." }),
   power: power.optional().meta({ description: "Voting power. Unset before genesis." }),
   seats: entries(seat, ["name"], 200).meta({ description: "All seats that the spec or the chain names." }),
-  permit: permit.optional().meta({
-    description:
-      "The current disruption permit, without which the operator disturbs no validator. Unset while it is free.",
+  permit: disruptionLock.optional().meta({
+    description: "The disruption lock, which the operator must hold to disrupt a validator. Unset while it is free.",
   }),
   membershipChange: membershipChange.optional().meta({ description: "The current change of the validator set." }),
   governance: governance.optional().meta({ description: "Who governs the chain. Unset until a quorum has proven it." }),
@@ -380,26 +379,26 @@ export const status = z.strictObject({
     .optional()
     .meta({ description: "Newest checkpoint kept outside the validators' volumes." }),
   memory: memory.optional().meta({
-    description: "Notes of the operator to itself, which it needs for its next decisions. Do not change them.",
+    description: "Internal state that the operator persists between reconciles. Do not edit.",
   }),
 });
 
 /** The state of a swarm as the operator last saw it. */
 export type ValidatorSwarmStatus = z.infer<typeof status>;
-/** Governance of a chain, and the outcome of the last transaction that people submitted. */
+/** Governance of a chain, and the outcome of the last user-submitted transaction. */
 export type GovernanceStatus = z.infer<typeof governance>;
 /** A condition of a swarm. */
 export type Condition = ValidatorSwarmStatus["conditions"][number];
 
 export type ReadStatus =
   | { readonly kind: "ok"; readonly status: ValidatorSwarmStatus | undefined }
-  /** Another writer has changed the status, so the operator cannot trust its memory. */
+  /** Another writer has changed the status, so the operator cannot trust its persisted state. */
   | { readonly kind: "damaged"; readonly field: string };
 
-/** Reads an object's status; undefined before the first visit. */
+/** Reads an object's status; undefined before the first reconcile. */
 export function readStatus(written: unknown): ReadStatus {
   if (written === undefined) return { kind: "ok", status: undefined };
-  const parsed = parseStored(status, withoutForeign(written, swarmConditions));
+  const parsed = parseStored(status, withoutUnknownConditions(written, swarmConditions));
   if (parsed.success) return { kind: "ok", status: parsed.data };
   return { kind: "damaged", field: ["status", ...(parsed.error.issues[0]?.path ?? [])].map(String).join(".") };
 }

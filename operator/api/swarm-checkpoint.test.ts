@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { kinds } from "./crd/definitions.ts";
-import { withDefaults } from "./crd/structural.ts";
+import { withDefaults } from "./crd/structural-schema.ts";
 import { checkCheckpointChange, checkSwarmCheckpoint, readCheckpointStatus } from "./swarm-checkpoint.ts";
-import { refusals } from "./testing/admission.ts";
-import { type Edits, edited } from "./testing/invalid-specs.ts";
+import { findViolations } from "./testing/admission.ts";
+import { type Edits, withEdits } from "./testing/invalid-specs.ts";
 
 const schema = kinds[1]!.schema;
 const daily = {
@@ -14,16 +14,16 @@ const daily = {
 };
 
 function specOf(edits: Edits) {
-  const result = checkSwarmCheckpoint(edited(daily, edits));
+  const result = checkSwarmCheckpoint(withEdits(daily, edits));
   if (result.kind !== "ok") throw new Error(JSON.stringify(result.problems));
   return result.checkpoint.spec;
 }
 
-test("a name of a swarm is enough", () => {
+test("only the swarm's name is required", () => {
   expect(specOf({})).toEqual({ swarm: "quickstart", verifyByRestore: true, deletionPolicy: "Retain" });
 });
 
-test("a written checkpoint stays one after a rollback, whatever else a newer release said of it", () => {
+test("a complete checkpoint stays readable after a rollback, whatever a newer release added to its status", () => {
   const about = { status: "True", reason: "Written", message: "", observedGeneration: 1 };
   const condition = { type: "Complete", ...about, lastTransitionTime: "2030-01-01T00:00:00Z" };
   const written = { height: 8, copies: 2, conditions: [condition, { ...condition, type: "Copied" }] };
@@ -31,7 +31,7 @@ test("a written checkpoint stays one after a rollback, whatever else a newer rel
   expect(readCheckpointStatus({ ...written, height: "8" })).toBeUndefined();
 });
 
-describe("refused, by both sides with the same words", () => {
+describe("rejected offline and by CEL with the same message", () => {
   test.each<[string, Edits, string]>([
     [
       "spec.destination",
@@ -49,9 +49,9 @@ describe("refused, by both sides with the same words", () => {
       "Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.",
     ],
   ])("%s", (field, edits, message) => {
-    const object = edited(daily, edits);
+    const object = withEdits(daily, edits);
     expect(checkSwarmCheckpoint(object)).toEqual({ kind: "invalid", problems: [{ field, message }] });
-    expect(refusals(schema, withDefaults(schema, object), undefined)).toEqual([{ field, message }]);
+    expect(findViolations(schema, withDefaults(schema, object), undefined)).toEqual([{ field, message }]);
   });
 
   test.each<[string, Edits, boolean]>([
@@ -65,6 +65,8 @@ describe("refused, by both sides with the same words", () => {
       "This cannot change: a checkpoint has one swarm, height and destination. Create another SwarmCheckpoint.";
     const expected = refused ? [{ field, message }] : [];
     expect(checkCheckpointChange(specOf(edits), specOf({}))).toEqual(expected);
-    expect(refusals(schema, withDefaults(schema, edited(daily, edits)), withDefaults(schema, daily))).toEqual(expected);
+    expect(findViolations(schema, withDefaults(schema, withEdits(daily, edits)), withDefaults(schema, daily))).toEqual(
+      expected,
+    );
   });
 });

@@ -1,12 +1,12 @@
 /** `SwarmCheckpoint`, group `validatorswarm.io`, version `v1alpha1`: a checkpoint kept outside the validators' volumes. */
 import { z } from "zod";
-import { checkpointConditions, conditionsOf, withoutForeign } from "./conditions.ts";
-import { apiVersion, metadata, parseStored, withoutNulls } from "./object.ts";
-import { explain, type Problem } from "./problems.ts";
+import { apiVersion, metadata, parseStored, withoutNulls } from "./common.ts";
+import { checkpointConditions, conditionsSchema, withoutUnknownConditions } from "./conditions.ts";
 import { checkpointChangeRules, checkpointRules } from "./rules/checkpoint-rules.ts";
-import { broken, brokenByChange } from "./rules/rule.ts";
+import { evaluateChangeRules, evaluateRules } from "./rules/rule.ts";
 import { anyText, shortName } from "./spec/fields.ts";
 import { destination } from "./spec/storage.ts";
+import { issueToProblems, type Problem } from "./validation-errors.ts";
 
 /** Schema of the spec. */
 export const checkpointSpec = z.strictObject({
@@ -36,7 +36,7 @@ const digest = () => anyText(64);
 /** Schema of the status, which is absent until work on the checkpoint begins. */
 export const checkpointStatus = z.strictObject({
   observedGeneration: count().default(0).meta({ description: "Generation of the spec that this status describes." }),
-  conditions: conditionsOf(checkpointConditions)
+  conditions: conditionsSchema(checkpointConditions)
     .default([])
     .meta({
       description: Object.entries(checkpointConditions)
@@ -87,24 +87,24 @@ export type CheckpointResult =
 
 /** Reads an object's status; undefined before work on the checkpoint begins, and when the status is damaged. */
 export const readCheckpointStatus = (written: unknown): SwarmCheckpointStatus | undefined =>
-  parseStored(checkpointStatus, withoutForeign(written, checkpointConditions)).data;
+  parseStored(checkpointStatus, withoutUnknownConditions(written, checkpointConditions)).data;
 
 /**
- * Checks an object from any source and fills in its defaults. Its `status` is ignored. `isStored`: an API server has
- * it, whose definitions may be newer.
+ * Validates an object from any source and fills in its defaults. Its `status` is ignored. `isStored`: the object comes
+ * from an API server, whose CRDs may be newer.
  */
 export function checkSwarmCheckpoint(document: unknown, isStored = false): CheckpointResult {
   const given = withoutNulls(document);
   const parsed = isStored
     ? parseStored(swarmCheckpointSchema, given)
     : swarmCheckpointSchema.safeParse(given, { reportInput: true });
-  if (!parsed.success) return { kind: "invalid", problems: parsed.error.issues.flatMap(explain) };
+  if (!parsed.success) return { kind: "invalid", problems: parsed.error.issues.flatMap(issueToProblems) };
   const { status: _, ...checkpoint } = parsed.data;
-  const problems = broken(checkpointRules, checkpoint.spec, "spec");
+  const problems = evaluateRules(checkpointRules, checkpoint.spec, "spec");
   return problems.length > 0 ? { kind: "invalid", problems } : { kind: "ok", checkpoint };
 }
 
 /** Problems for which the API refuses a change to a checkpoint. */
 export function checkCheckpointChange(now: SwarmCheckpointSpec, before: SwarmCheckpointSpec): readonly Problem[] {
-  return brokenByChange(checkpointChangeRules, now, before, "spec");
+  return evaluateChangeRules(checkpointChangeRules, now, before, "spec");
 }

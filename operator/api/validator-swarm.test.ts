@@ -55,7 +55,7 @@ describe("a mistake is named with its field and its fix", () => {
     });
   });
 
-  test("a bomb of aliases, and a document of another shape", () => {
+  test("a YAML alias bomb, and a document of the wrong type", () => {
     const bomb = `a: &a [x]\n${"bcdefghijk"
       .split("")
       .map((k, i) => `${k}: &${k} [${"*".concat("abcdefghijk"[i]!, ",").repeat(9)}]`)

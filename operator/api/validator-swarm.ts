@@ -4,21 +4,21 @@
  */
 import { parse, YAMLParseError } from "yaml";
 import { z } from "zod";
-import { apiVersion, metadata, parseStored, withoutNulls } from "./object.ts";
-import { explain, type Problem } from "./problems.ts";
-import { broken, brokenByChange } from "./rules/rule.ts";
+import { apiVersion, metadata, parseStored, withoutNulls } from "./common.ts";
+import { evaluateChangeRules, evaluateRules } from "./rules/rule.ts";
 import {
   changeRules,
   objectChangeRules,
   objectRules,
   plannerRules,
-  type Running,
+  type SwarmVersion,
   specRules,
 } from "./rules/swarm-rules.ts";
 import { spec } from "./spec/spec.ts";
 import type { ValidatorSwarmStatus } from "./status.ts";
+import { issueToProblems, type Problem } from "./validation-errors.ts";
 
-export { faultBudget } from "./rules/power.ts";
+export { faultBudget } from "./rules/voting-power.ts";
 export type { ValidatorSwarmSpec } from "./spec/spec.ts";
 export type { ValidatorSwarmStatus } from "./status.ts";
 
@@ -66,26 +66,26 @@ export function parseValidatorSwarm(text: string): ParseResult {
 }
 
 /**
- * Checks an object from any source and fills in its defaults. `isStored`: an API server has it, whose definitions may
- * be newer, and fill in defaults of fields that this release does not know.
+ * Validates an object from any source and fills in its defaults. `isStored`: the object comes from an API server, whose
+ * CRDs may be newer and default fields that this release does not know.
  */
 export function checkValidatorSwarm(document: unknown, isStored = false): ParseResult {
   const given = withoutNulls(document);
   const parsed = isStored
     ? parseStored(validatorSwarmSchema, given)
     : validatorSwarmSchema.safeParse(given, { reportInput: true });
-  if (!parsed.success) return { kind: "invalid", problems: parsed.error.issues.flatMap(explain) };
+  if (!parsed.success) return { kind: "invalid", problems: parsed.error.issues.flatMap(issueToProblems) };
   const { status: _, ...swarm } = parsed.data;
-  const refused = [...broken(objectRules, swarm, ""), ...broken(specRules, swarm.spec, "spec")];
+  const refused = [...evaluateRules(objectRules, swarm, ""), ...evaluateRules(specRules, swarm.spec, "spec")];
   const problems = refused.length > 0 ? refused : plannerRules.flatMap(({ check }) => check(swarm));
   return problems.length > 0 ? { kind: "invalid", problems, swarm } : { kind: "ok", swarm };
 }
 
 /** Problems for which the API refuses a change to a swarm. */
-export function checkChange(now: Running, before: Running): readonly Problem[] {
+export function checkChange(now: SwarmVersion, before: SwarmVersion): readonly Problem[] {
   return [
-    ...brokenByChange(objectChangeRules, now, before, ""),
-    ...brokenByChange(changeRules, now.spec, before.spec, "spec"),
+    ...evaluateChangeRules(objectChangeRules, now, before, ""),
+    ...evaluateChangeRules(changeRules, now.spec, before.spec, "spec"),
   ];
 }
 

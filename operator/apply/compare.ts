@@ -2,28 +2,29 @@
 import { compareQuantities } from "../api/rules/quantities.ts";
 
 /**
- * Whether an object has everything that is wanted. Additions by others do not matter, nor do a server's own spellings:
- * it drops empty texts, lists and objects, writes `1000m` of a resource as `1`, and replaces half characters.
+ * Whether an object contains every desired field. Ignores fields added by other managers, and the API server's
+ * normalization: it drops empty strings, lists and objects, writes a resource of `1000m` as `1`, and replaces lone
+ * surrogates.
  */
-export function contains(found: unknown, wanted: unknown): boolean {
-  if (Array.isArray(wanted)) {
-    const there = found ?? [];
+export function contains(actual: unknown, desired: unknown): boolean {
+  if (Array.isArray(desired)) {
+    const there = actual ?? [];
     return (
-      Array.isArray(there) && there.length === wanted.length && wanted.every((each, i) => contains(there[i], each))
+      Array.isArray(there) && there.length === desired.length && desired.every((each, i) => contains(there[i], each))
     );
   }
-  if (typeof wanted !== "object" || wanted === null)
-    return sameValue(found, wanted) || (wanted === "" && found === undefined);
-  if (typeof (found ?? {}) !== "object") return false;
-  const there: Record<string, unknown> = { ...(found ?? {}) };
-  return Object.entries(wanted).every(
+  if (typeof desired !== "object" || desired === null)
+    return sameValue(actual, desired) || (desired === "" && actual === undefined);
+  if (typeof (actual ?? {}) !== "object") return false;
+  const there: Record<string, unknown> = { ...(actual ?? {}) };
+  return Object.entries(desired).every(
     ([key, value]) =>
-      value === undefined || (ofQuantities.has(key) ? hasQuantities(there[key], value) : contains(there[key], value)),
+      value === undefined || (quantityFields.has(key) ? hasQuantities(there[key], value) : contains(there[key], value)),
   );
 }
 
 /** Fields of Kubernetes types that hold quantities by resource. */
-const ofQuantities: ReadonlySet<string> = new Set(["requests", "limits"]);
+const quantityFields: ReadonlySet<string> = new Set(["requests", "limits"]);
 
 function hasQuantities(found: unknown, wanted: unknown): boolean {
   const there: Record<string, unknown> = { ...(found ?? {}) };

@@ -5,13 +5,13 @@ import { clusterPlatform } from "../cluster/platform.ts";
 import { services } from "../kube/kinds.ts";
 import { generationLabel, seatLabel } from "../objects/names.ts";
 import { serviceObject } from "../objects/service.ts";
-import { keepExposure, keepPolicy } from "./exposure.ts";
-import { createOwnWrites } from "./own-writes.ts";
-import { createStored } from "./testing/stored.ts";
+import { createExpectations } from "./expectations.ts";
+import { ensureNetworkPolicy, ensureSeatServices } from "./exposure.ts";
+import { createSwarmFixture } from "./testing/swarm-fixture.ts";
 
 const namespace = "bank";
 const platform = clusterPlatform("validator-swarm:test", "operators");
-const { fixture, swarm, spec, writer, all, objects } = await createStored("consortium", services);
+const { fixture, swarm, spec, writer, all, objects } = await createSwarmFixture("consortium", services);
 afterAll(() => fixture[Symbol.asyncDispose]());
 
 /** Exposes seats by name, each with the generation of its holder; 0 for none. */
@@ -26,12 +26,12 @@ function keep(exposure: Partial<ValidatorSwarmSpec["exposure"]>, holders: Readon
     generation,
   }));
   const exposed = { ...spec, exposure: { ...spec.exposure, ...exposure } };
-  return keepExposure({ swarm, spec: exposed, seats, platform, objects, writer, writes: createOwnWrites() });
+  return ensureSeatServices({ swarm, spec: exposed, seats, platform, objects, writer, writes: createExpectations() });
 }
 const named = (name: string) => all().find(({ metadata }) => metadata.name === name);
 const [first, second] = ["consortium-frankfurt-0", "consortium-frankfurt-1"];
 
-test("each seat has one of the type asked for, at the port that members dial, also before it is ready", async () => {
+test("each seat has a Service of the requested type on the peer port, even before it is ready", async () => {
   await writer.apply(services, serviceObject(swarm, spec, "consortium-peers", "peers"));
   expect(await keep({ type: "NodePort", port: 7200 }, { [first]: 1, [second]: 3 })).toEqual({ kind: "kept" });
   expect(all().map(({ metadata }) => metadata.name)).toEqual(["consortium-peers", first, second].sort());
@@ -46,7 +46,7 @@ test("each seat has one of the type asked for, at the port that members dial, al
   });
 });
 
-test("it follows its seat to another identity and another type, and stays the same object meanwhile", async () => {
+test("a seat's Service is updated in place for a new identity or type", async () => {
   const before = named(first);
   const path = { resource: "/v1/services", namespace, name: first };
   fixture.server.objects.merge(path, { metadata: { annotations: { "cloud.example/id": "lb-1" } } }, "cloud");
@@ -72,20 +72,20 @@ test("it follows its seat to another identity and another type, and stays the sa
   expect(named(first)?.metadata.resourceVersion).toBe(resourceVersion);
 });
 
-test("it goes with its seat, and all of them with the type; the swarm's other Services stay", async () => {
+test("a seat's Service is deleted with the seat or with the exposure; other Services stay", async () => {
   await keep({ type: "LoadBalancer" }, { [first]: 2 });
   expect(all().map(({ metadata }) => metadata.name)).toEqual([first, "consortium-peers"]);
   await keep({ type: "ClusterIP" }, { [first]: 2 });
   expect(all().map(({ metadata }) => metadata.name)).toEqual(["consortium-peers"]);
 });
 
-test("gateways and the operator alone call validators, members from elsewhere reach them, unless the spec lets everybody in", async () => {
+test("only gateways and the operator may call validators, and external members may dial them, unless the policy is disabled", async () => {
   const policy = () => {
     const path = "networking.k8s.io/v1/networkpolicies";
     const [found] = fixture.server.objects.list(path, namespace).map(({ spec: read }) => Object(read));
     return found;
   };
-  await keepPolicy({ swarm, spec, platform, objects, writer, writes: createOwnWrites() });
+  await ensureNetworkPolicy({ swarm, spec, platform, objects, writer, writes: createExpectations() });
   const callers = policy().ingress.map(({ ports, from }: Record<string, readonly object[]>) => [
     Object(ports?.[0]).port,
     from?.map((each) => {
@@ -101,6 +101,6 @@ test("gateways and the operator alone call validators, members from elsewhere re
     ["metrics", undefined],
   ]);
   const open = { ...spec, security: { ...spec.security, networkPolicy: false } };
-  await keepPolicy({ swarm, spec: open, platform, objects, writer, writes: createOwnWrites() });
+  await ensureNetworkPolicy({ swarm, spec: open, platform, objects, writer, writes: createExpectations() });
   expect(policy().ingress).toEqual([{}]);
 });

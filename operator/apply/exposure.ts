@@ -3,26 +3,26 @@
  * selects its present holder, and keeps its address for as long as the seat exists.
  */
 import type { ValidatorSwarmSpec, ValidatorSwarmStatus } from "../api/validator-swarm.ts";
-import type { Writer } from "../kube/apply.ts";
+import type { ObjectCache } from "../kube/informers.ts";
 import { networkPolicies, services } from "../kube/kinds.ts";
 import { type Kind, type KubeObject, keyOf, type StoredObject } from "../kube/objects.ts";
-import type { Objects } from "../kube/watched.ts";
+import type { Writer } from "../kube/writer.ts";
 import { seatLabel } from "../objects/names.ts";
 import { networkPolicyObject } from "../objects/network-policy.ts";
 import type { Platform } from "../objects/platform.ts";
 import { seatServiceObject } from "../objects/service.ts";
 import { contains } from "./compare.ts";
-import type { Kept } from "./gateways.ts";
-import { noted, type OwnWrites } from "./own-writes.ts";
-import { removeObject } from "./removal.ts";
+import { type Expectations, trackWrite } from "./expectations.ts";
+import type { EnsureResult } from "./gateways.ts";
+import { removeObject } from "./remove-object.ts";
 
 export interface PolicyContext {
   readonly swarm: StoredObject;
   readonly spec: ValidatorSwarmSpec;
   readonly platform: Platform;
-  readonly objects: Objects;
+  readonly objects: ObjectCache;
   readonly writer: Writer;
-  readonly writes: OwnWrites;
+  readonly writes: Expectations;
 }
 
 export interface ExposureContext extends PolicyContext {
@@ -34,17 +34,17 @@ export interface ExposureContext extends PolicyContext {
  * Applies the NetworkPolicy. Without it the operator could not ask the first validators for their keys in a namespace
  * that denies traffic by default.
  */
-export async function keepPolicy(context: PolicyContext): Promise<Kept> {
+export async function ensureNetworkPolicy(context: PolicyContext): Promise<EnsureResult> {
   const { swarm, spec, platform } = context;
-  // On one machine everything listens on the loopback address only.
+  // On the devnet everything listens on the loopback address only.
   if (platform.operatorNamespace === undefined) return { kind: "kept" };
-  return keepObject(context, networkPolicies, networkPolicyObject(swarm, spec, platform.operatorNamespace));
+  return ensureObject(context, networkPolicies, networkPolicyObject(swarm, spec, platform.operatorNamespace));
 }
 
-async function keepObject(context: PolicyContext, kind: Kind, object: KubeObject): Promise<Kept> {
+async function ensureObject(context: PolicyContext, kind: Kind, object: KubeObject): Promise<EnsureResult> {
   const { swarm, objects, writer, writes } = context;
   if (contains(objects.get(kind, keyOf(object)), object)) return { kind: "kept" };
-  const result = noted(writes, keyOf(swarm), kind, await writer.apply(kind, object));
+  const result = trackWrite(writes, keyOf(swarm), kind, await writer.apply(kind, object));
   if (result.kind !== "refused") return result;
   return { kind: "refused", message: `${kind.kind} ${object.metadata.name}: ${result.message}` };
 }
@@ -52,19 +52,19 @@ async function keepObject(context: PolicyContext, kind: Kind, object: KubeObject
 /**
  * Applies the Service of every exposed seat and removes the others. A refusal for one object does not stop the rest.
  */
-export async function keepExposure(context: ExposureContext): Promise<Kept> {
+export async function ensureSeatServices(context: ExposureContext): Promise<EnsureResult> {
   const { swarm, spec, seats, objects, writer, writes } = context;
   const key = keyOf(swarm);
   const exposed = spec.exposure.type === "ClusterIP" ? [] : seats;
-  let refused: Kept = { kind: "kept" };
+  let refused: EnsureResult = { kind: "kept" };
   for (const { name: seat, identity, generation } of exposed) {
     // While a seat has no holder, its Service stays as it is.
     if (identity === "") continue;
-    const kept = await keepObject(context, services, seatServiceObject(swarm, spec, { seat, generation }));
+    const kept = await ensureObject(context, services, seatServiceObject(swarm, spec, { seat, generation }));
     if (kept.kind === "failed") return kept;
     if (kept.kind === "refused") refused = kept;
   }
-  for (const service of objects.partsOf(services, key)) {
+  for (const service of objects.childrenOf(services, key)) {
     const { labels, deletionTimestamp } = service.metadata;
     const seat = labels?.[seatLabel];
     if (seat === undefined || deletionTimestamp !== undefined || exposed.some((each) => each.name === seat)) continue;

@@ -6,18 +6,18 @@ import { deployments, persistentVolumeClaims, statefulSets } from "../kube/kinds
 import { numberAt, type StoredObject } from "../kube/objects.ts";
 import { operatorName, swarmLabels } from "../objects/names.ts";
 import { revisionOf } from "../plan/revision.ts";
-import { keepGateways } from "./gateways.ts";
-import { createOwnWrites } from "./own-writes.ts";
-import { createStored, type Stored } from "./testing/stored.ts";
-import { growVolumes, leaveGatewayVolumes } from "./volumes.ts";
+import { createExpectations } from "./expectations.ts";
+import { ensureGateways } from "./gateways.ts";
+import { createSwarmFixture, type SwarmFixture } from "./testing/swarm-fixture.ts";
+import { applyGatewayRetainPolicy, expandVolumes } from "./volumes.ts";
 
 const [namespace, name] = ["bank", "production-gateway"];
 const platform = clusterPlatform("validator-swarm:test", "operators");
 const labels = swarmLabels("production", "gateway");
 
-let stored: Stored;
+let stored: SwarmFixture;
 beforeAll(async () => {
-  stored = await createStored("production", statefulSets);
+  stored = await createSwarmFixture("production", statefulSets);
 });
 afterAll(() => stored.fixture[Symbol.asyncDispose]());
 
@@ -26,8 +26,8 @@ function keep(storage: Partial<ValidatorSwarmSpec["gateway"]["storage"]> = {}, h
   const gateway = { ...given.gateway, storage: { ...given.gateway.storage, ...storage } };
   const spec = { ...given, gateway, hibernate };
   const revisions = { serving: revisionOf(spec), green: undefined };
-  const shared = { swarm, spec, platform, objects, writer, writes: createOwnWrites() };
-  return keepGateways({ ...shared, validators: [], protocolVersion: 7, revisions });
+  const shared = { swarm, spec, platform, objects, writer, writes: createExpectations() };
+  return ensureGateways({ ...shared, validators: [], protocolVersion: 7, revisions });
 }
 
 const find = (kind: typeof deployments) => stored.objects.get(kind, `${namespace}/${name}`);
@@ -83,7 +83,7 @@ test("the number that the operator gave the earlier ones does not stay: the spec
   expect([replicas(), find(deployments)]).toEqual([before, undefined]);
 });
 
-test("none runs while the swarm hibernates, though an autoscaler has the number", async () => {
+test("no gateway runs while the swarm hibernates, even if an autoscaler owns the replicas", async () => {
   const path = { resource: "apps/v1/statefulsets", namespace, name };
   stored.fixture.server.objects.merge(path, { spec: { replicas: 7 } }, "autoscaler");
   const scaled = async (hibernate: boolean) => {
@@ -100,7 +100,7 @@ test("each has a volume, which stays when its pod goes and when there are fewer 
   });
 });
 
-test("their volumes grow in place, for a StatefulSet refuses other claims; another class is refused in words", async () => {
+test("volumes are expanded in place, because claim templates are immutable; a new class is rejected with a message", async () => {
   const before = find(statefulSets);
   expect(await keep({ size: "50Gi" })).toEqual({ kind: "kept" });
   expect(await keep({ storageClassName: "other" })).toMatchObject({
@@ -113,30 +113,30 @@ test("their volumes grow in place, for a StatefulSet refuses other claims; anoth
 
   addVolume(0);
   const { spec: given, objects, writer } = stored;
-  await growVolumes({
+  await expandVolumes({
     claims: objects.list(persistentVolumeClaims),
     spec: { ...given, gateway: { ...given.gateway, storage: { size: "50Gi" } } },
     key: `${namespace}/production`,
     writer,
-    writes: createOwnWrites(),
+    writes: createExpectations(),
   });
   expect(objects.list(persistentVolumeClaims)).toMatchObject([
     { spec: { resources: { requests: { storage: "50Gi" } } } },
   ]);
 });
 
-test("when the swarm is deleted, the volumes of gateways scaled away, too, stay or go as the spec says by then", async () => {
+test("deleting the swarm applies the current retain policy to all gateway volumes, including scaled-down ones", async () => {
   const { apiVersion, kind, metadata } = find(statefulSets) as StoredObject;
   addVolume(4, { ownerReferences: [{ apiVersion, kind, name, uid: metadata.uid }] });
   const { spec: given, objects, writer } = stored;
   const volumes = () => objects.list(persistentVolumeClaims);
   const leave = (retainPolicy: "Retain" | "Delete") =>
-    leaveGatewayVolumes({
+    applyGatewayRetainPolicy({
       claims: volumes(),
       spec: { ...given, storage: { ...given.storage, retainPolicy } },
       key: `${namespace}/production`,
       writer,
-      writes: createOwnWrites(),
+      writes: createExpectations(),
     });
   expect(await leave("Retain")).toEqual({ kind: "kept" });
   expect(volumes().map((each) => each.metadata.ownerReferences ?? [])).toEqual([[], []]);
@@ -144,7 +144,7 @@ test("when the swarm is deleted, the volumes of gateways scaled away, too, stay 
   expect(volumes().filter((each) => each.metadata.deletionTimestamp === undefined)).toEqual([]);
 });
 
-test("an edited configuration follows the swarm again, and another edited object stops nothing else", async () => {
+test("an edited ConfigMap is restored, and a conflict on another object blocks nothing else", async () => {
   const { objects } = stored.fixture.server;
   const config = { resource: "/v1/configmaps", namespace, name };
   const written = objects.get(config).body["data"];

@@ -1,5 +1,8 @@
-/** Applies the gateways' objects as the spec and the rollout ask. A failure here stops nothing else of the visit. */
-import type { WriteResult } from "../kube/apply.ts";
+/**
+ * Applies the gateways' objects according to the spec and the rollout. A failure here does not block the rest of the
+ * reconcile.
+ */
+
 import { configMaps, deployments, pods, statefulSets } from "../kube/kinds.ts";
 import {
   arrayAt,
@@ -11,82 +14,83 @@ import {
   type StoredObject,
   textAt,
 } from "../kube/objects.ts";
-import { type GatewayOrder, gatewayObjects, gatewayPods } from "../objects/gateway.ts";
+import type { WriteResult } from "../kube/writer.ts";
+import { type GatewayInput, gatewayObjects, gatewayPods } from "../objects/gateway.ts";
 import { isServing } from "../objects/gateway-status.ts";
 import { gatewayName, greenGatewayName, operatorName } from "../objects/names.ts";
 import type { Platform } from "../objects/platform.ts";
 import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
 import { contains } from "./compare.ts";
-import { noted } from "./own-writes.ts";
-import { removeObject } from "./removal.ts";
-import { describedBy, type RevisionContext } from "./revisions.ts";
+import { trackWrite } from "./expectations.ts";
+import { removeObject } from "./remove-object.ts";
+import { type RevisionContext, resolveRevision } from "./revisions.ts";
 
-export interface GatewayContext extends RevisionContext, Pick<GatewayOrder, "validators" | "protocolVersion"> {
+export interface GatewayContext extends RevisionContext, Pick<GatewayInput, "validators" | "protocolVersion"> {
   readonly revisions: GatewayRevisions;
   readonly platform: Platform;
 }
 
-export type Kept =
+export type EnsureResult =
   | { readonly kind: "kept" }
-  /** The message is a sentence for an Event: a person has to change something. */
+  /** The message is for an Event: a user has to change something. */
   | { readonly kind: "refused"; readonly message: string }
-  /** The outcome of the write is unknown; the next visit starts from fresh objects. */
+  /** The outcome of the write is unknown; the next reconcile starts from fresh objects. */
   | { readonly kind: "failed"; readonly retryAfterMs: number };
 
-export const kept: Kept = { kind: "kept" };
+export const ensured: EnsureResult = { kind: "kept" };
 
-export async function keepGateways(context: GatewayContext): Promise<Kept> {
+export async function ensureGateways(context: GatewayContext): Promise<EnsureResult> {
   const { swarm, spec, validators, protocolVersion, revisions, platform, objects, writer, writes } = context;
   const key = keyOf(swarm);
-  const serving = describedBy(context, revisions.serving);
-  const green = revisions.green === undefined ? undefined : describedBy(context, revisions.green);
+  const serving = resolveRevision(context, revisions.serving);
+  const green = revisions.green === undefined ? undefined : resolveRevision(context, revisions.green);
   if (serving.kind === "refused") return serving;
   if (green?.kind === "refused") return green;
-  const order: GatewayOrder = { swarm, spec, validators, protocolVersion, serving, green };
+  const order: GatewayInput = { swarm, spec, validators, protocolVersion, serving, green };
   const wanted = gatewayObjects(order, platform);
-  let refused: Kept = kept;
+  let refused: EnsureResult = ensured;
   for (const { kind, object } of wanted) {
-    const result = await keepObject(context, kind, object);
+    const result = await ensureObject(context, kind, object);
     if (result.kind === "failed") return result;
-    // What somebody changed in one object keeps no other from following the swarm.
+    // A conflicting edit of one object does not block updates to the others.
     if (result.kind === "refused") refused = result;
   }
   const scaled = await keepFormerScale(context);
   if (scaled.kind !== "kept") return scaled;
-  for (const found of outdated(context)) {
+  for (const found of findObsoleteDeployments(context)) {
     const removed = await removeObject({ writer, writes, key }, deployments, found);
     if (removed.kind !== "kept") return removed;
   }
-  for (const object of gatewayPods(order, platform, objects.partsOf(pods, key))) {
+  for (const object of gatewayPods(order, platform, objects.childrenOf(pods, key))) {
     if (contains(objects.get(pods, keyOf(object)), object)) continue;
     // The pod may be gone by now, and then needs nothing.
     const written = await writer.apply(pods, object);
     if (written.kind === "unavailable") return { kind: "failed", retryAfterMs: written.retryAfterMs };
-    if (written.kind === "applied") writes.wrote(key, pods, written.object);
+    if (written.kind === "applied") writes.expectWrite(key, pods, written.object);
   }
-  return refused.kind === "refused" ? refused : refuseClass(context, wanted);
+  return refused.kind === "refused" ? refused : checkStorageClass(context, wanted);
 }
 
 /**
- * Workloads whose replicas another manager owns, as the stores had them at the refusal. Replicas are applied again only
- * once the object has changed, not at every visit.
+ * Workloads whose replicas another field manager owns, as cached at the time of the conflict. Replicas are applied
+ * again only once the object has changed, not in every reconcile.
  */
 const scaledByOthers = new WeakSet<StoredObject>();
 
-async function keepObject(context: GatewayContext, kind: Kind, object: KubeObject): Promise<Kept> {
+async function ensureObject(context: GatewayContext, kind: Kind, object: KubeObject): Promise<EnsureResult> {
   const { swarm, spec, objects, writer, writes } = context;
   const known = objects.get(kind, keyOf(object));
   const possible = known ? withClaimsOf(known, object) : object;
-  // Nobody else has to write their configuration, and none runs while the swarm hibernates, whoever scales them.
+  // The operator is the only writer of the ConfigMap, and hibernation overrides any external scaler.
   const force = kind === configMaps ? known !== undefined : kind === statefulSets && spec.hibernate;
   const wanted = known && !force && scaledByOthers.has(known) ? withoutReplicas(possible) : possible;
-  if (known && contains(known, wanted)) return kept;
+  if (known && contains(known, wanted)) return ensured;
   let result = await writer.apply(kind, wanted, { force });
   if (isScaledByOthers(result)) {
     if (known) scaledByOthers.add(known);
     result = await writer.apply(kind, withoutReplicas(wanted));
   }
-  return noted(writes, keyOf(swarm), kind, result);
+  return trackWrite(writes, keyOf(swarm), kind, result);
 }
 
 /** The StatefulSet, and the Deployment of an operator that had none. */
@@ -105,22 +109,22 @@ function formerScale(former: StoredObject | undefined): number {
 }
 
 /**
- * Gives the StatefulSet as many gateways as others gave the Deployment that it replaces. After a merge the number
- * counts as somebody else's, as it was before, so that it stays.
+ * Scales the StatefulSet to the replicas that another manager gave the Deployment it replaces. After a merge the field
+ * still counts as externally owned, so it stays.
  */
-async function keepFormerScale(context: GatewayContext): Promise<Kept> {
+async function keepFormerScale(context: GatewayContext): Promise<EnsureResult> {
   const { swarm, spec, writer, writes } = context;
   const { set, former } = servingWorkloads(context);
   const replicas = formerScale(former);
-  if (!set || spec.hibernate || replicas <= (numberAt(set["spec"], "replicas") ?? 1)) return kept;
-  return noted(writes, keyOf(swarm), statefulSets, await writer.merge(statefulSets, set, { spec: { replicas } }));
+  if (!set || spec.hibernate || replicas <= (numberAt(set["spec"], "replicas") ?? 1)) return ensured;
+  return trackWrite(writes, keyOf(swarm), statefulSets, await writer.merge(statefulSets, set, { spec: { replicas } }));
 }
 
 /**
  * Deployments that are no longer needed: the gateway of a rollout that is over, whose result is in the status, and
  * those of an operator that had no StatefulSets, once as many others take payments.
  */
-function outdated(context: GatewayContext): readonly StoredObject[] {
+function findObsoleteDeployments(context: GatewayContext): readonly StoredObject[] {
   const { swarm, revisions, objects } = context;
   const { set, former } = servingWorkloads(context);
   const isReplaced = set && isServing(set, formerScale(former));
@@ -141,12 +145,12 @@ function withClaimsOf(known: StoredObject, object: KubeObject): KubeObject {
 }
 
 /** Refuses another StorageClass than the one that the gateways' volumes have. */
-function refuseClass({ objects }: GatewayContext, wanted: ReturnType<typeof gatewayObjects>): Kept {
+function checkStorageClass({ objects }: GatewayContext, wanted: ReturnType<typeof gatewayObjects>): EnsureResult {
   const differs = wanted.find(({ kind, object }) => {
     const known = objects.get(kind, keyOf(object));
     return known !== undefined && classOf(known) !== classOf(object);
   });
-  if (!differs) return kept;
+  if (!differs) return ensured;
   const again = `kubectl delete statefulset ${differs.object.metadata.name} --cascade=orphan`;
   return {
     kind: "refused",
@@ -159,10 +163,7 @@ function classOf({ spec }: KubeObject): string {
   return textAt(isRecord(template) ? template["spec"] : undefined, "storageClassName");
 }
 
-/**
- * Whether an autoscaler, or a person with `kubectl scale`, owns the number of replicas. It stays theirs until they
- * release the field.
- */
+/** Whether an autoscaler or `kubectl scale` owns the replicas field. It keeps ownership until it releases the field. */
 function isScaledByOthers(result: WriteResult): boolean {
   return (
     result.kind === "conflict" &&

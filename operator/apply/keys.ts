@@ -1,7 +1,7 @@
 /** Reads keys: the operator's own, and institutions' public keys that a spec leaves out. */
 
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
-import { parseRecovery } from "../../protocol/checkpoint/recovery.ts";
+import { parseRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import type { Recovery } from "../../protocol/ledger/genesis.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { ApiClient } from "../kube/api-client.ts";
@@ -63,10 +63,10 @@ export function readSeed(text: string): OperatorKey | undefined {
 }
 
 /**
- * Keys in a cluster. People create the operator's Secret; institutions' keys have to be in the spec, because
- * institutions keep their own.
+ * Keys in a cluster. An administrator creates the operator's Secret; institutions' public keys must be in the spec,
+ * because institutions hold their own keys.
  */
-export function clusterKeys(api: ApiClient, signal: AbortSignal): Keys {
+export function createClusterKeys(api: ApiClient, signal: AbortSignal): Keys {
   return {
     recovery: ({ metadata }, secret) => readRecovery(api, signal, metadata.namespace, secret),
     async operator({ metadata }, { authority }) {

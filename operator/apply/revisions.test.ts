@@ -3,15 +3,15 @@ import { randomUUID } from "node:crypto";
 import { afterAll, expect, test } from "vitest";
 import type { ValidatorSwarmStatus } from "../api/validator-swarm.ts";
 import { configMaps } from "../kube/kinds.ts";
-import { pathOfMap, put } from "../kube/testing/fixture.ts";
-import { readRevision } from "../objects/records.ts";
+import { pathOfMap, putConfigMap } from "../kube/testing/fixture.ts";
+import { readRevision } from "../objects/state-config-maps.ts";
 import { revisionOf } from "../plan/revision.ts";
-import { createOwnWrites } from "./own-writes.ts";
-import { forgetRevisions, type RevisionContext, recordRevision } from "./revisions.ts";
-import { createStored } from "./testing/stored.ts";
+import { createExpectations } from "./expectations.ts";
+import { pruneRevisions, type RevisionContext, recordRevision } from "./revisions.ts";
+import { createSwarmFixture } from "./testing/swarm-fixture.ts";
 
 const namespace = "bank";
-const { fixture, swarm, spec, writer, all, objects } = await createStored("quickstart", configMaps);
+const { fixture, swarm, spec, writer, all, objects } = await createSwarmFixture("quickstart", configMaps);
 afterAll(() => fixture[Symbol.asyncDispose]());
 
 const context = (image: string): RevisionContext => ({
@@ -19,7 +19,7 @@ const context = (image: string): RevisionContext => ({
   spec: { ...spec, image },
   objects,
   writer,
-  writes: createOwnWrites(),
+  writes: createExpectations(),
 });
 const revision = (image: string) => revisionOf({ ...spec, image });
 const recorded = () => all().flatMap((each) => (readRevision(each) ? [each.metadata.name] : []));
@@ -28,21 +28,21 @@ const memory = { seats: [], lost: [], epoch: 0, declinedDrains: [] };
 const status = (of: object) => ({ memory: { ...memory, ...of } }) as unknown as ValidatorSwarmStatus;
 
 test("every revision that a status names stays on record, however often the spec changes", async () => {
-  put(fixture, "quickstart-genesis", {}, namespace);
+  putConfigMap(fixture, "quickstart-genesis", {}, namespace);
   for (const image of ["one", "two", "three"]) expect(await recordRevision(context(image))).toEqual({ kind: "kept" });
   const rollout = { from: revision("one"), to: revision("two") };
   const under = status({ revision: revision("one"), rollout });
-  await forgetRevisions(context("three"), [under, under]);
+  await pruneRevisions(context("three"), [under, under]);
   expect(recorded().sort()).toEqual(names("one", "two", "three"));
   // The current plan was made while the older status still had the rollout.
-  await forgetRevisions(context("three"), [under, status({ revision: revision("one") })]);
+  await pruneRevisions(context("three"), [under, status({ revision: revision("one") })]);
   expect(recorded().sort()).toEqual(names("one", "two", "three"));
-  await forgetRevisions(context("three"), [status({ revision: revision("one") }), undefined]);
+  await pruneRevisions(context("three"), [status({ revision: revision("one") }), undefined]);
   expect(recorded().sort()).toEqual(names("one", "three"));
   expect(objects.get(configMaps, `${namespace}/quickstart-genesis`)).toBeDefined();
 });
 
-test("what is on record is not written again, unless it goes with an earlier swarm of the name", async () => {
+test("an existing record is not rewritten, unless an earlier swarm of the same name owns it", async () => {
   const version = () =>
     fixture.server.objects.get(pathOfMap(names("three")[0] ?? "", namespace)).body["metadata"] as object;
   const before = version();

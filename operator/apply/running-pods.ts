@@ -3,36 +3,36 @@
  * resize pods in place. A pod that cannot be resized is marked, and restarted when the planner can spare it.
  */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import type { WriteResult } from "../kube/apply.ts";
 import { pods } from "../kube/kinds.ts";
 import { arrayAt, isRecord, keyOf, type StoredObject } from "../kube/objects.ts";
+import type { WriteResult } from "../kube/writer.ts";
 import {
   annotationsAnnotation,
-  givenMetadata,
   identityOf,
   labelsAnnotation,
   refusedResources,
   resourcesAnnotation,
+  userPodMetadata,
 } from "../objects/names.ts";
 import { resourcesOf } from "../plan/revision.ts";
-import { type ConfigurationContext, keepConfiguration } from "./configuration.ts";
-import type { Kept } from "./gateways.ts";
+import type { EnsureResult } from "./gateways.ts";
 import type { RevisionContext } from "./revisions.ts";
+import { type ConfigurationContext, ensureConfiguration } from "./validator-config.ts";
 
 type RunningPodsContext = ConfigurationContext & RevisionContext;
 
-export async function keepRunningPods(context: RunningPodsContext): Promise<Kept> {
+export async function updateRunningPods(context: RunningPodsContext): Promise<EnsureResult> {
   const { swarm, objects, writes } = context;
   const key = keyOf(swarm);
-  let refused: Kept = { kind: "kept" };
-  for (const pod of objects.partsOf(pods, key)) {
+  let refused: EnsureResult = { kind: "kept" };
+  for (const pod of objects.childrenOf(pods, key)) {
     if (!identityOf(pod) || pod.metadata.deletionTimestamp !== undefined) continue;
-    const configured = await keepConfiguration(context, pod);
+    const configured = await ensureConfiguration(context, pod);
     if (configured.kind === "failed") return configured;
     if (configured.kind === "refused") refused = configured;
-    const result = await keepPod(context, pod);
+    const result = await updatePod(context, pod);
     if (result?.kind === "unavailable") return { kind: "failed", retryAfterMs: result.retryAfterMs };
-    if (result?.kind === "applied" || result?.kind === "unchanged") writes.wrote(key, pods, result.object);
+    if (result?.kind === "applied" || result?.kind === "unchanged") writes.expectWrite(key, pods, result.object);
     if (result?.kind === "invalid" || result?.kind === "forbidden")
       refused = { kind: "refused", message: `Pod ${pod.metadata.name}: ${result.message}` };
   }
@@ -40,9 +40,9 @@ export async function keepRunningPods(context: RunningPodsContext): Promise<Kept
 }
 
 /** Updates one pod; undefined when nothing has to change. */
-async function keepPod({ spec, writer }: RunningPodsContext, pod: StoredObject): Promise<WriteResult | undefined> {
+async function updatePod({ spec, writer }: RunningPodsContext, pod: StoredObject): Promise<WriteResult | undefined> {
   const { labels = {}, annotations = {} } = pod.metadata;
-  const given = givenMetadata(spec);
+  const given = userPodMetadata(spec);
   const wanted = resourcesOf(spec);
   // A pod without the annotation is older than it, and counts as having the present resources.
   let has = annotations[resourcesAnnotation] ?? wanted;
@@ -57,8 +57,8 @@ async function keepPod({ spec, writer }: RunningPodsContext, pod: StoredObject):
     has = resized.kind === "applied" || resized.kind === "unchanged" ? wanted : refusedResources(wanted);
   }
   const metadata = {
-    labels: difference(labels, given.labels, annotations[labelsAnnotation]),
-    annotations: difference(
+    labels: diffMetadata(labels, given.labels, annotations[labelsAnnotation]),
+    annotations: diffMetadata(
       annotations,
       { ...given.annotations, [resourcesAnnotation]: has },
       annotations[annotationsAnnotation],
@@ -82,8 +82,8 @@ type Values = Readonly<Record<string, string>>;
 /**
  * Changes to write. Null removes a value that the spec gave before (`names`, separated by spaces) and no longer gives.
  */
-function difference(are: Values, given: Values, names = ""): Readonly<Record<string, string | null>> {
-  const gone = names.split(" ").filter((name) => name in are && !(name in given));
-  const changed = Object.entries(given).filter(([name, value]) => are[name] !== value);
+function diffMetadata(current: Values, desired: Values, names = ""): Readonly<Record<string, string | null>> {
+  const gone = names.split(" ").filter((name) => name in current && !(name in desired));
+  const changed = Object.entries(desired).filter(([name, value]) => current[name] !== value);
   return Object.fromEntries([...gone.map((name) => [name, null] as const), ...changed]);
 }

@@ -1,17 +1,17 @@
 /**
- * Grows volumes to the sizes in the spec. They never shrink, and their StorageClass decides how they grow. Also decides
- * on those of the gateways when their swarm is deleted.
+ * Expands volumes to the sizes in the spec; they never shrink, and their StorageClass determines how they expand. Also
+ * applies the retain policy to gateway volumes when the swarm is deleted.
  */
 import { compareQuantities } from "../api/rules/quantities.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import type { Writer } from "../kube/apply.ts";
 import { persistentVolumeClaims } from "../kube/kinds.ts";
 import { isRecord, type KubeObject, keyOf, type ObjectKey, type StoredObject, textAt } from "../kube/objects.ts";
+import type { Writer } from "../kube/writer.ts";
 import { componentOf } from "../objects/names.ts";
 import { keyRecord, readVolume } from "../objects/volume.ts";
-import type { Kept } from "./gateways.ts";
-import { noted, type OwnWrites } from "./own-writes.ts";
-import { removeObject } from "./removal.ts";
+import { type Expectations, trackWrite } from "./expectations.ts";
+import type { EnsureResult } from "./gateways.ts";
+import { removeObject } from "./remove-object.ts";
 
 export interface VolumesContext {
   /** PersistentVolumeClaims of the swarm. */
@@ -20,13 +20,13 @@ export interface VolumesContext {
   /** Key of the swarm. */
   readonly key: ObjectKey;
   readonly writer: Writer;
-  readonly writes: OwnWrites;
+  readonly writes: Expectations;
 }
 
-export async function growVolumes({ claims, spec, key, writer, writes }: VolumesContext): Promise<Kept> {
-  let refused: Kept = { kind: "kept" };
+export async function expandVolumes({ claims, spec, key, writer, writes }: VolumesContext): Promise<EnsureResult> {
+  let refused: EnsureResult = { kind: "kept" };
   for (const claim of claims) {
-    const wanted = wantedOf(claim, spec);
+    const wanted = desiredClaim(claim, spec);
     if (!wanted || claim.metadata.deletionTimestamp !== undefined || !isSmaller(claim, wanted.size)) continue;
     const { size, annotations } = wanted;
     const { apiVersion, kind, metadata } = claim;
@@ -41,7 +41,7 @@ export async function growVolumes({ claims, spec, key, writer, writes }: Volumes
     const result = await writer.apply(persistentVolumeClaims, object, { force: true });
     if (result.kind === "unavailable") return { kind: "failed", retryAfterMs: result.retryAfterMs };
     if (result.kind === "applied" || result.kind === "unchanged")
-      writes.wrote(key, persistentVolumeClaims, result.object);
+      writes.expectWrite(key, persistentVolumeClaims, result.object);
     else refused = { kind: "refused", message: `${keyOf(claim)} cannot grow to ${size}: ${result.message}` };
   }
   return refused;
@@ -51,7 +51,13 @@ export async function growVolumes({ claims, spec, key, writer, writes }: Volumes
  * Deletes the gateways' volumes with their swarm, or keeps them, as the spec says by now. A StatefulSet would do what
  * the spec said when a volume last had a pod: that of a gateway that was scaled away has none.
  */
-export async function leaveGatewayVolumes({ claims, spec, key, writer, writes }: VolumesContext): Promise<Kept> {
+export async function applyGatewayRetainPolicy({
+  claims,
+  spec,
+  key,
+  writer,
+  writes,
+}: VolumesContext): Promise<EnsureResult> {
   for (const claim of claims) {
     const { deletionTimestamp, ownerReferences = [] } = claim.metadata;
     if (componentOf(claim) !== "gateway" || deletionTimestamp !== undefined) continue;
@@ -64,14 +70,14 @@ export async function leaveGatewayVolumes({ claims, spec, key, writer, writes }:
     const others = ownerReferences.filter(({ kind }) => kind !== "StatefulSet");
     if (others.length === ownerReferences.length) continue;
     const result = await writer.merge(persistentVolumeClaims, claim, { metadata: { ownerReferences: others } });
-    const freed = noted(writes, key, persistentVolumeClaims, result);
+    const freed = trackWrite(writes, key, persistentVolumeClaims, result);
     if (freed.kind !== "kept") return freed;
   }
   return { kind: "kept" };
 }
 
 /** Size of a claim by the spec, and the annotations that the operator applies with it; undefined for others' claims. */
-function wantedOf(claim: StoredObject, { storage, gateway }: ValidatorSwarmSpec) {
+function desiredClaim(claim: StoredObject, { storage, gateway }: ValidatorSwarmSpec) {
   if (componentOf(claim) === "gateway") return { size: gateway.storage.size, annotations: {} };
   const keys = readVolume(claim)?.keys;
   // A claim without recorded keys is left alone, because this apply would have to include them.

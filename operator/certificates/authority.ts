@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import * as x509 from "@peculiar/x509";
 
 /** A certificate and its private key, in PEM. */
-export interface Issued {
+export interface IssuedCertificate {
   readonly certificate: string;
   /** PKCS #8. */
   readonly key: string;
@@ -20,8 +20,8 @@ export interface CertificateRequest {
   readonly validMs: number;
 }
 
-export interface Authority extends Issued {
-  readonly issue: (request: CertificateRequest) => Promise<Issued>;
+export interface Authority extends IssuedCertificate {
+  readonly issue: (request: CertificateRequest) => Promise<IssuedCertificate>;
 }
 
 export interface AuthorityOptions {
@@ -36,12 +36,12 @@ const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 /**
  * How long before its issue a certificate becomes valid, ms, so that a clock that is behind or stepped back accepts it.
  */
-const backdated = 3_600_000;
+const backdateMs = 3_600_000;
 const [serverUse, clientUse] = ["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2"];
 
 /** Creates an authority with a new key. */
 export async function createAuthority(options: AuthorityOptions): Promise<Authority> {
-  return authorityOf(await newKeys(), options);
+  return authorityOf(await generateKeys(), options);
 }
 
 /**
@@ -83,7 +83,7 @@ async function authorityOf(keys: CryptoKeyPair, { subject, validMs, now }: Autho
     certificate: own.toString("pem"),
     key: await privatePem(keys),
     async issue({ subject: wanted, names = [], addresses = [], validMs: wantedMs }) {
-      const issued = await newKeys();
+      const issued = await generateKeys();
       const served: x509.JsonGeneralName[] = [
         ...addresses.map((value) => ({ type: "ip", value }) as const),
         ...names.map((value) => ({ type: "dns", value }) as const),
@@ -111,7 +111,7 @@ async function authorityOf(keys: CryptoKeyPair, { subject, validMs, now }: Autho
   };
 }
 
-const newKeys = () => crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
+const generateKeys = () => crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
 
 async function privatePem(keys: CryptoKeyPair): Promise<string> {
   return x509.PemConverter.encode(await crypto.subtle.exportKey("pkcs8", keys.privateKey), "PRIVATE KEY");
@@ -120,6 +120,6 @@ async function privatePem(keys: CryptoKeyPair): Promise<string> {
 const validity = (now: number, validMs: number) => ({
   // The leading byte keeps the number positive and non-zero.
   serialNumber: `01${randomBytes(8).toString("hex")}`,
-  notBefore: new Date(now - backdated),
+  notBefore: new Date(now - backdateMs),
   notAfter: new Date(now + validMs),
 });

@@ -9,11 +9,11 @@ import { connect, createServer } from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type ApiServer, createApiServer } from "../../devnet/api-server/api-server.ts";
 import { parseValidatorSwarm } from "../api/validator-swarm.ts";
-import type { Answer } from "../kube/api-client.ts";
-import { createWriter } from "../kube/apply.ts";
+import type { ApiResponse } from "../kube/api-client.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
 import { secrets, validatorSwarms } from "../kube/kinds.ts";
 import { type JsonRecord, type Kind, keyOf, pathOf, readObject, type StoredObject, textAt } from "../kube/objects.ts";
+import { createWriter } from "../kube/writer.ts";
 import { checkpointSubject, checkpointTlsSecret, operatorSubject, swarmSubject } from "../objects/names.ts";
 import { createCertificates } from "./swarm-certificates.ts";
 
@@ -53,7 +53,7 @@ const operator = () => createCertificates({ api: server.client("operator"), cloc
 const writer = () => createWriter({ api: server.client("operator"), fieldManager: "operator", signal });
 const deadlineMs = 5_000;
 
-function create(kind: Kind, value: JsonRecord): Promise<Answer> {
+function create(kind: Kind, value: JsonRecord): Promise<ApiResponse> {
   const body = { type: "application/json", value } as const;
   return server.client("person").request({ method: "POST", path: pathOf(kind, namespace), body, signal, deadlineMs });
 }
@@ -71,7 +71,11 @@ async function secret(name: string, where = namespace): Promise<Readonly<Record<
  * Connects a client with these credentials to a server with this Secret; returns the server's greeting, or why the
  * connection failed.
  */
-async function shakeHands(pod: Readonly<Record<string, string>>, client: object, servername: string): Promise<string> {
+async function tryHandshake(
+  pod: Readonly<Record<string, string>>,
+  client: object,
+  servername: string,
+): Promise<string> {
   const options = { ca: pod["ca.crt"], cert: pod["tls.crt"], key: pod["tls.key"], requestCert: true };
   const listening = createServer({ ...options, rejectUnauthorized: true }, (socket) => {
     const subject = socket.getPeerX509Certificate()?.subject;
@@ -92,20 +96,20 @@ async function shakeHands(pod: Readonly<Record<string, string>>, client: object,
   }
 }
 
-test("a swarm's pods and the operator know each other by it; nobody else's name is in it", async () => {
+test("the certificate authenticates a swarm's pods to the operator, and has no other names", async () => {
   const certificates = operator();
   expect(certificates.credentials(keyOf(swarm))).toEqual({});
-  expect(await certificates.keep(swarm, spec, writer())).toEqual({ kind: "kept" });
+  expect(await certificates.ensure(swarm, spec, writer())).toEqual({ kind: "kept" });
   const pod = await secret("quickstart-tls");
   const own = certificates.credentials(keyOf(swarm));
-  expect(await shakeHands(pod, own, "quickstart-eu-west-0-g1.quickstart-peers.default.svc")).toBe(
+  expect(await tryHandshake(pod, own, "quickstart-eu-west-0-g1.quickstart-peers.default.svc")).toBe(
     `hello ${operatorSubject}`,
   );
-  expect(await shakeHands(pod, own, "quickstart-gateway.default.svc")).toBe(`hello ${operatorSubject}`);
-  expect(await shakeHands(pod, own, "quickstart-gateway.other.svc")).toContain("does not match");
+  expect(await tryHandshake(pod, own, "quickstart-gateway.default.svc")).toBe(`hello ${operatorSubject}`);
+  expect(await tryHandshake(pod, own, "quickstart-gateway.other.svc")).toContain("does not match");
   // A pod's certificate must be neither an operator's nor an authority's.
   const certificate = new X509Certificate(pod["tls.crt"] ?? "");
-  // `validator/rpc/caller.ts` reads subjects in this order, and recognises gateways by this one.
+  // `validator/rpc/authorization.ts` reads subjects in this order, and recognises gateways by this one.
   expect(certificate.subject.split("\n").reverse().join(",")).toBe(swarmSubject(swarm.metadata.name, namespace));
   expect(certificate.ca).toBe(false);
 });
@@ -114,9 +118,9 @@ test("a swarm with checkpoints has a certificate for reading them, whose name va
   const certificates = operator();
   const checkpoints = { destination: {}, retention: 1, maxAgeSeconds: 300, verifyByRestore: true };
   const asking = { ...spec, checkpoints: { ...checkpoints, nodeSelector: {}, tolerations: [] } };
-  expect(await certificates.keep(swarm, asking, writer())).toEqual({ kind: "kept" });
+  expect(await certificates.ensure(swarm, asking, writer())).toEqual({ kind: "kept" });
   const { "tls.crt": text = "" } = await secret(checkpointTlsSecret(swarm.metadata.name));
-  // `validator/rpc/caller.ts` reads subjects in this order, the most specific part first.
+  // `validator/rpc/authorization.ts` reads subjects in this order, the most specific part first.
   const subject = new X509Certificate(text).subject.split("\n").reverse().join(",");
   expect(subject).toBe(checkpointSubject(swarm.metadata.name, namespace));
 });
@@ -124,61 +128,65 @@ test("a swarm with checkpoints has a certificate for reading them, whose name va
 test("after two thirds of its life it is renewed, by the same authority, also by another operator", async () => {
   // The test begins in the past, so that TLS, which uses the machine's clock, finds all certificates valid.
   now -= 61 * day;
-  await operator().keep(swarm, spec, writer());
+  await operator().ensure(swarm, spec, writer());
   const first = await secret("quickstart-tls");
   now += 50 * day;
-  await operator().keep(swarm, spec, writer());
+  await operator().ensure(swarm, spec, writer());
   expect(await secret("quickstart-tls")).toEqual(first);
   now += 11 * day;
   const next = operator();
-  await next.keep(swarm, spec, writer());
+  await next.ensure(swarm, spec, writer());
   const second = await secret("quickstart-tls");
   expect(second["tls.crt"]).not.toBe(first["tls.crt"]);
   // Pods that have not reloaded their Secret and an operator with the former authority certificate still trust each
   // other.
   const mixed = { ...first, "ca.crt": second["ca.crt"] ?? "" };
   const name = "quickstart-gateway.default.svc";
-  expect(await shakeHands(mixed, next.credentials(keyOf(swarm)), name)).toContain("hello");
-  expect(await shakeHands(second, { ...next.credentials(keyOf(swarm)), ca: first["ca.crt"] }, name)).toContain("hello");
+  expect(await tryHandshake(mixed, next.credentials(keyOf(swarm)), name)).toContain("hello");
+  expect(await tryHandshake(second, { ...next.credentials(keyOf(swarm)), ca: first["ca.crt"] }, name)).toContain(
+    "hello",
+  );
 });
 
-test("one that a person put there stays; one that went is made again", async () => {
+test("a user-provided Secret is left alone; a deleted one is recreated", async () => {
   const data = { "tls.crt": "eA==", "tls.key": "eA==" };
   const metadata = { name: "quickstart-tls" };
   await create(secrets, { apiVersion: "v1", kind: "Secret", metadata, data, type: "kubernetes.io/tls" });
   const certificates = operator();
-  await certificates.keep(swarm, spec, writer());
+  await certificates.ensure(swarm, spec, writer());
   expect((await secret("quickstart-tls"))["tls.crt"]).toBe("x");
   const path = pathOf(secrets, namespace, "quickstart-tls");
   await server.client("person").request({ method: "DELETE", path, signal, deadlineMs });
   now += 11 * 60_000;
-  await certificates.keep(swarm, spec, writer());
+  await certificates.ensure(swarm, spec, writer());
   expect((await secret("quickstart-tls"))["tls.crt"]).toContain("CERTIFICATE");
 });
 
-test("the operator's own is renewed also after somebody else has written it, as a backup tool does", async () => {
-  await operator().keep(swarm, spec, writer());
+test("the operator's Secret is renewed even after a backup tool has rewritten it", async () => {
+  await operator().ensure(swarm, spec, writer());
   const path = pathOf(secrets, namespace, "quickstart-tls");
   const body = { type: "application/merge-patch+json", value: { data: { "tls.crt": "eA==" } } } as const;
   await server.client("person").request({ method: "PATCH", path, body, signal, deadlineMs });
-  expect(await operator().keep(swarm, spec, writer())).toEqual({ kind: "kept" });
+  expect(await operator().ensure(swarm, spec, writer())).toEqual({ kind: "kept" });
   expect((await secret("quickstart-tls"))["tls.crt"]).toContain("CERTIFICATE");
 });
 
 test("of two operators that begin at once, both end with one authority", async () => {
   const operators = [operator(), operator()];
-  const kept = await Promise.all(operators.map((each) => each.keep(swarm, spec, writer())));
+  const kept = await Promise.all(operators.map((each) => each.ensure(swarm, spec, writer())));
   expect(kept).toEqual([{ kind: "kept" }, { kind: "kept" }]);
   const pod = await secret("quickstart-tls");
   for (const each of operators) {
-    expect(await shakeHands(pod, each.credentials(keyOf(swarm)), "quickstart-gateway.default.svc")).toContain("hello");
+    expect(await tryHandshake(pod, each.credentials(keyOf(swarm)), "quickstart-gateway.default.svc")).toContain(
+      "hello",
+    );
   }
 });
 
-test("a key that is none is never replaced in silence", async () => {
+test("a malformed CA key is never silently replaced", async () => {
   const metadata = { name: authoritySecret.name };
   await create(secrets, { apiVersion: "v1", kind: "Secret", metadata, data: { "ca.key": "eA==" }, type: "Opaque" });
-  expect(await operator().keep(swarm, spec, writer())).toEqual({
+  expect(await operator().ensure(swarm, spec, writer())).toEqual({
     kind: "refused",
     message: "Secret default/authority holds no ECDSA P-256 key under `ca.key`: restore or remove it.",
   });

@@ -5,9 +5,8 @@
  */
 import { X509Certificate } from "node:crypto";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { type Kept, kept } from "../apply/gateways.ts";
+import { type EnsureResult, ensured } from "../apply/gateways.ts";
 import type { ApiClient } from "../kube/api-client.ts";
-import type { Writer } from "../kube/apply.ts";
 import type { Clock } from "../kube/clock.ts";
 import { secrets } from "../kube/kinds.ts";
 import {
@@ -19,7 +18,8 @@ import {
   type StoredObject,
   textAt,
 } from "../kube/objects.ts";
-import { controllerReference } from "../kube/owner.ts";
+import { controllerReference } from "../kube/owner-reference.ts";
+import type { Writer } from "../kube/writer.ts";
 import {
   checkpointSubject,
   checkpointTlsSecret,
@@ -33,12 +33,12 @@ import {
   tlsSecret,
 } from "../objects/names.ts";
 import type { Credentials } from "../observe/reports/connection.ts";
-import { type Authority, createAuthority, type Issued, openAuthority } from "./authority.ts";
-import { type ClientFiles, keepIssued, type Wanted } from "./issued.ts";
+import { type Authority, createAuthority, type IssuedCertificate, openAuthority } from "./authority.ts";
+import { type ClientFiles, type DesiredCertificate, ensureCertificates } from "./cert-manager.ts";
 
 export interface Certificates {
   /** Ensures that the swarm has certificates that are not about to expire. Rarely calls the API. */
-  readonly keep: (swarm: StoredObject, spec: ValidatorSwarmSpec, writer: Writer) => Promise<Kept>;
+  readonly ensure: (swarm: StoredObject, spec: ValidatorSwarmSpec, writer: Writer) => Promise<EnsureResult>;
   readonly forget: (swarm: ObjectKey) => void;
   /** The operator's client credentials for a swarm's validators; empty until the first certificate was issued. */
   readonly credentials: (swarm: ObjectKey) => ReturnType<Credentials>;
@@ -51,38 +51,36 @@ export interface CertificateOptions {
   /** Secret with the authority's private key under `ca.key`, PEM; created when it does not exist. */
   readonly secret: { readonly namespace: string; readonly name: string };
   /**
-   * Client credentials from an external authority. The operator then issues nothing, and somebody else provides the
-   * swarms' Secrets.
+   * Client credentials from an external CA. The operator then issues nothing, and the swarms' Secrets are provided
+   * externally.
    */
   readonly files?: Credentials | undefined;
 }
 
-const day = 86_400_000;
-/**
- * Any certificate with the authority's key satisfies those who trust it, so the lifetime of this one hardly matters.
- */
-const authorityValidMs = 3_650 * day;
-const ownValidMs = 30 * day;
+const dayMs = 86_400_000;
+/** Peers accept any CA certificate with the same key, so the lifetime of this one hardly matters. */
+const authorityValidMs = 3_650 * dayMs;
+const ownValidMs = 30 * dayMs;
 const defaultValidityDays = 90;
 /** How often the swarms' Secrets are checked, ms; they are not watched. */
-const lookAgainMs = 600_000;
+const recheckIntervalMs = 600_000;
 const deadlineMs = 10_000;
 const authoritySubject = "CN=validator-swarm-authority";
 
 export function createCertificates({ api, clock, signal, secret, files }: CertificateOptions): Certificates {
   /** When each swarm's Secrets are due for the next check, and the request that the last check was for. */
-  const looked = new Map<ObjectKey, { readonly uid: string; readonly order: string; readonly until: number }>();
+  const lastChecks = new Map<ObjectKey, { readonly uid: string; readonly order: string; readonly until: number }>();
   /** The operator's client credentials for swarms with an issuer of their own. */
   const issued = new Map<ObjectKey, ClientFiles>();
   let authority: Authority | undefined;
   let own: { readonly ca: string; readonly cert: string; readonly key: string } | undefined;
 
   /** Returns the authority, once the operator's own certificate is renewed if due; a sentence when there is none. */
-  async function ready(): Promise<Authority | string> {
+  async function ensureAuthority(): Promise<Authority | string> {
     const loaded = authority ?? (await loadAuthority());
     if (typeof loaded === "string") return loaded;
     authority = loaded;
-    if (!own || isDue(own.cert, clock.wall())) {
+    if (!own || needsRenewal(own.cert, clock.wall())) {
       const issued = await authority.issue({ subject: operatorSubject, validMs: ownValidMs });
       own = { ca: authority.certificate, cert: issued.certificate, key: issued.key };
     }
@@ -90,13 +88,13 @@ export function createCertificates({ api, clock, signal, secret, files }: Certif
   }
 
   return {
-    async keep(swarm, spec, writer) {
+    async ensure(swarm, spec, writer) {
       const key = keyOf(swarm);
       const { name, namespace = "default", uid } = swarm.metadata;
-      const validMs = (spec.tls.selfManaged?.validityDays ?? defaultValidityDays) * day;
+      const validMs = (spec.tls.selfManaged?.validityDays ?? defaultValidityDays) * dayMs;
       const gateway = `${gatewayName(name)}.${namespace}`;
       const names = [`*.${peersService(name)}.${namespace}.svc`, gatewayName(name), gateway, `${gateway}.svc`];
-      const wanted: readonly Wanted[] = [
+      const wanted: readonly DesiredCertificate[] = [
         { secret: tlsSecret(name), subject: swarmSubject(name, namespace), names },
         ...(spec.checkpoints
           ? [{ secret: checkpointTlsSecret(name), subject: checkpointSubject(name, namespace), names: [] }]
@@ -104,22 +102,22 @@ export function createCertificates({ api, clock, signal, secret, files }: Certif
       ];
       const { issuerRef } = spec.tls;
       const order = JSON.stringify([wanted, validMs, issuerRef]);
-      const before = looked.get(key);
+      const before = lastChecks.get(key);
       const now = clock.wall();
-      const isOwnGood = issuerRef !== undefined || files !== undefined || (own && !isDue(own.cert, now));
-      if (before?.uid === uid && before.order === order && now < before.until && isOwnGood) return kept;
+      const isOwnGood = issuerRef !== undefined || files !== undefined || (own && !needsRenewal(own.cert, now));
+      if (before?.uid === uid && before.order === order && now < before.until && isOwnGood) return ensured;
 
       const { own: client, asked } = issuerRef
-        ? await keepIssued({ api, signal, writer }, swarm, issuerRef, wanted)
+        ? await ensureCertificates({ api, signal, writer }, swarm, issuerRef, wanted)
         : { own: undefined, asked: await issueAll(wanted, { swarm, validMs, now }, writer) };
       if (client) issued.set(key, client);
       else if (!issuerRef) issued.delete(key);
       if (asked.kind !== "kept") return asked;
-      looked.set(key, { uid, order, until: now + lookAgainMs });
-      return kept;
+      lastChecks.set(key, { uid, order, until: now + recheckIntervalMs });
+      return ensured;
     },
     forget(swarm) {
-      looked.delete(swarm);
+      lastChecks.delete(swarm);
       issued.delete(swarm);
     },
     credentials: (swarm) => issued.get(swarm) ?? files?.() ?? own ?? {},
@@ -127,20 +125,20 @@ export function createCertificates({ api, clock, signal, secret, files }: Certif
 
   /** Issues certificates with the operator's own authority; does nothing when an external one is in use. */
   async function issueAll(
-    wanted: readonly Wanted[],
-    common: Pick<SecretOrder, "swarm" | "validMs" | "now">,
+    wanted: readonly DesiredCertificate[],
+    common: Pick<SecretRequest, "swarm" | "validMs" | "now">,
     writer: Writer,
-  ): Promise<Kept> {
-    if (files) return kept;
-    const issuer = await ready();
+  ): Promise<EnsureResult> {
+    if (files) return ensured;
+    const issuer = await ensureAuthority();
     if (typeof issuer === "string") return { kind: "refused", message: issuer };
-    const results: Kept[] = [];
-    for (const each of wanted) results.push(await keepSecret({ ...common, ...each, issuer }, writer));
-    return results.find(({ kind }) => kind !== "kept") ?? kept;
+    const results: EnsureResult[] = [];
+    for (const each of wanted) results.push(await ensureSecret({ ...common, ...each, issuer }, writer));
+    return results.find(({ kind }) => kind !== "kept") ?? ensured;
   }
 
   /** Writes one Secret with a new certificate, unless the existing one is still good. */
-  async function keepSecret(order: SecretOrder, writer: Writer): Promise<Kept> {
+  async function ensureSecret(order: SecretRequest, writer: Writer): Promise<EnsureResult> {
     const { swarm, secret: secretName, subject, names, validMs, issuer } = order;
     const { name, namespace = "default" } = swarm.metadata;
     const path = pathOf(secrets, namespace, secretName);
@@ -152,15 +150,15 @@ export function createCertificates({ api, clock, signal, secret, files }: Certif
     if (secretFound) {
       const certificate = Buffer.from(textAt(secretFound["data"], "tls.crt"), "base64").toString("utf8");
       // A Secret that a person or another controller created is theirs to renew.
-      if (swarmOf(secretFound) !== name || serves(certificate, order)) return kept;
+      if (swarmOf(secretFound) !== name || isUpToDate(certificate, order)) return ensured;
     }
     // RFC 4514 writes the most specific part first, certificates store it last.
     const issued = await issuer.issue({ subject: subject.split(",").reverse().join(","), names, validMs });
-    // Whoever restored the Secret from a backup owns its fields, and would keep it from ever being renewed.
+    // After a restore the backup tool owns the Secret's fields, which would block every renewal.
     const result = await writer.apply(secrets, secretObject(order, issued), { force: secretFound !== undefined });
     if (result.kind === "unavailable") return { kind: "failed", retryAfterMs: result.retryAfterMs };
     if (result.kind !== "applied" && result.kind !== "unchanged") return { kind: "refused", message: result.message };
-    return kept;
+    return ensured;
   }
 
   /** Loads the authority's key. The first operator creates it, and all others use the same. */
@@ -191,14 +189,14 @@ export function createCertificates({ api, clock, signal, secret, files }: Certif
   }
 }
 
-interface SecretOrder extends Wanted {
+interface SecretRequest extends DesiredCertificate {
   readonly swarm: StoredObject;
   readonly validMs: number;
   readonly issuer: Authority;
   readonly now: number;
 }
 
-function secretObject({ swarm, secret, issuer }: SecretOrder, issued: Issued): KubeObject {
+function secretObject({ swarm, secret, issuer }: SecretRequest, issued: IssuedCertificate): KubeObject {
   const { name, namespace = "default" } = swarm.metadata;
   return {
     apiVersion: "v1",
@@ -221,7 +219,7 @@ function secretObject({ swarm, secret, issuer }: SecretOrder, issued: Issued): K
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 
 /** Whether two thirds of the certificate's life are over. */
-function isDue(certificate: string, now: number): boolean {
+function needsRenewal(certificate: string, now: number): boolean {
   const { validFromDate, validToDate } = new X509Certificate(certificate);
   const [from, to] = [validFromDate.getTime(), validToDate.getTime()];
   return now >= from + ((to - from) * 2) / 3;
@@ -231,7 +229,7 @@ function isDue(certificate: string, now: number): boolean {
  * Whether the operator's certificate may stay: it is from this authority, has this subject and these names, lives no
  * longer than the spec asks, and is not due for renewal.
  */
-function serves(pem: string, { subject, names, validMs, issuer, now }: SecretOrder): boolean {
+function isUpToDate(pem: string, { subject, names, validMs, issuer, now }: SecretRequest): boolean {
   try {
     const certificate = new X509Certificate(pem);
     const authority = new X509Certificate(issuer.certificate);
@@ -240,8 +238,8 @@ function serves(pem: string, { subject, names, validMs, issuer, now }: SecretOrd
       certificate.verify(authority.publicKey) &&
       certificate.subject === subject.split(",").reverse().join("\n") &&
       certificate.subjectAltName === names.map((name) => `DNS:${name}`).join(", ") &&
-      lasts <= validMs + day &&
-      !isDue(pem, now)
+      lasts <= validMs + dayMs &&
+      !needsRenewal(pem, now)
     );
   } catch {
     return false;

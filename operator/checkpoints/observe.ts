@@ -1,28 +1,28 @@
-/** Collects a swarm's checkpoints and their runs from the API, without judging them. */
-import { decodeOutcome } from "../../protocol/checkpoint/outcome.ts";
+/** Collects a swarm's checkpoints and their runs from the API, without evaluating them. */
+import { decodeOutcome } from "../../protocol/checkpoint/run-outcome.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus, type SwarmCheckpoint } from "../api/swarm-checkpoint.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import type { ObjectCache } from "../kube/informers.ts";
 import { pods, swarmCheckpoints } from "../kube/kinds.ts";
 import { keyOf, type StoredObject, textAt } from "../kube/objects.ts";
-import type { Objects } from "../kube/watched.ts";
-import { type Destination, isAbandoned, runEnd } from "../objects/checkpoint.ts";
+import { type Destination, isAbandoned, readTermination } from "../objects/checkpoint-run.ts";
 import { checkpointLabel, scheduledLabel } from "../objects/names.ts";
-import type { CheckpointPolicy, RunResult, SeenCheckpoint, SeenRun } from "../plan/checkpoints.ts";
+import type { CheckpointPolicy, ObservedCheckpoint, ObservedRun, RunResult } from "../plan/checkpoints.ts";
 
 /** A valid SwarmCheckpoint. */
 export interface ReadCheckpoint {
   readonly object: StoredObject;
   readonly spec: SwarmCheckpoint["spec"];
   readonly destination: Destination | undefined;
-  readonly seen: SeenCheckpoint;
+  readonly seen: ObservedCheckpoint;
 }
 
 export interface ObservedCheckpoints {
   readonly checkpoints: readonly ReadCheckpoint[];
-  readonly runs: readonly SeenRun[];
+  readonly runs: readonly ObservedRun[];
 }
 
-const ms = (text: string | undefined) => {
+const parseTimeMs = (text: string | undefined) => {
   const parsed = Date.parse(text ?? "");
   return Number.isNaN(parsed) ? 0 : parsed;
 };
@@ -31,43 +31,45 @@ const ms = (text: string | undefined) => {
 export function observeCheckpoints(
   swarm: StoredObject,
   spec: ValidatorSwarmSpec,
-  objects: Objects,
+  objects: ObjectCache,
 ): ObservedCheckpoints {
   const key = keyOf(swarm);
-  const checkpoints = objects.partsOf(swarmCheckpoints, key).flatMap((object) => read(object, spec) ?? []);
+  const checkpoints = objects
+    .childrenOf(swarmCheckpoints, key)
+    .flatMap((object) => parseCheckpoint(object, spec) ?? []);
   const names = new Map(checkpoints.map(({ object }) => [object.metadata.uid, object.metadata.name]));
-  const runs = objects.partsOf(pods, key).flatMap((pod) => readRun(pod, names) ?? []);
+  const runs = objects.childrenOf(pods, key).flatMap((pod) => readRun(pod, names) ?? []);
   return { checkpoints, runs };
 }
 
-function read(object: StoredObject, swarm: ValidatorSwarmSpec): ReadCheckpoint | undefined {
+function parseCheckpoint(object: StoredObject, swarm: ValidatorSwarmSpec): ReadCheckpoint | undefined {
   const parsed = checkSwarmCheckpoint(object, true);
   if (parsed.kind === "invalid") return undefined;
   const { spec } = parsed.checkpoint;
   const destination = spec.destination ?? swarm.checkpoints?.destination;
   const { metadata } = object;
   const { name, uid, generation = 0, labels } = metadata;
-  const seen: SeenCheckpoint = {
+  const seen: ObservedCheckpoint = {
     name,
     uid,
     generation,
-    createdAt: ms(metadata.creationTimestamp),
+    createdAt: parseTimeMs(metadata.creationTimestamp),
     scheduled: labels?.[scheduledLabel] === "true",
     deleting: metadata.deletionTimestamp !== undefined,
     verify: spec.verifyByRestore,
-    destined: destination !== undefined,
+    hasDestination: destination !== undefined,
     // A checkpoint with a damaged status starts over.
     status: readCheckpointStatus(object["status"]),
   };
   return { object, spec, destination, seen };
 }
 
-function readRun(pod: StoredObject, names: ReadonlyMap<string, string>): SeenRun | undefined {
+function readRun(pod: StoredObject, names: ReadonlyMap<string, string>): ObservedRun | undefined {
   const of = pod.metadata.labels?.[checkpointLabel];
   if (of === undefined) return undefined;
   const { name, uid, creationTimestamp, deletionTimestamp } = pod.metadata;
-  const end = runEnd(pod);
-  const result = end && resultOf(end.said);
+  const end = readTermination(pod);
+  const result = end && parseRunResult(end.message);
   return {
     checkpoint: names.get(of) ?? "",
     pod: name,
@@ -75,17 +77,21 @@ function readRun(pod: StoredObject, names: ReadonlyMap<string, string>): SeenRun
     deleting: deletionTimestamp !== undefined,
     abandoned: isAbandoned(pod),
     started: textAt(pod["status"], "phase") === "Running",
-    createdAt: ms(creationTimestamp),
+    createdAt: parseTimeMs(creationTimestamp),
     end: end && result && { at: end.at, result },
   };
 }
 
 /** Parses the termination message of a run. */
-export const resultOf = (said: string): RunResult => decodeOutcome(said) ?? silent(said);
+export const parseRunResult = (terminationMessage: string): RunResult =>
+  decodeOutcome(terminationMessage) ?? unparsableResult(terminationMessage);
 
 /** The result of a run that ended without a valid message. */
-const silent = (said: string) => ({
-  failure: { reason: "RunFailed", message: said === "" ? "The run ended without a message." : said.slice(0, 1_024) },
+const unparsableResult = (terminationMessage: string) => ({
+  failure: {
+    reason: "RunFailed",
+    message: terminationMessage === "" ? "The run ended without a message." : terminationMessage.slice(0, 1_024),
+  },
 });
 
 /** Undefined when the spec asks for no checkpoints. */

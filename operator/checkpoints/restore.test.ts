@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { createOwnWrites } from "../apply/own-writes.ts";
+import { createExpectations } from "../apply/expectations.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
-import type { RemoveOptions, RemoveResult, Writer } from "../kube/apply.ts";
+import type { ObjectCache } from "../kube/informers.ts";
 import { keyOf, type StoredObject } from "../kube/objects.ts";
-import type { Objects } from "../kube/watched.ts";
+import type { RemoveOptions, RemoveResult, Writer } from "../kube/writer.ts";
 import { restoreLabel } from "../objects/names.ts";
-import { keepRestore } from "./restore.ts";
+import { reconcileRestore } from "./restore.ts";
 
 const minute = 60_000;
 const now = Date.UTC(2030, 0, 1);
@@ -17,16 +17,16 @@ const object = (kind: string, name: string): StoredObject => ({
 const swarm = object("ValidatorSwarm", "quickstart");
 const run = object("Pod", "quickstart-restore");
 
-/** One visit to a swarm with this run, while nobody is known to wait for a state. */
-async function visit(pod: StoredObject, remove: Writer["remove"]) {
-  const objects: Objects = { get: () => pod, list: () => [pod], partsOf: () => [pod], hasReached: () => true };
-  const writes = createOwnWrites();
+/** Reconciles a swarm with this run while no validator is known to be waiting for state. */
+async function reconcileOnce(pod: StoredObject, remove: Writer["remove"]) {
+  const objects: ObjectCache = { get: () => pod, list: () => [pod], childrenOf: () => [pod], hasReached: () => true };
+  const writes = createExpectations();
   const writer = { remove } as Partial<Writer> as Writer;
-  const spec = {} as Parameters<typeof keepRestore>[0]["order"]["spec"];
+  const spec = {} as Parameters<typeof reconcileRestore>[0]["order"]["spec"];
   const order = { swarm, spec, objects, genesis: undefined, waiting: [], now };
   const key = keyOf(swarm);
-  const kept = await keepRestore({ order, platform: clusterPlatform("image", "operators"), key, writer, writes });
-  return { kept, goesOn: writes.areSeen(key, objects) };
+  const kept = await reconcileRestore({ order, platform: clusterPlatform("image", "operators"), key, writer, writes });
+  return { kept, goesOn: writes.areSatisfied(key, objects) };
 }
 
 const message = "pods is forbidden";
@@ -41,7 +41,7 @@ test.each<readonly [RemoveResult, unknown, boolean]>([
   "visits wait for the removal of a finished run only when the server accepted it: %j",
   async (result, kept, goesOn) => {
     const finished = { ...run, status: { phase: "Succeeded" } };
-    expect(await visit(finished, async () => result)).toEqual({ kept, goesOn });
+    expect(await reconcileOnce(finished, async () => result)).toEqual({ kept, goesOn });
   },
 );
 
@@ -64,7 +64,7 @@ test.each<readonly [string, PodState, readonly (RemoveOptions | undefined)[]]>([
 ])("a run that %s is removed, or left alone", async (_, { deleted = false, ...state }, removals) => {
   const metadata = { ...run.metadata, creationTimestamp: at(10), ...(deleted && { deletionTimestamp: at(1) }) };
   const given: (RemoveOptions | undefined)[] = [];
-  await visit({ ...run, ...state, metadata }, async (_kind, _target, options) => {
+  await reconcileOnce({ ...run, ...state, metadata }, async (_kind, _target, options) => {
     given.push(options);
     return { kind: "applied" };
   });

@@ -5,23 +5,23 @@
 import { parseGenesis, type Recovery } from "../../protocol/ledger/genesis.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus } from "../api/swarm-checkpoint.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { type Kept, kept } from "../apply/gateways.ts";
-import type { OwnWrites } from "../apply/own-writes.ts";
-import { removeObject } from "../apply/removal.ts";
-import type { Writer } from "../kube/apply.ts";
+import type { Expectations } from "../apply/expectations.ts";
+import { type EnsureResult, ensured } from "../apply/gateways.ts";
+import { removeObject } from "../apply/remove-object.ts";
+import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
 import { keyOf, type ObjectKey, type StoredObject, textAt } from "../kube/objects.ts";
-import type { Objects } from "../kube/watched.ts";
-import { type Destination, isAbandoned, runEnd, runName, runObjects } from "../objects/checkpoint.ts";
+import type { Writer } from "../kube/writer.ts";
+import { type Destination, isAbandoned, readTermination, runName, runObjects } from "../objects/checkpoint-run.ts";
 import { checkpointVolume, restoreLabel } from "../objects/names.ts";
 import type { Platform } from "../objects/platform.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
-import { resultOf } from "./observe.ts";
+import { parseRunResult } from "./observe.ts";
 
-export interface RestoreOrder {
+export interface RestoreInput {
   readonly swarm: StoredObject;
   readonly spec: ValidatorSwarmSpec;
-  readonly objects: Objects;
+  readonly objects: ObjectCache;
   /** The genesis document; undefined before it is written. */
   readonly genesis: Uint8Array | undefined;
   /** Identities whose reports say that they wait. */
@@ -31,43 +31,49 @@ export interface RestoreOrder {
 }
 
 export interface RestoreContext {
-  readonly order: RestoreOrder;
+  readonly order: RestoreInput;
   readonly platform: Platform;
   /** Key of the swarm. */
   readonly key: ObjectKey;
   readonly writer: Writer;
-  readonly writes: OwnWrites;
+  readonly writes: Expectations;
 }
 
-/** Pause between a failed run and the next, ms. */
+/** Delay between a failed run and the next. */
 const retryMs = 15_000;
 /** Age at which a pod that has not started is made again, ms: the spec may have been corrected since. */
-const longestStartMs = 600_000;
+const startTimeoutMs = 600_000;
 
 /** Why the restore has not succeeded so far, for the swarm's condition `Ready`; undefined when no failure is known. */
 export function restoreFinding({
   swarm,
   objects,
   waiting,
-}: RestoreOrder): { readonly reason: string; readonly message: string } | undefined {
+}: RestoreInput): { readonly reason: string; readonly message: string } | undefined {
   const run = runOf(swarm, objects);
-  const end = run && waiting.length > 0 ? runEnd(run) : undefined;
-  return end && resultOf(end.said).failure;
+  const end = run && waiting.length > 0 ? readTermination(run) : undefined;
+  return end && parseRunResult(end.message).failure;
 }
 
-export async function keepRestore({ order, platform, key, writer, writes }: RestoreContext): Promise<Kept> {
+export async function reconcileRestore({
+  order,
+  platform,
+  key,
+  writer,
+  writes,
+}: RestoreContext): Promise<EnsureResult> {
   const { swarm, spec, objects, genesis, waiting, now } = order;
   const run = runOf(swarm, objects);
   if (run) {
     if (isAbandoned(run)) return removeObject({ writer, writes, key }, pods, run, { gracePeriodSeconds: 0 });
-    const end = runEnd(run);
-    // A run under way ends by itself: an operator that has just started does not know yet who waits.
+    const end = readTermination(run);
+    // Let a running restore finish: an operator that has just started does not yet know which validators are waiting.
     const over = end ? waiting.length === 0 || now >= end.at + retryMs : isStuck(run, now);
-    if (!over || run.metadata.deletionTimestamp !== undefined) return kept;
+    if (!over || run.metadata.deletionTimestamp !== undefined) return ensured;
     return removeObject({ writer, writes, key }, pods, run);
   }
   const recovery = genesis && restoredOf(genesis);
-  if (!spec.restoreFrom || !recovery || waiting.length === 0) return kept;
+  if (!spec.restoreFrom || !recovery || waiting.length === 0) return ensured;
   const source = sourceOf(order, spec.restoreFrom);
   if (typeof source === "string") return { kind: "refused", message: source };
   const { chainId, height, stateRoot } = recovery.statement;
@@ -90,18 +96,18 @@ export async function keepRestore({ order, platform, key, writer, writes }: Rest
   for (const { kind, object } of objectsOfRun) {
     const written =
       kind === configMaps ? await writer.apply(kind, object, { force: true }) : await writer.create(kind, object);
-    if (written.kind === "applied" || written.kind === "unchanged") writes.wrote(key, kind, written.object);
+    if (written.kind === "applied" || written.kind === "unchanged") writes.expectWrite(key, kind, written.object);
     else if (written.kind === "unavailable") return { kind: "failed", retryAfterMs: written.retryAfterMs };
     else if (written.kind !== "conflict") return { kind: "refused", message: written.message };
   }
-  return kept;
+  return ensured;
 }
 
 const isStuck = ({ metadata, status }: StoredObject, now: number) =>
-  textAt(status, "phase") === "Pending" && now >= Date.parse(metadata.creationTimestamp ?? "") + longestStartMs;
+  textAt(status, "phase") === "Pending" && now >= Date.parse(metadata.creationTimestamp ?? "") + startTimeoutMs;
 
-function runOf(swarm: StoredObject, objects: Objects): StoredObject | undefined {
-  return objects.partsOf(pods, keyOf(swarm)).find(({ metadata }) => metadata.labels?.[restoreLabel] === "true");
+function runOf(swarm: StoredObject, objects: ObjectCache): StoredObject | undefined {
+  return objects.childrenOf(pods, keyOf(swarm)).find(({ metadata }) => metadata.labels?.[restoreLabel] === "true");
 }
 
 /** The statement in the genesis document about the chain it restores; undefined when it restores none. */
@@ -120,7 +126,7 @@ interface RestoreSource {
 
 /** Finds the checkpoint's location, or says in a sentence what is missing. */
 function sourceOf(
-  { swarm, spec, objects }: RestoreOrder,
+  { swarm, spec, objects }: RestoreInput,
   { checkpoint: name, s3 }: NonNullable<ValidatorSwarmSpec["restoreFrom"]>,
 ): RestoreSource | string {
   if (s3) {

@@ -1,17 +1,17 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { apiVersion } from "../api/object.ts";
+import { apiVersion } from "../api/common.ts";
 import { parseValidatorSwarm } from "../api/validator-swarm.ts";
-import { createOwnWrites } from "../apply/own-writes.ts";
+import { createExpectations } from "../apply/expectations.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
-import type { Writer } from "../kube/apply.ts";
-import type { EventRecorder } from "../kube/events.ts";
+import type { EventRecorder } from "../kube/event-recorder.ts";
+import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps, swarmCheckpoints } from "../kube/kinds.ts";
 import { type KubeObject, keyOf, type StoredObject, textAt } from "../kube/objects.ts";
-import type { Objects } from "../kube/watched.ts";
+import type { Writer } from "../kube/writer.ts";
 import { scheduledLabel } from "../objects/names.ts";
-import { keepCheckpoints, planSwarmCheckpoints } from "./keep.ts";
+import { planSwarmCheckpoints, reconcileCheckpoints } from "./reconcile.ts";
 
 const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../../manifests/production.yaml"), "utf8"));
 if (parsed.kind !== "ok") throw new Error("production.yaml is not valid");
@@ -39,8 +39,8 @@ function checkpoint(name: string, scheduled: boolean, isWritten: boolean): Store
 /** Returns the configuration of the run for this checkpoint. */
 async function runFor(next: StoredObject): Promise<unknown> {
   const all = [checkpoint("by-hand", false, true), checkpoint("by-the-clock", true, true), next];
-  const partsOf: Objects["partsOf"] = (kind) => (kind === swarmCheckpoints ? all : []);
-  const objects: Objects = { get: () => undefined, list: () => [], partsOf, hasReached: () => true };
+  const childrenOf: ObjectCache["childrenOf"] = (kind) => (kind === swarmCheckpoints ? all : []);
+  const objects: ObjectCache = { get: () => undefined, list: () => [], childrenOf, hasReached: () => true };
   const order = { swarm, spec, objects, chainId, height: 9, held: "", before: undefined };
   const planned = planSwarmCheckpoints(order, Date.parse(creationTimestamp) + 1_000);
   const configs: KubeObject[] = [];
@@ -53,20 +53,20 @@ async function runFor(next: StoredObject): Promise<unknown> {
     applyStatus: async () => unchanged,
     create: async () => unchanged,
   };
-  await keepCheckpoints({
+  await reconcileCheckpoints({
     order,
     planned,
     platform: clusterPlatform("image", "operators"),
     key: keyOf(swarm),
     validators: [],
     writer: writer as Writer,
-    writes: createOwnWrites(),
+    writes: createExpectations(),
     events: { report: () => {} } as Partial<EventRecorder> as EventRecorder,
   });
   return JSON.parse(textAt(configs[0]?.["data"], "config.json"));
 }
 
-test("retention is for the policy's own checkpoints: runs leave those that a person asked for", async () => {
+test("retention applies to scheduled checkpoints and spares manual ones", async () => {
   const { retention } = spec.checkpoints!;
   const spare = ["manifests/by-hand"];
   expect(await runFor(checkpoint("next", true, false))).toMatchObject({ retention, spare });

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Issued, issue, makeAuthority } from "../../lib/testing/certificates.ts";
+import { type Issued, issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { openCredentials } from "./credentials.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "credentials-"));
@@ -15,7 +15,10 @@ let ca: string;
 beforeAll(async () => {
   const authority = await makeAuthority("CN=authority");
   ca = authority.cert;
-  [first, second] = await Promise.all([issue(authority, "CN=first"), issue(authority, "CN=second")]);
+  [first, second] = await Promise.all([
+    issueCertificate(authority, "CN=first"),
+    issueCertificate(authority, "CN=second"),
+  ]);
 });
 
 /** Renews the files as a kubelet renews a Secret: a new directory and one rename. */
@@ -28,7 +31,7 @@ function renew({ cert, key }: Issued, generation: number): void {
   renameSync(join(directory, "..next"), join(directory, "..data"));
 }
 
-test("a certificate that is renewed is shown from then on; one that cannot be used is not", () => {
+test("a renewed certificate is presented from then on, unless it is unusable", () => {
   const problems: string[] = [];
   expect(openCredentials(files, () => {})).toMatchObject({ kind: "failed", reason: expect.stringContaining("ca.crt") });
   renew(first, 1);

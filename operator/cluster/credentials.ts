@@ -26,7 +26,7 @@ export type OpenedCredentials =
  * half-written files or another key, leaves the former credentials in use and is reported to `onProblem` once.
  */
 export function openCredentials(files: CredentialFiles, onProblem: (reason: string) => void): OpenedCredentials {
-  const first = read(files);
+  const first = readCredentials(files);
   if (first.kind === "failed") return first;
   let { texts, stamp } = first;
   let refused = "";
@@ -35,7 +35,7 @@ export function openCredentials(files: CredentialFiles, onProblem: (reason: stri
     current() {
       const now = stampOf(files);
       if (now === stamp || now === refused) return texts;
-      const renewed = read(files);
+      const renewed = readCredentials(files);
       if (renewed.kind === "failed") {
         refused = now;
         onProblem(renewed.reason);
@@ -52,7 +52,7 @@ type Read =
   | { readonly kind: "read"; readonly texts: CredentialTexts; readonly stamp: string }
   | { readonly kind: "failed"; readonly reason: string };
 
-function read(files: CredentialFiles): Read {
+function readCredentials(files: CredentialFiles): Read {
   // The stamp is taken first, so that a write during the reads counts as a change next time.
   const stamp = stampOf(files);
   try {

@@ -4,16 +4,16 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { evaluate } from "../api/testing/admission.ts";
-import { type Edits, edited } from "../api/testing/invalid-specs.ts";
-import type { choiceValidations, choiceVariables } from "./editor-policy.ts";
+import { type Edits, withEdits } from "../api/testing/invalid-specs.ts";
+import type { allowlistValidations, allowlistVariables } from "./editor-policy.ts";
 
 const read = (file: string) => readFileSync(join(import.meta.dirname, "../../manifests", file), "utf8");
 const swarm = parse(read("quickstart.yaml"));
 const policies = ["cluster.yaml", "namespace.yaml"].map((file) => {
   const documents = parseAllDocuments(read(`operator/${file}`)).map((document) => document.toJS());
   return documents.find(({ kind }) => kind === "ValidatingAdmissionPolicy").spec as {
-    readonly variables: typeof choiceVariables;
-    readonly validations: typeof choiceValidations;
+    readonly variables: typeof allowlistVariables;
+    readonly validations: typeof allowlistValidations;
   };
 });
 
@@ -29,7 +29,7 @@ function refusals({ variables, validations }: (typeof policies)[number], object:
 
 const chosen = (edits: Edits, before?: Edits) => {
   const [first, second] = policies.map((policy) =>
-    refusals(policy, edited(swarm, edits), before === undefined ? null : edited(swarm, before)),
+    refusals(policy, withEdits(swarm, edits), before === undefined ? null : withEdits(swarm, before)),
   );
   expect(second).toEqual(first);
   return first;

@@ -1,10 +1,10 @@
 /**
- * Limits what people who may edit a swarm can choose. An admission policy compares their choices with lists that the
- * installation gives. Swarms keep what they already have, so no installation or upgrade disturbs them.
+ * Limits what editors of a swarm can set. An admission policy compares their values with the installation's allowlists.
+ * Existing values are exempt, so no installation or upgrade disrupts a swarm.
  */
 import { validatorSwarms } from "../kube/kinds.ts";
 
-/** `resourceRules` of a policy for every request by which people change swarms or order checkpoints. */
+/** `resourceRules` that match every request that changes a swarm or requests a checkpoint. */
 export const editorRequests = [
   {
     apiGroups: [validatorSwarms.group],
@@ -15,15 +15,15 @@ export const editorRequests = [
 ];
 
 /** The lists, as variables of the policy. An entry `*` allows everything. */
-export interface Lists {
+export interface Allowlists {
   readonly repositories: readonly string[];
   readonly endpoints: readonly string[];
   readonly clusterIssuers: readonly string[];
   readonly podAnnotations: readonly string[];
 }
 
-interface Choice {
-  readonly list: keyof Lists;
+interface AllowlistRule {
+  readonly list: keyof Allowlists;
   /** The list among the chart's values. */
   readonly value: string;
   /** CEL: the choices in `spec`, a list of texts; an empty text is none. */
@@ -33,7 +33,7 @@ interface Choice {
   readonly why: string;
 }
 
-const choices: readonly Choice[] = [
+const allowlistRules: readonly AllowlistRule[] = [
   {
     list: "repositories",
     value: "imagePolicy.repositories",
@@ -69,9 +69,9 @@ const choices: readonly Choice[] = [
 ];
 
 /** Variables of the policy that follow those of the lists. */
-export const choiceVariables = [
+export const allowlistVariables = [
   { name: "specs", expression: "[dyn(object.spec), oldObject == null ? dyn({}) : dyn(oldObject.spec)]" },
-  ...choices.flatMap(({ list, chosen, allows }) => [
+  ...allowlistRules.flatMap(({ list, chosen, allows }) => [
     { name: `chosen_${list}`, expression: `variables.specs.map(spec, ${chosen})` },
     {
       name: `refused_${list}`,
@@ -80,16 +80,16 @@ export const choiceVariables = [
   ]),
 ];
 
-export const choiceValidations = choices.map(({ list, value, why }) => ({
+export const allowlistValidations = allowlistRules.map(({ list, value, why }) => ({
   expression: `size(variables.refused_${list}) == 0`,
   // The message leaves out an annotation's value.
-  messageExpression: `variables.refused_${list}[0].split('=')[0] + ' is not allowed: ${why}. Who installed the operator can add it to ${value}.'`,
+  messageExpression: `variables.refused_${list}[0].split('=')[0] + ' is not allowed: ${why}. The administrator of the operator can add it to ${value}.'`,
 }));
 
 /** The policy and its binding, for swarms in one namespace or in all. */
 export function editorPolicy(
   { name, labels }: { readonly name: string; readonly labels: object },
-  lists: Lists,
+  lists: Allowlists,
   namespace?: string,
 ): readonly object[] {
   const apiVersion = "admissionregistration.k8s.io/v1";
@@ -106,9 +106,9 @@ export function editorPolicy(
         },
         variables: [
           ...Object.entries(lists).map(([list, entries]) => ({ name: list, expression: JSON.stringify(entries) })),
-          ...choiceVariables,
+          ...allowlistVariables,
         ],
-        validations: choiceValidations,
+        validations: allowlistValidations,
       },
     },
     {

@@ -20,7 +20,7 @@ const record: Action = {
   message: "It has told its keys.",
 };
 
-test("an action is one line with its reason and what became of it, and nothing else of it", () => {
+test("an action is logged as one line with only its reason and result", () => {
   const said = lines("info", (log) => {
     log.action("bank/quickstart", record, { kind: "done" });
     log.action("bank/quickstart", record, { kind: "refused", message: "No." });
@@ -41,7 +41,7 @@ test("an action is one line with its reason and what became of it, and nothing e
   expect(JSON.stringify(said)).not.toContain(secret);
 });
 
-test("elections and failures of collections are lines; what a server says is cut", () => {
+test("elections and watch failures are logged; server messages are truncated", () => {
   const failure = {
     kind: "refused",
     status: 403,

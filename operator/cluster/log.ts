@@ -3,16 +3,16 @@
  * and messages of an API server; never API objects, keys or certificates.
  */
 import { type DestinationStream, pino } from "pino";
-import type { Performed } from "../apply/perform.ts";
+import type { ActionResult } from "../apply/perform-action.ts";
 import type { ApiFailure } from "../kube/api-client.ts";
-import type { ControllerObservation } from "../kube/runtime.ts";
+import type { ControllerObservation } from "../kube/controller-runtime.ts";
 import type { Action } from "../plan/actions.ts";
 
 export interface OperatorLog {
-  readonly say: (level: "info" | "warn" | "error" | "fatal", event: string, fields?: LogFields) => void;
+  readonly emit: (level: "info" | "warn" | "error" | "fatal", event: string, fields?: LogFields) => void;
   /** Logs an action of the planner and its result. */
-  readonly action: (swarm: string, action: Action, result: Performed) => void;
-  /** Logs why a visit did nothing. */
+  readonly action: (swarm: string, action: Action, result: ActionResult) => void;
+  /** Logs why a reconcile did nothing. */
   readonly problem: (swarm: string, problem: { readonly reason: string; readonly message: string }) => void;
   /** Logs elections and the state of watched collections. */
   readonly observation: (observation: ControllerObservation) => void;
@@ -20,7 +20,7 @@ export interface OperatorLog {
 
 export type LogFields = Readonly<Record<string, string | number | boolean>>;
 
-const longestText = 1_024;
+const maxFieldLength = 1_024;
 
 /**
  * Writes to standard output unless a destination is given; synchronously, so that the last line before an exit is not
@@ -43,13 +43,13 @@ export function createOperatorLog(options: {
   const write = (level: pino.Level, event: string, fields: LogFields = {}) => {
     const cut = Object.entries(fields).map(([key, value]) => [
       key,
-      typeof value === "string" ? value.slice(0, longestText) : value,
+      typeof value === "string" ? value.slice(0, maxFieldLength) : value,
     ]);
     logger[level](Object.fromEntries(cut), event);
   };
 
   return {
-    say: write,
+    emit: write,
     action(swarm, action, result) {
       const identity = "identity" in action ? { identity: action.identity } : {};
       const fields = { swarm, action: action.kind, ...identity, reason: action.reason, why: action.message };
@@ -57,7 +57,7 @@ export function createOperatorLog(options: {
         case "done":
           return write("info", "action", { ...fields, result: "done" });
         case "outdated":
-          // The next plan takes the change into account, so nobody has to act.
+          // The next plan takes the change into account, so this needs no attention.
           return write("debug", "action", { ...fields, result: "outdated", problem: result.message });
         case "refused":
         case "failed":

@@ -63,7 +63,7 @@ test("probes and metrics may have addresses of their own, IPv6 too", () => {
   expect(settings(["--health-address", "a:3", "--metrics-address", "a:3"]).addresses).toHaveLength(1);
 });
 
-test("certificates come whole or not at all", () => {
+test("the certificate options must be given together", () => {
   const files = ["--validator-ca", "a", "--validator-cert", "c"];
   expect(refused(["--image", "i", "--kubeconfig", kubeconfig, ...files])).toMatch(/all three or none/);
   expect(settings([...files, "--validator-key", "k"]).credentials).toEqual({ ca: "a", cert: "c", key: "k" });
@@ -78,6 +78,6 @@ test.each([
   [["--image", "i", "--kubeconfig", kubeconfig, "--health-address", "a:70000"], /host:port/],
   [["--image", "i", "--kubeconfig", kubeconfig, "--log-level", "loud"], /Allowed choices/],
   [["--image", "i", "--kubeconfig", kubeconfig, "--colour", "red"], /unknown option/],
-])("%j is refused with a sentence", (args, message) => {
+])("%j is rejected with a message", (args, message) => {
   expect(refused(args)).toMatch(message);
 });

@@ -23,7 +23,7 @@ export interface OperatorSettings {
   readonly logLevel: string;
   readonly config: KubeConfig;
   readonly credentials: CredentialFiles | undefined;
-  /** Name of this pod, for people who read the lease. */
+  /** Name of this pod, shown in the Lease. */
   readonly podName: string;
 }
 
@@ -34,7 +34,7 @@ export type ParsedOptions =
 
 /** Exit codes of the process. */
 export const exitCodes = {
-  stopped: { code: 0, meaning: "The process was asked to stop (SIGTERM or SIGINT), and gave the lease back." },
+  stopped: { code: 0, meaning: "The process was asked to stop (SIGTERM or SIGINT), and released the lease." },
   crashed: { code: 1, meaning: "A bug, or work that continued after the operator had lost its lease. Start it again." },
   usage: {
     code: 2,
@@ -68,7 +68,7 @@ export function operatorCommand(): Command {
     .description("Runs swarms of validators: reconciles the ValidatorSwarm objects of a cluster until SIGTERM.")
     .addOption(
       option("--namespace <name>", "namespace to watch; may be repeated, or a list with commas", "SWARM_NAMESPACES")
-        .argParser(namesOf)
+        .argParser(parseNamespaces)
         .default([], "all namespaces"),
     )
     .addOption(option("--lease-namespace <name>", "namespace of the Lease; default: the pod's own", "POD_NAMESPACE"))
@@ -86,7 +86,7 @@ export function operatorCommand(): Command {
     )
     .addOption(
       option("--health-address <host:port>", "address of /healthz, /readyz and /metrics", "SWARM_HEALTH_ADDRESS")
-        .argParser(addressOf)
+        .argParser(parseAddress)
         .default({ host: "0.0.0.0", port: 8081 }, "0.0.0.0:8081"),
     )
     .addOption(
@@ -94,7 +94,7 @@ export function operatorCommand(): Command {
         "--metrics-address <host:port>",
         "second address of /metrics, only for Prometheus",
         "SWARM_METRICS_ADDRESS",
-      ).argParser(addressOf),
+      ).argParser(parseAddress),
     )
     .addOption(
       option("--log-level <level>", "lowest level that is written to standard output", "SWARM_LOG_LEVEL")
@@ -137,18 +137,18 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv): P
   } catch (error) {
     if (error instanceof CommanderError)
       return { kind: "exit", code: error.exitCode === 0 ? exitCodes.stopped.code : exitCodes.usage.code };
-    if (!(error instanceof Unusable)) throw error;
+    if (!(error instanceof UsageError)) throw error;
     process.stderr.write(`error: ${error.message}\n`);
     return { kind: "exit", code: exitCodes.usage.code };
   }
 }
 
 /** Thrown for options that are well formed but cannot be used. */
-class Unusable extends Error {}
+class UsageError extends Error {}
 
 function settingsOf(flags: Flags, env: NodeJS.ProcessEnv): OperatorSettings {
   const scope = parseScope(flags.namespace.join(","));
-  if (scope.kind === "invalid") throw new Unusable(`--namespace: ${scope.message}`);
+  if (scope.kind === "invalid") throw new UsageError(`--namespace: ${scope.message}`);
   const config = configOf(flags.kubeconfig, env);
   const { healthAddress, metricsAddress = healthAddress } = flags;
   const same = healthAddress.host === metricsAddress.host && healthAddress.port === metricsAddress.port;
@@ -172,14 +172,14 @@ function configOf(file: string | undefined, env: NodeJS.ProcessEnv): KubeConfig 
     try {
       config.loadFromFile(file);
     } catch (error) {
-      throw new Unusable(`--kubeconfig ${file} cannot be read: ${error instanceof Error ? error.message : error}`);
+      throw new UsageError(`--kubeconfig ${file} cannot be read: ${error instanceof Error ? error.message : error}`);
     }
-    if (!config.getCurrentCluster()) throw new Unusable(`--kubeconfig ${file} names no current cluster.`);
+    if (!config.getCurrentCluster()) throw new UsageError(`--kubeconfig ${file} names no current cluster.`);
     return config;
   }
   // A person's own kubeconfig is never used implicitly by a program that changes clusters.
   if ((env["KUBERNETES_SERVICE_HOST"] ?? "") === "")
-    throw new Unusable("This is no pod of a cluster: name the cluster with --kubeconfig FILE.");
+    throw new UsageError("This is no pod of a cluster: name the cluster with --kubeconfig FILE.");
   config.loadFromCluster();
   return config;
 }
@@ -197,11 +197,11 @@ function ownNamespace(config: KubeConfig): string {
 function credentialsOf({ validatorCa, validatorCert, validatorKey }: Flags): CredentialFiles | undefined {
   if (validatorCa === undefined && validatorCert === undefined && validatorKey === undefined) return undefined;
   if (validatorCa === undefined || validatorCert === undefined || validatorKey === undefined)
-    throw new Unusable("--validator-ca, --validator-cert and --validator-key go together: give all three or none.");
+    throw new UsageError("--validator-ca, --validator-cert and --validator-key go together: give all three or none.");
   return { ca: validatorCa, cert: validatorCert, key: validatorKey };
 }
 
-function namesOf(value: string, previous: readonly string[]): readonly string[] {
+function parseNamespaces(value: string, previous: readonly string[]): readonly string[] {
   const names = value.split(",");
   const wrong = parseScope(value);
   if (wrong.kind === "invalid") throw new InvalidArgumentError(`${wrong.message}.`);
@@ -209,7 +209,7 @@ function namesOf(value: string, previous: readonly string[]): readonly string[] 
 }
 
 /** Parses `host:port`, with IPv6 addresses in brackets; without a host it means every address. */
-function addressOf(value: string): Address {
+function parseAddress(value: string): Address {
   const [, bracketed, plain, port] = /^(?:\[([0-9a-fA-F:.]+)\]|([^:[\]]*)):(\d{1,5})$/.exec(value) ?? [];
   if (port === undefined || Number(port) > 65_535)
     throw new InvalidArgumentError("Write host:port, such as 0.0.0.0:8081 or [::]:8081.");

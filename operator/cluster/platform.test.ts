@@ -6,11 +6,11 @@ import { parseConfig as parseGatewayConfig } from "../../gateway/runtime/config.
 import { parseConfig } from "../../validator/config.ts";
 import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { arrayAt, type KubeObject, type StoredObject, textAt } from "../kube/objects.ts";
-import { configObject } from "../objects/config.ts";
-import { type GatewayOrder, gatewayObjects } from "../objects/gateway.ts";
+import { type GatewayInput, gatewayObjects } from "../objects/gateway.ts";
 import { readNode } from "../objects/node.ts";
 import { podObject } from "../objects/pod.ts";
 import { serviceObject } from "../objects/service.ts";
+import { configObject } from "../objects/validator-config.ts";
 import { clusterPlatform } from "./platform.ts";
 
 const p2p = 7_200;
@@ -37,7 +37,7 @@ function spec(): ValidatorSwarmSpec {
 
 const configIn = (object: KubeObject) => textAt(object["data"], "config.json");
 
-test("a validator takes its configuration: TLS towards callers, members dialled at the port the spec asks for", () => {
+test("a validator accepts its configuration: TLS for callers, and peers dialled on the spec's port", () => {
   const config = configObject(
     { swarm, spec: spec(), identity, region: "eu-west", genesis: undefined, others: identities },
     platform,
@@ -100,7 +100,7 @@ test("its pod traces where the spec says, and nowhere without an endpoint", () =
   ]);
 });
 
-test("its pod has a variable of the spec in the place of the operator's, not beside it", () => {
+test("a variable in the spec overrides the operator's instead of duplicating it", () => {
   const own = { name: "MALLOC_ARENA_MAX", value: "4" };
   const changed = { ...spec(), podTemplate: { ...spec().podTemplate, env: [own] } };
   const place = { region: "eu-west", zone: undefined, node: undefined };
@@ -110,17 +110,17 @@ test("its pod has a variable of the spec in the place of the operator's, not bes
 });
 
 /** Returns the configuration and the pods' template of the gateways that a spec asks for. */
-function gatewaysOf(asked: ValidatorSwarmSpec, told?: Pick<GatewayOrder, "validators" | "protocolVersion">) {
+function gatewaysOf(desired: ValidatorSwarmSpec, overrides?: Pick<GatewayInput, "validators" | "protocolVersion">) {
   const validators = identities.map((each) => ({ ...each, power: 12 }));
-  const serving = { revision: "r", spec: asked };
-  const order = { swarm, spec: asked, validators, protocolVersion: 7, ...told, serving, green: undefined };
+  const serving = { revision: "r", spec: desired };
+  const order = { swarm, spec: desired, validators, protocolVersion: 7, ...overrides, serving, green: undefined };
   const objects = gatewayObjects(order, platform);
   const found = (plural: string) => objects.find(({ kind }) => kind.plural === plural)?.object;
   const { template } = Object(found("statefulsets")?.["spec"]);
   return { config: JSON.parse(configIn(found("configmaps")!)), template };
 }
 
-test("a gateway takes its configuration: certificates towards clients and validators", () => {
+test("a gateway accepts its configuration, with certificates for clients and validators", () => {
   const { config, template } = gatewaysOf(spec());
   const parsed = parseGatewayConfig(config);
   if (parsed.kind !== "ok") throw new Error(parsed.message);
@@ -141,7 +141,7 @@ test("a gateway takes its configuration: certificates towards clients and valida
   expect(arrayAt(template.spec, "volumes").map((each) => textAt(each, "name"))).toContain("tls");
 });
 
-test("a gateway is told the seats' powers where they differ, once no release is left that may not know them", () => {
+test("a gateway is configured with the seats' powers where they differ", () => {
   const powers = (given: readonly number[], protocolVersion = 7) => {
     const validators = given.map((power, i) => ({ name: `seat-${i}-g1`, seat: `seat-${i}`, power }));
     // The spec may ask for a version long before it is in force.
@@ -157,7 +157,7 @@ test("a gateway is told the seats' powers where they differ, once no release is 
   expect(powers([4, 4, 4, 0])).toEqual([4, 4, 4]);
 });
 
-test("a gateway is told how long it keeps records of earlier chains, and an earlier release can still start", () => {
+test("a gateway is configured with the retention of previous chains", () => {
   const { gateway } = spec();
   const storage = { ...gateway.storage, earlierChainDays: 3_650 };
   const { config, template } = gatewaysOf({ ...spec(), gateway: { ...gateway, storage } });

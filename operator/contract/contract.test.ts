@@ -9,15 +9,15 @@ import { createApiServer } from "../../devnet/api-server/api-server.ts";
 import { createApiClient } from "../kube/api-client.ts";
 import { systemClock } from "../kube/clock.ts";
 import { KubeConfig } from "../kube/kube-config.ts";
-import { contract } from "./contract.ts";
-import type { ContractServer } from "./server.ts";
+import { describeContract } from "./contract.ts";
+import type { ContractServer } from "./session.ts";
 import { openCluster } from "./testing/cluster.ts";
 
-contract("in process", () => embedded(false));
-contract("over HTTPS", () => embedded(true));
+describeContract("in process", () => embedded(false));
+describeContract("over HTTPS", () => embedded(true));
 
 const cluster = localCluster();
-if (cluster) contract("the cluster of KUBECONFIG", () => openCluster(cluster));
+if (cluster) describeContract("the cluster of KUBECONFIG", () => openCluster(cluster));
 
 async function embedded(overHttps: boolean): Promise<ContractServer> {
   const directory = mkdtempSync(join(tmpdir(), "contract-"));

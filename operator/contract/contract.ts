@@ -3,14 +3,14 @@
  * tests assume only the Kubernetes API, and await background work by a watch with a deadline.
  */
 import { afterAll, beforeAll, describe } from "vitest";
-import { applying } from "./applying.ts";
-import { deleting } from "./deleting.ts";
-import { objects } from "./objects.ts";
-import { type ContractServer, createSession, type Session } from "./server.ts";
-import { swarms } from "./swarms.ts";
-import { watching } from "./watching.ts";
+import { testDeletion } from "./deletion.ts";
+import { testListAndWatch } from "./list-watch.ts";
+import { testObjects } from "./objects.ts";
+import { testServerSideApply } from "./server-side-apply.ts";
+import { type ContractServer, createSession, type Session } from "./session.ts";
+import { testSwarms } from "./swarms.ts";
 
-export function contract(name: string, open: () => Promise<ContractServer>): void {
+export function describeContract(name: string, open: () => Promise<ContractServer>): void {
   describe(name, () => {
     let session: Session | undefined;
     beforeAll(async () => {
@@ -18,10 +18,10 @@ export function contract(name: string, open: () => Promise<ContractServer>): voi
     });
     afterAll(() => session?.server.close());
     const current = () => session!;
-    describe("objects", () => objects(current));
-    describe("server-side apply", () => applying(current));
-    describe("deletion", () => deleting(current));
-    describe("lists and watches", () => watching(current));
-    describe("swarms", () => swarms(current));
+    describe("objects", () => testObjects(current));
+    describe("server-side apply", () => testServerSideApply(current));
+    describe("deletion", () => testDeletion(current));
+    describe("lists and watches", () => testListAndWatch(current));
+    describe("swarms", () => testSwarms(current));
   });
 }

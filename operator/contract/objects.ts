@@ -3,34 +3,34 @@ import { expect, test } from "vitest";
 import { configMaps, deployments, leases, secrets, validatorSwarms } from "../kube/kinds.ts";
 import { numberAt, textAt } from "../kube/objects.ts";
 import { quickstart } from "./quickstart.ts";
-import { bodyOf, failureOf, part, type Session, uidOf, versionOf } from "./server.ts";
+import { bodyOf, failureOf, recordAt, type Session, uidOf, versionOf } from "./session.ts";
 
-export function objects(session: () => Session): void {
+export function testObjects(session: () => Session): void {
   test("a creation is stored with a uid and a version, and a second one finds the name taken", async () => {
-    const { called, create, get, send } = session();
-    const name = called("map");
+    const { uniqueName, create, get, send } = session();
+    const name = uniqueName("map");
     const made = await create(configMaps, name, { data: { a: "1" } });
     expect(uidOf(made)).toMatch(/^[0-9a-f-]{36}$/);
     expect(versionOf(made)).toMatch(/^\d+$/);
-    expect(textAt(part(made, "metadata"), "creationTimestamp")).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/);
-    expect(part(await get(configMaps, name), "data")).toEqual({ a: "1" });
+    expect(textAt(recordAt(made, "metadata"), "creationTimestamp")).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/);
+    expect(recordAt(await get(configMaps, name), "data")).toEqual({ a: "1" });
     const again = failureOf(await send("POST", configMaps, undefined, { body: { metadata: { name } } }));
     expect(again).toMatchObject({ status: 409, reason: "AlreadyExists" });
-    expect(failureOf(await send("GET", configMaps, called("absent")))).toMatchObject({
+    expect(failureOf(await send("GET", configMaps, uniqueName("absent")))).toMatchObject({
       status: 404,
       reason: "NotFound",
     });
   });
 
-  test("a prefix gets the rest of its name from the server", async () => {
+  test("the server completes a generateName prefix", async () => {
     const { send } = session();
     const made = bodyOf(await send("POST", configMaps, undefined, { body: { metadata: { generateName: "made-" } } }));
-    expect(textAt(part(made, "metadata"), "name")).toMatch(/^made-.{5,}$/);
+    expect(textAt(recordAt(made, "metadata"), "name")).toMatch(/^made-.{5,}$/);
   });
 
   test("a replacement of an older version is refused; nothing of the identity can be replaced", async () => {
-    const { called, create, send } = session();
-    const name = called("map");
+    const { uniqueName, create, send } = session();
+    const name = uniqueName("map");
     const first = await create(configMaps, name, { data: { a: "1" } });
     const replaced = bodyOf(await send("PUT", configMaps, name, { body: { ...first, data: { a: "2" } } }));
     expect(uidOf(replaced)).toBe(uidOf(first));
@@ -38,13 +38,13 @@ export function objects(session: () => Session): void {
     expect(stale).toMatchObject({ status: 409, reason: "Conflict" });
     const same = bodyOf(await send("PUT", configMaps, name, { body: replaced }));
     expect(versionOf(same)).toBe(versionOf(replaced));
-    const other = { ...replaced, metadata: { ...part(replaced, "metadata"), name: "another" } };
+    const other = { ...replaced, metadata: { ...recordAt(replaced, "metadata"), name: "another" } };
     expect(failureOf(await send("PUT", configMaps, name, { body: other })).status).toBe(400);
   });
 
-  test("a swarm is replaced only by somebody who says which version was read", async () => {
-    const { called, create, remove, send } = session();
-    const name = called("vsw");
+  test("replacing a swarm requires a resourceVersion", async () => {
+    const { uniqueName, create, remove, send } = session();
+    const name = uniqueName("vsw");
     const { metadata: _, ...spec } = quickstart;
     const made = await create(validatorSwarms, name, spec);
     const blind = failureOf(await send("PUT", validatorSwarms, name, { body: { ...made, metadata: { name } } }));
@@ -54,14 +54,14 @@ export function objects(session: () => Session): void {
   });
 
   test("a merge patch sets, replaces lists and removes; its uid and version are preconditions", async () => {
-    const { called, create, merge } = session();
-    const name = called("map");
+    const { uniqueName, create, merge } = session();
+    const name = uniqueName("map");
     const made = await create(configMaps, name, { metadata: { labels: { x: "1" } }, data: { a: "1", b: "1" } });
     const patched = bodyOf(
       await merge(configMaps, name, { data: { a: null, c: "2" }, metadata: { labels: { y: "2" } } }),
     );
     expect(patched["data"]).toEqual({ b: "1", c: "2" });
-    expect(part(patched, "metadata", "labels")).toEqual({ x: "1", y: "2" });
+    expect(recordAt(patched, "metadata", "labels")).toEqual({ x: "1", y: "2" });
     const stale = { metadata: { resourceVersion: versionOf(made) }, data: { d: "1" } };
     expect(failureOf(await merge(configMaps, name, stale))).toMatchObject({ status: 409, reason: "Conflict" });
     const foreign = { metadata: { uid: "00000000-0000-4000-8000-000000000000" }, data: { d: "1" } };
@@ -72,9 +72,9 @@ export function objects(session: () => Session): void {
     expect(versionOf(bodyOf(await merge(configMaps, name, { data: { c: "2" } })))).toBe(versionOf(patched));
   });
 
-  test("what is only tried is answered and not stored", async () => {
-    const { called, create, get, merge, send } = session();
-    const name = called("map");
+  test("a dry run is answered but not stored", async () => {
+    const { uniqueName, create, get, merge, send } = session();
+    const name = uniqueName("map");
     const query = { dryRun: "All" };
     bodyOf(await send("POST", configMaps, undefined, { query, body: { metadata: { name }, data: {} } }));
     expect(await get(configMaps, name)).toBeUndefined();
@@ -86,9 +86,9 @@ export function objects(session: () => Session): void {
     expect(await get(configMaps, name)).toBeDefined();
   });
 
-  test("only another spec is another generation", async () => {
-    const { called, create, merge } = session();
-    const name = called("deployment");
+  test("only a spec change increments the generation", async () => {
+    const { uniqueName, create, merge } = session();
+    const name = uniqueName("deployment");
     const labels = { app: name };
     const spec = {
       replicas: 0,
@@ -96,7 +96,7 @@ export function objects(session: () => Session): void {
       template: { metadata: { labels }, spec: { containers: [{ name: "one", image: "none" }] } },
     };
     const made = await create(deployments, name, { spec });
-    const generation = (object: unknown) => numberAt(part(object, "metadata"), "generation");
+    const generation = (object: unknown) => numberAt(recordAt(object, "metadata"), "generation");
     expect(generation(made)).toBe(1);
     expect(generation(bodyOf(await merge(deployments, name, { metadata: { labels } })))).toBe(1);
     const status = { status: { observedGeneration: 1 } };
@@ -105,12 +105,12 @@ export function objects(session: () => Session): void {
   });
 
   test("an immutable config map and secret keep their data", async () => {
-    const { called, create, merge, remove } = session();
+    const { uniqueName, create, merge, remove } = session();
     for (const [kind, value] of [
       [configMaps, "plain"],
       [secrets, Buffer.from("secret").toString("base64")],
     ] as const) {
-      const name = called("fixed");
+      const name = uniqueName("fixed");
       await create(kind, name, { immutable: true, data: { key: value } });
       const changed = failureOf(await merge(kind, name, { data: { key: Buffer.from("other").toString("base64") } }));
       expect(changed).toMatchObject({ status: 422, reason: "Invalid" });
@@ -123,8 +123,8 @@ export function objects(session: () => Session): void {
   });
 
   test("a secret's text is stored as data", async () => {
-    const { called, create, get } = session();
-    const name = called("secret");
+    const { uniqueName, create, get } = session();
+    const name = uniqueName("secret");
     await create(secrets, name, { stringData: { key: "text" } });
     const stored = await get(secrets, name);
     expect(stored?.["data"]).toEqual({ key: Buffer.from("text").toString("base64") });
@@ -142,19 +142,19 @@ export function objects(session: () => Session): void {
       "metadata.ownerReferences",
     ],
   ])("%s is refused", async (_, metadata, field) => {
-    const { called, send } = session();
-    const body = { metadata: { name: called("wrong"), ...metadata } };
+    const { uniqueName, send } = session();
+    const body = { metadata: { name: uniqueName("wrong"), ...metadata } };
     const refused = failureOf(await send("POST", configMaps, undefined, { body }));
     expect(refused).toMatchObject({ status: 422, reason: "Invalid" });
     expect(refused.causes[0]?.field).toContain(field);
   });
 
-  test("a lease is taken by whoever saw its newest version", async () => {
-    const { called, create, send } = session();
-    const name = called("lease");
+  test("only one of two concurrent updates acquires a lease", async () => {
+    const { uniqueName, create, send } = session();
+    const name = uniqueName("lease");
     const made = await create(leases, name, { spec: { holderIdentity: "a", leaseDurationSeconds: 15 } });
     const take = (holderIdentity: string) =>
-      send("PUT", leases, name, { body: { ...made, spec: { ...part(made, "spec"), holderIdentity } } });
+      send("PUT", leases, name, { body: { ...made, spec: { ...recordAt(made, "spec"), holderIdentity } } });
     const answers = await Promise.all([take("b"), take("c")]);
     expect(answers.map(({ kind }) => kind).sort()).toEqual(["failed", "ok"]);
     expect(failureOf(answers.find(({ kind }) => kind === "failed")!).status).toBe(409);

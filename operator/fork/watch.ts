@@ -1,8 +1,8 @@
 /** Compares the final blocks of a swarm's validators every minute, for the metric that alerts on a fork. */
-import { type Clock, pause } from "../kube/clock.ts";
+import { type Clock, sleep } from "../kube/clock.ts";
 import type { ValidatorTarget } from "../observe/validators.ts";
-import { type TrustResult, trustGenesis } from "../verification.ts";
-import { compareChains, memberAt } from "./compare.ts";
+import { type TrustResult, trustGenesis } from "../proof-verification.ts";
+import { compareChains, createHttpMember } from "./compare-chains.ts";
 
 export interface ForkWatch {
   /** Sets the genesis document and the validators to ask from now on. */
@@ -12,7 +12,7 @@ export interface ForkWatch {
   readonly close: () => Promise<void>;
 }
 
-const everyMs = 60_000;
+const intervalMs = 60_000;
 
 export function createForkWatch(clock: Clock): ForkWatch {
   const stop = new AbortController();
@@ -24,11 +24,11 @@ export function createForkWatch(clock: Clock): ForkWatch {
 
   async function run(): Promise<void> {
     while (forkedAt === undefined) {
-      await pause(clock, everyMs, signal);
+      await sleep(clock, intervalMs, signal);
       if (signal.aborted) return;
       if (trusted?.kind !== "trusted") continue;
       const members = asked.flatMap(({ identity, metrics }) =>
-        metrics === undefined ? [] : [memberAt(identity, `http://${metrics}`, signal)],
+        metrics === undefined ? [] : [createHttpMember(identity, `http://${metrics}`, signal)],
       );
       const { verdict } = await compareChains(members, [], trusted.genesis.anchor);
       if (verdict.kind === "forked") forkedAt = verdict.height;

@@ -1,11 +1,11 @@
 import { createServer } from "node:net";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { startServerBeside } from "../../lib/testing/late-process.ts";
+import { startWorkerServer } from "../../lib/testing/worker-server.ts";
 import { type ApiRequest, createApiClient } from "./api-client.ts";
 import { systemClock } from "./clock.ts";
 import { KubeConfig } from "./kube-config.ts";
 import { listPages } from "./list-pages.ts";
-import { configMaps, createFixture, type Fixture, put } from "./testing/fixture.ts";
+import { configMaps, createFixture, type Fixture, putConfigMap } from "./testing/fixture.ts";
 import { createManualTime } from "./testing/manual-clock.ts";
 
 let world: Fixture;
@@ -29,8 +29,8 @@ function clientOf(server: string, config = new KubeConfig()) {
   return { time, clock, api: createApiClient({ config, clock, userAgent: "test" }) };
 }
 
-test("an answer that came while the process was late is an answer", async () => {
-  const server = await startServerBeside("http", "application/json", "{}");
+test("a response that arrived while the event loop was stalled is not a timeout", async () => {
+  const server = await startWorkerServer("http", "application/json", "{}");
   const config = new KubeConfig();
   config.loadFromClusterAndUser({ name: "test", server: server.url, skipTLSVerify: true }, { name: "tester" });
   const api = createApiClient({ config, clock: systemClock, userAgent: "test" });
@@ -40,7 +40,7 @@ test("an answer that came while the process was late is an answer", async () => 
   await server.close();
 });
 
-test("a name that refuses on every address says so", async () => {
+test("reports a host that refuses connections on every address", async () => {
   const listener = createServer().listen(0, "127.0.0.1");
   await new Promise((resolve) => listener.once("listening", resolve));
   const address = listener.address();
@@ -51,7 +51,7 @@ test("a name that refuses on every address says so", async () => {
   expect(answer.kind === "failed" && answer.failure.message).toContain("ECONNREFUSED");
 });
 
-test("credentials that never come end with the deadline", async () => {
+test("loading credentials is bounded by the deadline", async () => {
   class Hanging extends KubeConfig {
     override applyToHTTPSOptions(): Promise<void> {
       return new Promise(() => {});
@@ -63,7 +63,7 @@ test("credentials that never come end with the deadline", async () => {
   expect(await answer).toMatchObject({ kind: "failed", failure: { kind: "timeout" } });
 });
 
-test("patience that a server asks for is bounded", async () => {
+test("a server's Retry-After is capped", async () => {
   world.server.inject("list", { kind: "status", status: 429, retryAfterSeconds: 1e12 });
   const answer = await world.api.request(get(world.stop.signal));
   expect(answer).toMatchObject({ kind: "failed", failure: { status: 429, retryAfterMs: 300_000 } });
@@ -105,7 +105,7 @@ test.each([
   ["pages in a circle", [page("5", [item("a")], "x"), page("5", [item("a")], "x")], 0],
   ["an entry that is no object", [page("5", [item("a"), { metadata: { name: "b" } }])], 0],
   ["an answer without a version", [page("", [])], 0],
-])("%s are no list", async (_, pages, status) => {
+])("%s are rejected", async (_, pages, status) => {
   expect(await listFrom(pages)).toMatchObject({ kind: "failed", failure: { kind: "malformed", status } });
 });
 
@@ -117,8 +117,8 @@ test("pages of one state are one list", async () => {
   });
 });
 
-test("an answer above the bound is not read to its end", async () => {
-  put(world, "large", { text: "x".repeat(5_000) });
+test("an oversized response is not read to its end", async () => {
+  putConfigMap(world, "large", { text: "x".repeat(5_000) });
   const api = createApiClient({
     config: world.server.config,
     clock: systemClock,

@@ -7,9 +7,9 @@
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest, type RequestOptions } from "node:https";
 import type { KubeConfig } from "@kubernetes/client-node";
-import { aborted, type Clock } from "./clock.ts";
-import { boundedLines, readBounded } from "./lines.ts";
+import { type Clock, waitForAbort } from "./clock.ts";
 import { arrayAt, isRecord, type JsonRecord, numberAt, textAt } from "./objects.ts";
+import { readBounded, readBoundedLines } from "./response-reader.ts";
 
 /** Content type of a request body. */
 export type ContentType = "application/json" | "application/merge-patch+json" | "application/apply-patch+yaml";
@@ -22,7 +22,7 @@ export interface ApiRequest {
   readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
   readonly body?: { readonly type: ContentType; readonly value: unknown };
   readonly signal: AbortSignal;
-  /** Time limit in ms, from the call to the end of the answer, or to the headers for a stream. */
+  /** Time limit from the call to the end of the response, or to the headers for a stream. */
   readonly deadlineMs: number;
 }
 
@@ -34,9 +34,9 @@ export interface StatusCause {
 }
 
 /**
- * Reason why a request has no successful answer. `refused`: the server answered with status 400 or above.
- * `unreachable`: the server did not get the request. `lost`: the connection broke before the answer was complete, so a
- * write may have been carried out.
+ * Why a request has no successful response. `refused`: the server responded with status 400 or above. `unreachable`:
+ * the server did not get the request. `lost`: the connection broke before the response was complete, so a write may
+ * have been applied.
  */
 export interface ApiFailure {
   readonly kind: "unreachable" | "lost" | "timeout" | "aborted" | "malformed" | "too-large" | "refused";
@@ -50,7 +50,7 @@ export interface ApiFailure {
   readonly retryAfterMs: number;
 }
 
-export type Answer =
+export type ApiResponse =
   | { readonly kind: "ok"; readonly status: number; readonly body: JsonRecord }
   | { readonly kind: "failed"; readonly failure: ApiFailure };
 
@@ -60,18 +60,18 @@ export type StreamItem =
   | { readonly kind: "end" }
   | { readonly kind: "failed"; readonly failure: ApiFailure };
 
-export type StreamAnswer =
+export type StreamResponse =
   | { readonly kind: "stream"; readonly items: AsyncGenerator<StreamItem, void, void> }
   | { readonly kind: "failed"; readonly failure: ApiFailure };
 
 export interface ApiClient {
-  /** Sends a request and reads its whole answer, which must be a JSON object. */
-  readonly request: (request: ApiRequest) => Promise<Answer>;
+  /** Sends a request and reads the whole response, which must be a JSON object. */
+  readonly request: (request: ApiRequest) => Promise<ApiResponse>;
   /**
    * Sends a GET request and yields its answer line by line. Fails with `timeout` when no byte arrives for `idleMs`, so
    * that a silently dead connection is noticed. Leaving the loop over the items closes the connection.
    */
-  readonly stream: (request: ApiRequest & { readonly idleMs: number }) => Promise<StreamAnswer>;
+  readonly stream: (request: ApiRequest & { readonly idleMs: number }) => Promise<StreamResponse>;
   /** Closes all connections; requests in progress fail. */
   readonly close: () => void;
 }
@@ -92,7 +92,7 @@ export interface ApiClientOptions {
 const keepAliveMs = 15_000;
 
 /** Upper bound of the wait that a server can ask for. */
-const longestRetryAfterMs = 300_000;
+const maxRetryAfterMs = 300_000;
 
 /** Creates the client. Throws when the configuration has no current cluster, which is a mistake at start-up. */
 export function createApiClient(options: ApiClientOptions): ApiClient {
@@ -112,11 +112,11 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
     const auth: RequestOptions = {};
     try {
       // A hanging exec plugin must not block the caller: the leader election has a deadline.
-      await Promise.race([config.applyToHTTPSOptions(auth), aborted(stop)]);
+      await Promise.race([config.applyToHTTPSOptions(auth), waitForAbort(stop)]);
     } catch (error) {
-      return failure("unreachable", `no credentials: ${messageOf(error)}`);
+      return createFailure("unreachable", `no credentials: ${messageOf(error)}`);
     }
-    if (stop.aborted) return failure("aborted", "stopped");
+    if (stop.aborted) return createFailure("aborted", "stopped");
 
     const body = request.body === undefined ? undefined : JSON.stringify(request.body.value);
     const secure = url.protocol === "https:";
@@ -142,15 +142,17 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
     call.once("finish", () => {
       sent = call.socket?.connecting === false;
     });
-    call.on("error", (error) => resolve(failure(sent ? "lost" : "unreachable", messageOf(error))));
+    call.on("error", (error) => resolve(createFailure(sent ? "lost" : "unreachable", messageOf(error))));
     call.on("socket", (socket) => void socket.setKeepAlive(true, keepAliveMs));
     call.on("response", resolve);
     call.end(body);
     return promise;
   }
 
-  /** Combines the caller's signal and the deadline into one signal for the socket; `why` tells which of them fired. */
-  function bounded(request: ApiRequest) {
+  /**
+   * Combines the caller's signal and the deadline into one signal for the socket; `why` reports which of them fired.
+   */
+  function createRequestDeadline(request: ApiRequest) {
     const stop = new AbortController();
     let timedOut = false;
     const onAbort = () => stop.abort();
@@ -169,8 +171,8 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
       },
       /** A socket that this client destroyed looks like a broken one, so the actual cause replaces the error found. */
       why(found: ApiFailure): ApiFailure {
-        if (request.signal.aborted) return failure("aborted", "stopped");
-        if (timedOut) return failure("timeout", `no answer within ${request.deadlineMs} ms`);
+        if (request.signal.aborted) return createFailure("aborted", "stopped");
+        if (timedOut) return createFailure("timeout", `no answer within ${request.deadlineMs} ms`);
         return found;
       },
     };
@@ -178,11 +180,11 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
 
   return {
     async request(request) {
-      const limits = bounded(request);
+      const limits = createRequestDeadline(request);
       try {
         const response = await open(request, limits.stop.signal);
         if ("kind" in response) return { kind: "failed", failure: limits.why(response) };
-        const answer = await readAnswer(response, maxAnswerBytes);
+        const answer = await readResponse(response, maxAnswerBytes);
         return answer.kind === "ok" ? answer : { kind: "failed", failure: limits.why(answer.failure) };
       } finally {
         limits.release();
@@ -190,22 +192,22 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
     },
 
     async stream(request) {
-      const limits = bounded(request);
+      const limits = createRequestDeadline(request);
       const response = await open(request, limits.stop.signal);
-      const refuse = (found: ApiFailure): StreamAnswer => {
+      const refuse = (found: ApiFailure): StreamResponse => {
         const reason = limits.why(found);
         limits.release();
         return { kind: "failed", failure: reason };
       };
       if ("kind" in response) return refuse(response);
       if ((response.statusCode ?? 0) !== 200) {
-        const answer = await readAnswer(response, maxAnswerBytes);
+        const answer = await readResponse(response, maxAnswerBytes);
         return refuse(
-          answer.kind === "ok" ? failure("malformed", `status ${answer.status} for a stream`) : answer.failure,
+          answer.kind === "ok" ? createFailure("malformed", `status ${answer.status} for a stream`) : answer.failure,
         );
       }
       limits.cancelDeadline();
-      return { kind: "stream", items: items(response, request, limits) };
+      return { kind: "stream", items: streamItems(response, request, limits) };
     },
 
     close() {
@@ -214,10 +216,10 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
     },
   };
 
-  async function* items(
+  async function* streamItems(
     response: IncomingMessage,
     request: { readonly idleMs: number },
-    limits: ReturnType<typeof bounded>,
+    limits: ReturnType<typeof createRequestDeadline>,
   ): AsyncGenerator<StreamItem, void, void> {
     let idle = false;
     const watchdog = () =>
@@ -231,16 +233,16 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
       cancelIdle = watchdog();
     };
     try {
-      for await (const item of boundedLines(response, maxLineBytes, onData)) {
+      for await (const item of readBoundedLines(response, maxLineBytes, onData)) {
         if (item.kind === "line") yield item;
         // An unfinished last line is dropped, never passed on as if it were complete.
         else if (item.kind === "end") yield { kind: "end" };
         else if (item.kind === "too-long")
-          yield { kind: "failed", failure: failure("too-large", `a line above ${maxLineBytes} bytes`) };
+          yield { kind: "failed", failure: createFailure("too-large", `a line above ${maxLineBytes} bytes`) };
         else {
           const found = idle
-            ? failure("timeout", `nothing for ${request.idleMs} ms`)
-            : failure("unreachable", item.message);
+            ? createFailure("timeout", `nothing for ${request.idleMs} ms`)
+            : createFailure("unreachable", item.message);
           yield { kind: "failed", failure: limits.why(found) };
         }
       }
@@ -253,7 +255,7 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
 }
 
 /** Builds the failure of a request that has no usable answer. */
-export function failure(kind: Exclude<ApiFailure["kind"], "refused">, message: string): ApiFailure {
+export function createFailure(kind: Exclude<ApiFailure["kind"], "refused">, message: string): ApiFailure {
   return { kind, status: 0, reason: "", message, causes: [], retryAfterMs: 0 };
 }
 
@@ -261,7 +263,7 @@ export function failure(kind: Exclude<ApiFailure["kind"], "refused">, message: s
  * Builds the failure that a `Status` object describes, from an answer or from a watch's ERROR event. `httpStatus`
  * replaces a missing code.
  */
-export function refusal(status: unknown, httpStatus: number, retryAfterMs = 0): ApiFailure {
+export function failureFromStatus(status: unknown, httpStatus: number, retryAfterMs = 0): ApiFailure {
   const details = isRecord(status) ? status["details"] : undefined;
   const seconds = numberAt(details, "retryAfterSeconds") ?? 0;
   return {
@@ -276,23 +278,23 @@ export function refusal(status: unknown, httpStatus: number, retryAfterMs = 0): 
         field: textAt(cause, "field"),
         message: textAt(cause, "message"),
       })),
-    retryAfterMs: Math.min(longestRetryAfterMs, Math.max(0, retryAfterMs, seconds * 1_000)),
+    retryAfterMs: Math.min(maxRetryAfterMs, Math.max(0, retryAfterMs, seconds * 1_000)),
   };
 }
 
-async function readAnswer(response: IncomingMessage, maxBytes: number): Promise<Answer> {
+async function readResponse(response: IncomingMessage, maxBytes: number): Promise<ApiResponse> {
   const status = response.statusCode ?? 0;
   const body = await readBounded(response, maxBytes);
-  const failed = (found: ApiFailure): Answer => ({ kind: "failed", failure: found });
-  if (body.kind === "too-large") return failed(failure("too-large", `an answer above ${maxBytes} bytes`));
-  if (body.kind === "broken") return failed(failure("lost", body.message));
-  const value = parse(body.text);
+  const failed = (found: ApiFailure): ApiResponse => ({ kind: "failed", failure: found });
+  if (body.kind === "too-large") return failed(createFailure("too-large", `an answer above ${maxBytes} bytes`));
+  if (body.kind === "broken") return failed(createFailure("lost", body.message));
+  const value = tryParseJson(body.text);
   // Proxies on the way answer errors in HTML: these are refusals too.
-  if (status >= 400) return failed({ ...refusal(value, status, retryAfterOf(response)), status });
-  if (status < 200 || status >= 300) return failed(failure("malformed", `status ${status}`));
+  if (status >= 400) return failed({ ...failureFromStatus(value, status, retryAfterOf(response)), status });
+  if (status < 200 || status >= 300) return failed(createFailure("malformed", `status ${status}`));
   return isRecord(value)
     ? { kind: "ok", status, body: value }
-    : failed(failure("malformed", "an answer that is no JSON object"));
+    : failed(createFailure("malformed", "the response is not a JSON object"));
 }
 
 /** Returns the `Retry-After` header in ms. Its date form is ignored, because it needs synchronised clocks. */
@@ -301,7 +303,7 @@ function retryAfterOf(response: IncomingMessage): number {
   return Number.isFinite(seconds) && seconds > 0 ? seconds * 1_000 : 0;
 }
 
-function parse(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -1,4 +1,4 @@
-/** Waits between repeated requests to an API server. */
+/** Exponential backoff for requests to an API server. */
 
 /** Limits of the waits, in ms. */
 export interface Backoff {

@@ -1,5 +1,5 @@
 /** Clock interface of this folder, which tests replace by a manual clock. */
-import { afterReading } from "../../lib/async/deadline.ts";
+import { setTimeoutAfterIo } from "../../lib/async/deadline.ts";
 
 export interface Clock {
   /** Time in ms that never goes backwards. It may stand still while the machine is suspended. */
@@ -14,18 +14,18 @@ export interface Clock {
 }
 
 /** Longest delay of a Node.js timer in ms; a longer one would overflow and fire at once. */
-const longestTimerMs = 2 ** 31 - 1;
+const maxTimerMs = 2 ** 31 - 1;
 
 export const systemClock: Clock = {
   monotonic: () => performance.now(),
   wall: () => Date.now(),
   after(milliseconds, call) {
-    return afterReading(Math.min(milliseconds, longestTimerMs), call);
+    return setTimeoutAfterIo(Math.min(milliseconds, maxTimerMs), call);
   },
 };
 
 /** Resolves after the delay or as soon as the signal is aborted, so callers must check the signal afterwards. */
-export function pause(clock: Clock, milliseconds: number, signal: AbortSignal): Promise<void> {
+export function sleep(clock: Clock, milliseconds: number, signal: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   if (signal.aborted) return Promise.resolve();
   const end = () => {
@@ -39,7 +39,7 @@ export function pause(clock: Clock, milliseconds: number, signal: AbortSignal): 
 }
 
 /** Resolves when the signal is aborted. */
-export function aborted(signal: AbortSignal): Promise<void> {
+export function waitForAbort(signal: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   if (signal.aborted) resolve();
   else signal.addEventListener("abort", () => resolve(), { once: true });

@@ -24,16 +24,16 @@ export const secrets: Kind = core("secrets", "Secret");
 export const nodes: Kind = core("nodes", "Node", false);
 export const podDisruptionBudgets: Kind = grouped("policy", "v1", "poddisruptionbudgets", "PodDisruptionBudget");
 export const networkPolicies: Kind = grouped("networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy");
-/** The managers say whether somebody else scaled the gateways that an earlier operator made. */
+/** The field managers show whether an external scaler changed the gateways of an earlier operator. */
 export const deployments: Kind = { ...grouped("apps", "v1", "deployments", "Deployment"), keepsManagers: true };
 export const statefulSets: Kind = grouped("apps", "v1", "statefulsets", "StatefulSet");
 export const certificates: Kind = grouped("cert-manager.io", "v1", "certificates", "Certificate");
 export const leases: Kind = grouped("coordination.k8s.io", "v1", "leases", "Lease");
 export const events: Kind = grouped("events.k8s.io", "v1", "events", "Event");
-/** People give orders through these objects: the managers of their fields say by which programs. */
-const ordered = (plural: string, kind: string): Kind => ({
+/** Users request changes through these objects; their field managers identify the client programs. */
+const customResource = (plural: string, kind: string): Kind => ({
   ...grouped("validatorswarm.io", "v1alpha1", plural, kind),
   keepsManagers: true,
 });
-export const validatorSwarms: Kind = ordered("validatorswarms", "ValidatorSwarm");
-export const swarmCheckpoints: Kind = ordered("swarmcheckpoints", "SwarmCheckpoint");
+export const validatorSwarms: Kind = customResource("validatorswarms", "ValidatorSwarm");
+export const swarmCheckpoints: Kind = customResource("swarmcheckpoints", "SwarmCheckpoint");

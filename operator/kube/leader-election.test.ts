@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { defaultTimes, timesFault } from "./leader-election.ts";
+import { defaultTimes, validateTimes } from "./leader-election.ts";
 import { createElection, type Election } from "./testing/candidates.ts";
 import { createFixture, type Fixture } from "./testing/fixture.ts";
 
@@ -26,7 +26,7 @@ describe("a term", () => {
     expect(bob.events).toEqual([{ kind: "following", holder: "ann" }]);
   });
 
-  test("is given back at shutdown: the next leader does not wait for the lease to run out", async () => {
+  test("is released at shutdown, so the next leader does not wait for the lease to expire", async () => {
     const ann = election.add({ name: "ann" });
     await election.pass(250);
     election.add({ name: "bob" });
@@ -74,7 +74,7 @@ describe("a term", () => {
     expect(ann.events).toContainEqual({ kind: "stopped", why: "taken" });
   });
 
-  test("that does not end in time is said to be stuck, and its lease is not given away", async () => {
+  test("that does not end in time is reported as stuck, and its lease is not released", async () => {
     const ann = election.add({ name: "ann", endsAfterMs: 3_600_000 });
     await election.pass(250);
     ann.stop();
@@ -83,7 +83,7 @@ describe("a term", () => {
     expect(specOf()).toMatchObject({ holderIdentity: "ann" });
   });
 
-  test("whoever has lost the right is told so when it asks", async () => {
+  test("mayAct returns false once leadership is lost", async () => {
     const ann = election.add({ name: "ann" });
     await election.pass(250);
     const right = ann.leadership();
@@ -94,7 +94,7 @@ describe("a term", () => {
   });
 });
 
-test("nobody takes a lease that was deleted while its holder still acts", async () => {
+test("no candidate acquires a deleted lease while its holder is still acting", async () => {
   election.add({ name: "ann", endsAfterMs: 1_900 });
   await election.pass(250);
   election.add({ name: "bob" });
@@ -115,11 +115,11 @@ test("a candidate waits as long as the holder asked for", async () => {
   expect(election.acting()).toEqual(["bob"]);
 });
 
-test("times that let two lead are refused", () => {
-  expect(timesFault(defaultTimes)).toBeUndefined();
-  expect(timesFault({ ...defaultTimes, leaseDurationMs: 12_000 })).toContain("leaseDuration");
-  expect(timesFault({ ...defaultTimes, retryMs: 6_000 })).toContain("renewDeadline");
-  expect(timesFault({ ...defaultTimes, stopMs: 0 })).toContain("above zero");
+test("timings that allow two leaders are rejected", () => {
+  expect(validateTimes(defaultTimes)).toBeUndefined();
+  expect(validateTimes({ ...defaultTimes, leaseDurationMs: 12_000 })).toContain("leaseDuration");
+  expect(validateTimes({ ...defaultTimes, retryMs: 6_000 })).toContain("renewDeadline");
+  expect(validateTimes({ ...defaultTimes, stopMs: 0 })).toContain("above zero");
 });
 
 /** The current leader is drawn more often than the others. */
@@ -164,7 +164,7 @@ test("two never act at a time, and one does soon after the last disturbance", as
               one.fault === "garbled" ? { kind: one.fault, afterLines: 0 } : { kind: one.fault },
               one.agent,
             );
-          // One candidate is never stopped, so that somebody can lead in the end.
+          // One candidate is never stopped, so that there can be a leader in the end.
           else if (one.agent !== "cyd" && !stopped.has(one.agent)) {
             stopped.add(one.agent);
             all.find(({ name }) => name === one.agent)?.stop();

@@ -1,15 +1,15 @@
 /**
- * Leader election with a Kubernetes Lease. A leader stops acting before any other candidate can take the lease, even
+ * Leader election with a Kubernetes Lease. A leader stops acting before any other candidate can acquire the lease, even
  * when it cannot reach the API server.
  *
- * Times are never compared between machines. A candidate takes a lease after it has itself seen it unchanged for
- * `leaseDurationMs`. A leader stops `renewDeadlineMs` after it *sent* its last confirmed renewal, which is before
- * anybody can have seen that renewal. So clocks may be wrong by any amount; only their rates must not differ by more
+ * Times are never compared between machines. A candidate acquires a lease after it has itself seen it unchanged for
+ * `leaseDurationMs`. A leader stops `renewDeadlineMs` after it *sent* its last confirmed renewal, which is before any
+ * candidate can have seen that renewal. So clocks may be wrong by any amount; only their rates must not differ by more
  * than the factor `leaseDurationMs / (renewDeadlineMs + stopMs)`. That is 15 / (10 + 2) = 1.25 with the defaults, while
  * the rates of real clocks differ by less than 1.001.
  */
 import type { ApiClient, ApiFailure } from "./api-client.ts";
-import { type Clock, pause } from "./clock.ts";
+import { type Clock, sleep } from "./clock.ts";
 import { leases } from "./kinds.ts";
 import { type Lease, type LeaseClaim, leaseObject, microTime, readLease } from "./lease.ts";
 import { pathOf } from "./objects.ts";
@@ -79,7 +79,7 @@ export interface ElectionOptions {
 }
 
 /** Returns why these times are unsafe, or undefined when they are fine. */
-export function timesFault(times: ElectionTimes): string | undefined {
+export function validateTimes(times: ElectionTimes): string | undefined {
   const { leaseDurationMs, renewDeadlineMs, retryMs, stopMs } = times;
   if (Math.min(leaseDurationMs, renewDeadlineMs, retryMs, stopMs) <= 0) return "all times must be above zero";
   if (leaseDurationMs < 1.1 * (renewDeadlineMs + stopMs))
@@ -96,7 +96,7 @@ export function timesFault(times: ElectionTimes): string | undefined {
 export async function runElection(options: ElectionOptions): Promise<ElectionEnd> {
   const { api, namespace, name, identity, clock, random, signal, lead, onEvent = () => {} } = options;
   const times = { ...defaultTimes, ...options.times };
-  const fault = timesFault(times);
+  const fault = validateTimes(times);
   if (fault !== undefined) throw new Error(fault);
 
   /** Time limit of one request, so that a single hanging request does not use up the whole term. */
@@ -109,10 +109,10 @@ export async function runElection(options: ElectionOptions): Promise<ElectionEnd
     const won = await acquire();
     if (won === undefined) {
       // Jitter keeps the candidates from asking at the same moments.
-      await pause(clock, times.retryMs * (1 + 0.2 * random()), signal);
+      await sleep(clock, times.retryMs * (1 + 0.2 * random()), signal);
       continue;
     }
-    const end = await term(won.lease, won.sentAt);
+    const end = await runTerm(won.lease, won.sentAt);
     if (end.kind === "stuck") return end;
   }
   return { kind: "stopped" };
@@ -121,7 +121,7 @@ export async function runElection(options: ElectionOptions): Promise<ElectionEnd
     const read = await readNow(signal);
     if (read.kind === "failed") return undefined;
     const lease = read.lease;
-    // Whoever held a lease that was deleted notices that only at its next renewal: the others wait as for any change.
+    // The holder of a deleted lease notices only at its next renewal, so candidates wait as they do after any change.
     const last = lease ?? (seen && { ...seen.lease, renewTime: "" });
     if (last) {
       if (!seen || !sameState(seen.lease, last)) seen = { lease: last, at: clock.monotonic() };
@@ -142,38 +142,38 @@ export async function runElection(options: ElectionOptions): Promise<ElectionEnd
       acquireTime: now,
       renewTime: now,
     };
-    const sentAt = reading(clock);
+    const sentAt = readClock(clock);
     const written = await write(claim, lease, requestMs, signal);
     return written.kind === "written" ? { lease: written.lease, sentAt } : undefined;
   }
 
   /** Runs one term: renews the lease until the term ends, then waits for `lead` to end. */
-  async function term(won: Lease, wonAt: Reading): Promise<ElectionEnd> {
+  async function runTerm(won: Lease, wonAt: ClockReading): Promise<ElectionEnd> {
     following = "";
-    const right = new AbortController();
+    const termController = new AbortController();
     let lease = won;
     let confirmed = wonAt;
     let cancelDeadline = () => {};
     let why: "deadline" | "taken" | "released" = "released";
     const lose = (reason: typeof why) => {
-      if (right.signal.aborted) return;
+      if (termController.signal.aborted) return;
       why = reason;
-      right.abort();
+      termController.abort();
     };
-    const left = () => times.renewDeadlineMs - elapsed(clock, confirmed);
+    const remainingMs = () => times.renewDeadlineMs - elapsedMs(clock, confirmed);
     const armDeadline = () => {
       cancelDeadline();
-      cancelDeadline = clock.after(Math.max(0, left()), () => lose("deadline"));
+      cancelDeadline = clock.after(Math.max(0, remainingMs()), () => lose("deadline"));
     };
     const onShutdown = () => lose("released");
     const renew = async (): Promise<LeaseWrite["kind"]> => {
-      const sentAt = reading(clock);
+      const sentAt = readClock(clock);
       const renewed = { durationMs: times.leaseDurationMs, renewTime: microTime(clock.wall()) };
-      const written = await write({ ...claimOf(lease), ...renewed }, lease, requestMs, right.signal);
+      const written = await write({ ...claimOf(lease), ...renewed }, lease, requestMs, termController.signal);
       if (written.kind === "written") {
         lease = written.lease;
         confirmed = sentAt;
-        if (!right.signal.aborted) armDeadline();
+        if (!termController.signal.aborted) armDeadline();
       }
       return written.kind;
     };
@@ -182,8 +182,8 @@ export async function runElection(options: ElectionOptions): Promise<ElectionEnd
     if (signal.aborted) onShutdown();
     onEvent({ kind: "leading", transitions: won.transitions });
     const leading = lead({
-      signal: right.signal,
-      mayAct: () => !right.signal.aborted && left() > 0,
+      signal: termController.signal,
+      mayAct: () => !termController.signal.aborted && remainingMs() > 0,
       transitions: won.transitions,
     });
     // When `lead` ends early, the term ends too. An exception of `lead` is rethrown below.
@@ -192,12 +192,12 @@ export async function runElection(options: ElectionOptions): Promise<ElectionEnd
       () => lose("released"),
     );
 
-    while (!right.signal.aborted) {
-      await pause(clock, times.retryMs, right.signal);
-      if (right.signal.aborted) break;
-      if ((await renew()) !== "conflict" || right.signal.aborted) continue;
+    while (!termController.signal.aborted) {
+      await sleep(clock, times.retryMs, termController.signal);
+      if (termController.signal.aborted) break;
+      if ((await renew()) !== "conflict" || termController.signal.aborted) continue;
       // The lease was changed, perhaps by this process, in a renewal whose answer was lost.
-      const read = await readNow(right.signal);
+      const read = await readNow(termController.signal);
       if (read.kind === "failed") continue;
       if (read.lease?.holder !== identity) lose("taken");
       else {
@@ -224,7 +224,7 @@ export async function runElection(options: ElectionOptions): Promise<ElectionEnd
       () => true,
       () => true,
     );
-    const result = await Promise.race([ended, pause(clock, milliseconds, late.signal).then(() => false)]);
+    const result = await Promise.race([ended, sleep(clock, milliseconds, late.signal).then(() => false)]);
     late.abort();
     return result;
   }
@@ -284,21 +284,21 @@ type LeaseWrite = { readonly kind: "written"; readonly lease: Lease } | { readon
 interface Held {
   readonly lease: Lease;
   /** When this process sent the write that made it the holder. */
-  readonly sentAt: Reading;
+  readonly sentAt: ClockReading;
 }
 
-interface Reading {
+interface ClockReading {
   readonly monotonic: number;
   readonly wall: number;
 }
 
-const reading = (clock: Clock): Reading => ({ monotonic: clock.monotonic(), wall: clock.wall() });
+const readClock = (clock: Clock): ClockReading => ({ monotonic: clock.monotonic(), wall: clock.wall() });
 
 /**
  * Returns the time in ms since a reading, the larger one of both clocks. The monotonic clock stands still while the
  * machine is suspended; a wall clock that was set forward only ends a term too early.
  */
-function elapsed(clock: Clock, since: Reading): number {
+function elapsedMs(clock: Clock, since: ClockReading): number {
   return Math.max(clock.monotonic() - since.monotonic, clock.wall() - since.wall);
 }
 

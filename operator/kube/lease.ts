@@ -4,7 +4,7 @@ import { apiVersionOf, isRecord, type KubeObject, numberAt, readObject, type Sto
 
 export interface Lease {
   readonly object: StoredObject;
-  /** Identity of the holder; "" when nobody holds the lease. */
+  /** Identity of the holder; "" when the lease is free. */
   readonly holder: string;
   /** Time that the holder asks others to wait; 0 when it gives none. */
   readonly durationMs: number;
@@ -14,10 +14,10 @@ export interface Lease {
   readonly renewTime: string;
 }
 
-/** Upper bound for the duration of a lease, so that a faulty holder cannot lock everybody out. */
-const longestLeaseMs = 3_600_000;
+/** Caps a lease's duration, so that a faulty holder cannot lock out all candidates. */
+const maxLeaseMs = 3_600_000;
 
-/** Parses a lease; undefined when it is no stored object. Missing fields read as those of a lease that nobody holds. */
+/** Parses a lease; undefined when it is not a stored object. Missing fields read as those of a free lease. */
 export function readLease(value: unknown): Lease | undefined {
   const object = readObject(leases, value);
   if (!object) return undefined;
@@ -25,7 +25,7 @@ export function readLease(value: unknown): Lease | undefined {
   return {
     object,
     holder: textAt(spec, "holderIdentity"),
-    durationMs: Math.min(longestLeaseMs, Math.max(0, (numberAt(spec, "leaseDurationSeconds") ?? 0) * 1_000)),
+    durationMs: Math.min(maxLeaseMs, Math.max(0, (numberAt(spec, "leaseDurationSeconds") ?? 0) * 1_000)),
     transitions: numberAt(spec, "leaseTransitions") ?? 0,
     acquireTime: textAt(spec, "acquireTime"),
     renewTime: textAt(spec, "renewTime"),

@@ -1,5 +1,5 @@
 /** Lists a collection page by page, as one consistent state. */
-import { type ApiClient, type ApiFailure, failure } from "./api-client.ts";
+import { type ApiClient, type ApiFailure, createFailure } from "./api-client.ts";
 import type { Kind, StoredObject } from "./objects.ts";
 import { arrayAt, isRecord, pathOf, readObject, textAt } from "./objects.ts";
 
@@ -22,7 +22,7 @@ export interface ListOptions {
   readonly signal: AbortSignal;
 }
 
-export type Listed =
+export type ListResult =
   | {
       readonly kind: "listed";
       readonly objects: readonly StoredObject[];
@@ -33,7 +33,7 @@ export type Listed =
   | { readonly kind: "failed"; readonly failure: ApiFailure; readonly pages: number };
 
 /** Limit for a server that never ends its list: 5 million objects at 500 a page. */
-const mostPages = 10_000;
+const maxPages = 10_000;
 
 /**
  * Lists a collection. All pages show the state at the time of the first one. The request names no resourceVersion, so
@@ -44,12 +44,12 @@ const mostPages = 10_000;
  * changes between the two states would be missing from both the list and the watch that follows it. Fails too when an
  * entry cannot be read, because leaving it out would mean that the object is gone.
  */
-export async function listPages({ api, selection, pageSize, deadlineMs, signal }: ListOptions): Promise<Listed> {
+export async function listPages({ api, selection, pageSize, deadlineMs, signal }: ListOptions): Promise<ListResult> {
   const { kind, namespace, labelSelector, fieldSelector } = selection;
   const objects: StoredObject[] = [];
   let version: string | undefined;
   let token: string | undefined;
-  for (let pages = 1; pages <= mostPages; pages++) {
+  for (let pages = 1; pages <= maxPages; pages++) {
     const answer = await api.request({
       method: "GET",
       path: pathOf(kind, namespace),
@@ -60,23 +60,35 @@ export async function listPages({ api, selection, pageSize, deadlineMs, signal }
     if (answer.kind === "failed") return { ...answer, pages };
     const { body } = answer;
     const metadata = isRecord(body["metadata"]) ? body["metadata"] : {};
-    const failed = (message: string): Listed => ({ kind: "failed", failure: failure("malformed", message), pages });
+    const failed = (message: string): ListResult => ({
+      kind: "failed",
+      failure: createFailure("malformed", message),
+      pages,
+    });
     const versionHere = textAt(metadata, "resourceVersion");
-    if (!Array.isArray(body["items"]) || versionHere === "") return failed("an answer that is no list");
+    if (!Array.isArray(body["items"]) || versionHere === "") return failed("the response is not a list");
     version ??= versionHere;
     if (version !== versionHere) {
       const message = `a page of the state at ${versionHere} in a list of the state at ${version}`;
-      return { kind: "failed", failure: { ...failure("malformed", message), status: 410, reason: "Expired" }, pages };
+      return {
+        kind: "failed",
+        failure: { ...createFailure("malformed", message), status: 410, reason: "Expired" },
+        pages,
+      };
     }
     for (const item of arrayAt(body, "items")) {
       const object = readObject(kind, item);
-      if (!object) return failed("a list with an entry that is no object");
+      if (!object) return failed("a list item is not an object");
       objects.push(object);
     }
     const next = textAt(metadata, "continue") || undefined;
     if (next === undefined) return { kind: "listed", objects, resourceVersion: version, pages };
-    if (next === token) return failed("a list that goes round in a circle");
+    if (next === token) return failed("the list repeats its continue token");
     token = next;
   }
-  return { kind: "failed", failure: failure("malformed", `a list of more than ${mostPages} pages`), pages: mostPages };
+  return {
+    kind: "failed",
+    failure: createFailure("malformed", `a list of more than ${maxPages} pages`),
+    pages: maxPages,
+  };
 }

@@ -10,7 +10,7 @@ import { startListWatch } from "./list-watch.ts";
 import type { StoredObject } from "./objects.ts";
 import type { Change } from "./store.ts";
 import type { Fault, Verb } from "./testing/faults.ts";
-import { configMaps, createFixture, type Fixture, pathOfMap, put } from "./testing/fixture.ts";
+import { configMaps, createFixture, type Fixture, pathOfMap, putConfigMap } from "./testing/fixture.ts";
 import { until } from "./testing/until.ts";
 
 type Step =
@@ -97,7 +97,7 @@ test("the store ends equal to the server, changes lead from state to state, requ
       }
       world.server.clearFaults();
       // Once this last object has arrived, everything before it has arrived too.
-      put(world, "last", { word: "end" });
+      putConfigMap(world, "last", { word: "end" });
       // An exception of `follow` ends the loop, so the test fails with it instead of waiting forever.
       await Promise.race([until(() => sameObjects(listWatch.store.list(), world)), listWatch.done]);
       expect([...replica.values()].map(versionOf).sort()).toEqual(listWatch.store.list().map(versionOf).sort());
@@ -121,7 +121,7 @@ async function perform(
 ): Promise<void> {
   switch (one.kind) {
     case "put":
-      return put(world, one.name, { value: one.value });
+      return putConfigMap(world, one.name, { value: one.value });
     case "remove":
       return void world.server.objects.remove(pathOfMap(one.name), {});
     case "fault":

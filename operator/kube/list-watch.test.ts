@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { type ApiClient, failure } from "./api-client.ts";
+import { type ApiClient, createFailure } from "./api-client.ts";
 import { systemClock } from "./clock.ts";
 import {
   isOlder,
@@ -10,7 +10,7 @@ import {
 } from "./list-watch.ts";
 import type { Change } from "./store.ts";
 import type { Fault } from "./testing/faults.ts";
-import { configMaps, createFixture, type Fixture, pathOfMap, put } from "./testing/fixture.ts";
+import { configMaps, createFixture, type Fixture, pathOfMap, putConfigMap } from "./testing/fixture.ts";
 import { createManualTime } from "./testing/manual-clock.ts";
 import { until } from "./testing/until.ts";
 
@@ -56,7 +56,7 @@ function onRequest(happen: () => void): ApiClient {
 }
 
 function compactWith(name: string): void {
-  put(world, name, {});
+  putConfigMap(world, name, {});
   world.server.objects.compact();
 }
 
@@ -65,8 +65,8 @@ const failuresOf = (observed: readonly Observation[]) => observed.filter((one) =
 
 describe("list", () => {
   test("comes in pages of one state, and the watch goes on from there", async () => {
-    for (const name of ["a", "b", "c", "d", "e"]) put(world, name, {});
-    put(world, "elsewhere", {}, "other");
+    for (const name of ["a", "b", "c", "d", "e"]) putConfigMap(world, name, {});
+    putConfigMap(world, "elsewhere", {}, "other");
     const { listWatch, story } = start();
     expect(await listWatch.synced).toBe("synced");
     expect(listWatch.store.size()).toBe(5);
@@ -81,7 +81,7 @@ describe("list", () => {
   });
 
   test("items get the type that lists leave out, and lose their managed fields", async () => {
-    put(world, "a", { colour: "red" });
+    putConfigMap(world, "a", { colour: "red" });
     world.server.objects.merge(pathOfMap("a"), { metadata: { managedFields: [{ manager: "x" }] } }, "x");
     const { listWatch } = start();
     await listWatch.synced;
@@ -90,8 +90,8 @@ describe("list", () => {
     expect(object?.metadata).not.toHaveProperty("managedFields");
   });
 
-  test("a state forgotten between two pages is listed again in one piece", async () => {
-    for (const name of ["a", "b", "c"]) put(world, name, {});
+  test("a list that expires between two pages is retried unpaginated", async () => {
+    for (const name of ["a", "b", "c"]) putConfigMap(world, name, {});
     let asked = 0;
     const { listWatch } = start({ api: onRequest(() => ++asked === 2 && compactWith("d")) });
     await listWatch.synced;
@@ -100,12 +100,12 @@ describe("list", () => {
   });
 
   test("pages that are too large are halved until they fit", async () => {
-    for (const name of ["a", "b", "c"]) put(world, name, {});
+    for (const name of ["a", "b", "c"]) putConfigMap(world, name, {});
     const api: ApiClient = {
       ...world.api,
       request: async (request) =>
         Number(request.query?.["limit"]) > 1
-          ? { kind: "failed", failure: failure("too-large", "an answer above the bound") }
+          ? { kind: "failed", failure: createFailure("too-large", "an answer above the bound") }
           : world.api.request(request),
     };
     const { listWatch, observed } = start({ api, tuning: { pageSize: 5 } });
@@ -115,7 +115,7 @@ describe("list", () => {
     expect(sent("list").map(({ query }) => query.get("limit"))).toEqual(["1", "1", "1"]);
   });
 
-  test("refresh answers with a list that was begun after it was asked for", async () => {
+  test("refresh resolves with a list that started after the call", async () => {
     const { listWatch } = start();
     await listWatch.synced;
     await until(() => world.server.watches() === 1);
@@ -131,20 +131,20 @@ describe("list", () => {
 });
 
 describe("watch", () => {
-  test("says added, updated, deleted; a namesake is another object", async () => {
+  test("reports added, updated and deleted; the same name with a new uid is another object", async () => {
     const { listWatch, story, changes } = start();
     await listWatch.synced;
-    put(world, "a", { n: "1" });
-    put(world, "a", { n: "2" });
+    putConfigMap(world, "a", { n: "1" });
+    putConfigMap(world, "a", { n: "2" });
     world.server.objects.remove(pathOfMap("a"), {});
-    put(world, "a", { n: "3" });
+    putConfigMap(world, "a", { n: "3" });
     await until(() => changes.length === 4);
     expect(story()).toEqual(["added", "updated", "deleted", "added"].map((kind) => `${kind} swarm/a`));
     expect(changes[1]).toMatchObject({ previous: { data: { n: "1" } }, object: { data: { n: "2" } } });
   });
 
-  test("an object replaced while nobody looked is deleted, then added", async () => {
-    put(world, "a", {});
+  test("an object replaced while the watch was down is deleted, then added", async () => {
+    putConfigMap(world, "a", {});
     const { listWatch, story } = start();
     await listWatch.synced;
     await until(() => world.server.watches() === 1);
@@ -152,17 +152,17 @@ describe("watch", () => {
     const refreshed = listWatch.refresh();
     await until(() => world.server.held() === 1);
     world.server.objects.remove(pathOfMap("a"), {});
-    put(world, "a", {});
+    putConfigMap(world, "a", {});
     world.server.release();
     await refreshed;
     expect(story()).toEqual(["added swarm/a", "deleted swarm/a", "added swarm/a"]);
   });
 
-  test("a bookmark moves the place to resume from: a compaction of what is elsewhere costs no list", async () => {
+  test("a bookmark advances the resume version, so an unrelated compaction causes no relist", async () => {
     const { listWatch } = start();
     await listWatch.synced;
     await until(() => world.server.watches() === 1);
-    put(world, "elsewhere", {}, "other");
+    putConfigMap(world, "elsewhere", {}, "other");
     world.server.objects.compact();
     world.server.bookmark();
     world.server.dropWatches();
@@ -184,21 +184,21 @@ describe("watch", () => {
     const { listWatch, story, observed } = start();
     await listWatch.synced;
     await until(() => sent("watch").length > 0);
-    put(world, "a", {});
-    put(world, "b", {});
+    putConfigMap(world, "a", {});
+    putConfigMap(world, "b", {});
     await until(() => failuresOf(observed).length === 1 && listWatch.store.size() === 2);
     expect(story()).toEqual(["added swarm/a", "added swarm/b"]);
     expect(sent("list")).toHaveLength(1);
   });
 
-  test("survives events that come twice, behind events that are history", async () => {
-    put(world, "old", { n: "1" });
-    put(world, "old", { n: "2" });
+  test("tolerates duplicate and stale events", async () => {
+    putConfigMap(world, "old", { n: "1" });
+    putConfigMap(world, "old", { n: "2" });
     world.server.inject("watch", { kind: "repeat" });
     const { listWatch, story } = start();
     await listWatch.synced;
-    put(world, "a", {});
-    put(world, "old", { n: "3" });
+    putConfigMap(world, "a", {});
+    putConfigMap(world, "old", { n: "3" });
     await until(() => story().includes("updated swarm/old"));
     expect(story()).toEqual(["added swarm/old", "added swarm/a", "updated swarm/old"]);
   });
@@ -206,8 +206,8 @@ describe("watch", () => {
   test.each<[string, Fault]>([
     ["in the answer", { kind: "status", status: 410, reason: "Gone" }],
     ["in the stream", { kind: "error-event", afterLines: 0, status: 410, reason: "Expired" }],
-  ])("lists again when the server forgot where it was (%s)", async (_, fault) => {
-    put(world, "a", {});
+  ])("relists when the resourceVersion has expired (%s)", async (_, fault) => {
+    putConfigMap(world, "a", {});
     world.server.inject("watch", fault);
     const { listWatch, observed } = start();
     await listWatch.synced;
@@ -215,9 +215,9 @@ describe("watch", () => {
     expect(observed.some(({ kind }) => kind === "expired")).toBe(true);
   });
 
-  test("lists again after a compaction, and says what went meanwhile", async () => {
-    put(world, "a", {});
-    put(world, "b", {});
+  test("relists after a compaction and reports deletions in between", async () => {
+    putConfigMap(world, "a", {});
+    putConfigMap(world, "b", {});
     const { listWatch, story } = start();
     await listWatch.synced;
     await until(() => world.server.watches() === 1);
@@ -225,15 +225,15 @@ describe("watch", () => {
     world.server.dropWatches();
     await until(() => world.server.held() === 1);
     world.server.objects.remove(pathOfMap("a"), {});
-    put(world, "c", {});
+    putConfigMap(world, "c", {});
     world.server.objects.compact();
     world.server.heal("test");
     await until(() => listWatch.store.get("swarm/c") !== undefined);
     expect(story()).toEqual(["added swarm/a", "added swarm/b", "deleted swarm/a", "added swarm/c"]);
   });
 
-  test("lists again when the server was restored to the past", async () => {
-    put(world, "a", {});
+  test("relists when the server was restored from a backup", async () => {
+    putConfigMap(world, "a", {});
     const { listWatch, observed, story } = start();
     await listWatch.synced;
     await until(() => world.server.watches() === 1);
@@ -241,7 +241,7 @@ describe("watch", () => {
     world.server.dropWatches();
     await until(() => sent("list").length === 2 && world.server.watches() === 1);
     expect(observed.some(({ kind }) => kind === "expired")).toBe(true);
-    put(world, "b", {});
+    putConfigMap(world, "b", {});
     await until(() => listWatch.store.get("swarm/b") !== undefined);
     expect(story()).toEqual(["added swarm/a", "deleted swarm/a", "added swarm/b"]);
   });
@@ -259,7 +259,7 @@ describe("time", () => {
   const time = createManualTime();
   const tuning = { ...quick, backoff: { initialMs: 100, maxMs: 1_000, floorMs: 10 } };
 
-  test("what the server asks for is waited for, and jitter comes on top", async () => {
+  test("honours Retry-After and adds jitter", async () => {
     const clock = time.clock();
     world.server.inject("list", { kind: "status", status: 429, retryAfterSeconds: 7 });
     const { observed, listWatch } = start({ clock, tuning });
@@ -302,7 +302,7 @@ describe("time", () => {
     await listWatch.synced;
     await until(() => world.server.watches() === 1 && clock.waiting().includes(9_000));
     time.advance(8_999);
-    put(world, "elsewhere", {}, "other");
+    putConfigMap(world, "elsewhere", {}, "other");
     world.server.bookmark();
     const dueBefore = time.now() + 1;
     await until(() => time.nextDue(clock) > dueBefore);
@@ -331,7 +331,7 @@ describe("time", () => {
   });
 });
 
-describe("the end", () => {
+describe("shutdown", () => {
   test("the signal ends a watch, a wait and a list", async () => {
     const watching = start();
     await watching.listWatch.synced;
@@ -349,7 +349,7 @@ describe("the end", () => {
   });
 
   test("a handler that throws ends the loop with its exception", async () => {
-    put(world, "a", {});
+    putConfigMap(world, "a", {});
     const { listWatch } = start({
       onChange: () => {
         throw new Error("a bug");

@@ -5,7 +5,7 @@
  */
 import type { ApiClient, ApiFailure } from "./api-client.ts";
 import { type Backoff, backoffDelay, defaultBackoff } from "./backoff.ts";
-import { type Clock, pause } from "./clock.ts";
+import { type Clock, sleep } from "./clock.ts";
 import { listPages, type Selection } from "./list-pages.ts";
 import { type Change, createStore, type Store } from "./store.ts";
 import { isExpired, type WatchEvent, watchOnce } from "./watch-stream.ts";
@@ -97,9 +97,9 @@ export function startListWatch(options: ListWatchOptions): ListWatch {
   /** Version from which the watch continues; undefined when a new list is needed. */
   let position: string | undefined;
   let failures = 0;
-  let failuresHere = 0;
-  /** Whether the next list comes without pages, because the server forgot the last one between two pages. */
-  let inOnePiece = false;
+  let watchFailures = 0;
+  /** Whether the next list is unpaginated, because the last one expired between two pages. */
+  let unpaginated = false;
   /** Page size, halved whenever a page is too large for the client. */
   let pageSize = tuning.pageSize;
 
@@ -109,34 +109,34 @@ export function startListWatch(options: ListWatchOptions): ListWatch {
     failures++;
     const waitMs = backoffDelay(tuning.backoff, failures, random, failure.retryAfterMs);
     onObservation({ kind: "failed", during, failure, failures, waitMs });
-    await pause(clock, waitMs, eitherSignal());
+    await sleep(clock, waitMs, eitherSignal());
   }
 
   const eitherSignal = () => AbortSignal.any([signal, interrupt.signal]);
 
   async function list(): Promise<void> {
     // A refresh requested from here on needs a new list, because this one may already be too old for it.
-    const asked = waiting;
+    const refreshes = waiting;
     waiting = [];
     interrupt = new AbortController();
     const { deadlineMs } = tuning;
-    const listed = await listPages({ api, selection, pageSize: inOnePiece ? 0 : pageSize, deadlineMs, signal });
+    const listed = await listPages({ api, selection, pageSize: unpaginated ? 0 : pageSize, deadlineMs, signal });
     if (listed.kind === "failed") {
-      waiting = [...asked, ...waiting];
+      waiting = [...refreshes, ...waiting];
       if (signal.aborted) return;
-      if (listed.failure.kind === "too-large" && !inOnePiece) pageSize = Math.max(1, Math.floor(pageSize / 2));
+      if (listed.failure.kind === "too-large" && !unpaginated) pageSize = Math.max(1, Math.floor(pageSize / 2));
       // Only one attempt is made without pages, since the whole list may be too large for one answer.
-      inOnePiece = isExpired(listed.failure);
+      unpaginated = isExpired(listed.failure);
       // Pending refreshes do not shorten this wait: they too need the server to recover.
       interrupt = new AbortController();
       return fail("list", listed.failure);
     }
-    inOnePiece = false;
-    failuresHere = 0;
+    unpaginated = false;
+    watchFailures = 0;
     position = waiting.length > 0 ? undefined : listed.resourceVersion;
     emit(store.replace(listed.objects));
     onObservation({ kind: "listed", objects: store.size(), pages: listed.pages });
-    for (const one of asked) one.resolve("synced");
+    for (const one of refreshes) one.resolve("synced");
   }
 
   async function watch(from: string): Promise<void> {
@@ -156,29 +156,29 @@ export function startListWatch(options: ListWatchOptions): ListWatch {
     const healthy = position !== from || clock.monotonic() - startedAt >= tuning.healthyMs;
     if (healthy) {
       failures = 0;
-      failuresHere = 0;
+      watchFailures = 0;
     }
     switch (end.kind) {
       case "ended":
         onObservation({ kind: "watch-ended" });
         // A server that ends every watch at once must not be asked in a busy loop.
-        if (!healthy) await failHere({ ...nothing, message: "the watch ended at once" });
+        if (!healthy) await failWatch({ ...emptyFailure, message: "the watch ended at once" });
         return;
       case "expired":
         position = undefined;
         onObservation({ kind: "expired", failure: end.failure });
-        // The first time, the new list follows at once; when the server keeps forgetting, there is a wait.
+        // After the first expiry the relist is immediate; repeated expiries back off.
         failures++;
-        if (failures > 1) await pause(clock, backoffDelay(tuning.backoff, failures - 1, random), eitherSignal());
+        if (failures > 1) await sleep(clock, backoffDelay(tuning.backoff, failures - 1, random), eitherSignal());
         return;
       case "failed":
-        return failHere(end.failure);
+        return failWatch(end.failure);
     }
   }
 
-  async function failHere(failure: ApiFailure): Promise<void> {
-    failuresHere++;
-    if (failuresHere >= tuning.failuresBeforeList) position = undefined;
+  async function failWatch(failure: ApiFailure): Promise<void> {
+    watchFailures++;
+    if (watchFailures >= tuning.failuresBeforeList) position = undefined;
     await fail("watch", failure);
   }
 
@@ -218,7 +218,7 @@ export function startListWatch(options: ListWatchOptions): ListWatch {
   };
 }
 
-const nothing = { kind: "malformed", status: 0, reason: "", causes: [], retryAfterMs: 0 } as const;
+const emptyFailure = { kind: "malformed", status: 0, reason: "", causes: [], retryAfterMs: 0 } as const;
 
 /**
  * Returns whether a resourceVersion is older than another one of the same collection. With etcd these are growing

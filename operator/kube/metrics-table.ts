@@ -20,7 +20,7 @@ export const metricTable = {
     type: "histogram",
     labels: { outcome: ["done", "again", "retry"] },
     unit: "seconds",
-    help: "Time of one reconciliation of an object. done: finished; again: looks at it again later; retry: failed, and is tried again.",
+    help: "Time of one reconciliation of an object. done: finished; again: requeued after a delay; retry: failed, and is tried again.",
     buckets: workBuckets,
   },
   operator_reconcile_longest_running_seconds: {
@@ -153,7 +153,7 @@ export const metricTable = {
     type: "gauge",
     labels: { swarm: "open", purpose: ["restart", "membership", "parameters"] },
     unit: "seconds",
-    help: "When the current disruption permit was taken, since the Unix epoch. No series while it is free.",
+    help: "When the disruption lock was acquired, since the Unix epoch. No series while it is free.",
   },
   operator_checkpoint_timestamp_seconds: {
     type: "gauge",

@@ -1,9 +1,9 @@
 /** HTTP server for `/healthz`, `/readyz` and `/metrics`, which the kubelet and Prometheus read. */
 import { createServer, type RequestListener, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { inOrder } from "../../lib/net/pipelining.ts";
-import { affordable } from "../../lib/net/scrapes.ts";
-import { boundProbes } from "../../lib/net/server-connections.ts";
+import { limitProbeConnections } from "../../lib/net/connection-limits.ts";
+import { limitPipelining } from "../../lib/net/pipelining.ts";
+import { cacheScrape } from "../../lib/net/throttle.ts";
 import type { Metrics } from "./metrics.ts";
 
 /** Returns "" when all is well, else a sentence that says what is wrong. */
@@ -27,26 +27,26 @@ export interface Probes {
 
 /** Starts the server; rejects when the port is taken. */
 export async function startProbes({ port, host, metrics, alive, ready }: ProbesOptions): Promise<Probes> {
-  const scrape = affordable(metrics.scrape);
+  const scrape = cacheScrape(metrics.scrape);
   const handle: RequestListener = (request, response) => {
     const path = (request.url ?? "").split("?")[0];
-    if (request.method !== "GET" && request.method !== "HEAD") return answer(response, 405, "only GET\n");
+    if (request.method !== "GET" && request.method !== "HEAD") return sendText(response, 405, "only GET\n");
     switch (path) {
       case "/healthz":
-        return check(response, alive());
+        return sendCheckResult(response, alive());
       case "/readyz":
-        return check(response, ready());
+        return sendCheckResult(response, ready());
       case "/metrics":
         return void scrape().then(
-          ({ contentType, text }) => answer(response, 200, text, contentType),
-          () => answer(response, 500, "the metrics cannot be read\n"),
+          ({ contentType, text }) => sendText(response, 200, text, contentType),
+          () => sendText(response, 500, "the metrics cannot be read\n"),
         );
       default:
-        return answer(response, 404, "/healthz, /readyz or /metrics\n");
+        return sendText(response, 404, "/healthz, /readyz or /metrics\n");
     }
   };
-  const server = createServer({ requestTimeout: 10_000, headersTimeout: 5_000 }, inOrder(handle));
-  boundProbes(server);
+  const server = createServer({ requestTimeout: 10_000, headersTimeout: 5_000 }, limitPipelining(handle));
+  limitProbeConnections(server);
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   server.once("error", reject);
   server.listen(port, host, resolve);
@@ -62,11 +62,11 @@ export async function startProbes({ port, host, metrics, alive, ready }: ProbesO
   };
 }
 
-function check(response: ServerResponse, fault: string): void {
-  answer(response, fault === "" ? 200 : 503, fault === "" ? "ok\n" : `${fault}\n`);
+function sendCheckResult(response: ServerResponse, fault: string): void {
+  sendText(response, fault === "" ? 200 : 503, fault === "" ? "ok\n" : `${fault}\n`);
 }
 
-function answer(response: ServerResponse, status: number, text: string, type = "text/plain; charset=utf-8"): void {
+function sendText(response: ServerResponse, status: number, text: string, type = "text/plain; charset=utf-8"): void {
   response.writeHead(status, { "content-type": type, "content-length": Buffer.byteLength(text) });
   response.end(text);
 }

@@ -1,4 +1,4 @@
-/** Scope of a controller: the whole cluster, or some namespaces. In the second case it needs rights only in those. */
+/** Scope of a controller: the whole cluster, or some namespaces, in which case it needs permissions only there. */
 import type { Kind } from "./objects.ts";
 
 export type Scope =

@@ -37,7 +37,7 @@ export function createStore(): MutableStore {
 
   function put(object: StoredObject): readonly Change[] {
     const key = keyOf(object);
-    const changes = difference(key, objects.get(key), object);
+    const changes = diffStates(key, objects.get(key), object);
     // Without a change the store keeps the old object, so equal states stay the same JavaScript object.
     if (changes.length > 0) objects.set(key, object);
     return changes;
@@ -71,7 +71,7 @@ export function createStore(): MutableStore {
  * Returns the changes from one state to the next; none when the resourceVersion is the same, because servers repeat
  * events.
  */
-function difference(key: ObjectKey, previous: StoredObject | undefined, object: StoredObject): readonly Change[] {
+function diffStates(key: ObjectKey, previous: StoredObject | undefined, object: StoredObject): readonly Change[] {
   if (!previous) return [{ kind: "added", key, object }];
   if (previous.metadata.uid !== object.metadata.uid)
     return [

@@ -1,5 +1,5 @@
 /** Runs one watch: reads events from a resourceVersion on until the stream ends. */
-import { type ApiClient, type ApiFailure, failure, refusal, type StreamItem } from "./api-client.ts";
+import { type ApiClient, type ApiFailure, createFailure, failureFromStatus, type StreamItem } from "./api-client.ts";
 import type { Selection } from "./list-pages.ts";
 import { isRecord, type Kind, pathOf, readObject, type StoredObject, textAt } from "./objects.ts";
 
@@ -56,7 +56,7 @@ export async function watchOnce(options: WatchOptions): Promise<WatchEnd> {
     onEvent(read.event);
   }
   // Every stream yields `end` or `failed` before it ends, so this is just a safeguard.
-  return endOf(failure("malformed", "a stream without an end"));
+  return endOf(createFailure("malformed", "a stream without an end"));
 }
 
 type Read = { readonly kind: "event"; readonly event: WatchEvent } | { readonly kind: "end"; readonly end: WatchEnd };
@@ -68,7 +68,7 @@ function readItem(kind: Kind, item: StreamItem): Read {
   const type = textAt(line, "type");
   const value = isRecord(line) ? line["object"] : undefined;
   // Skipping an unreadable line could lose an event, so the watch ends and restarts from the last known version.
-  const unreadable: Read = { kind: "end", end: endOf(failure("malformed", "a line that is no watch event")) };
+  const unreadable: Read = { kind: "end", end: endOf(createFailure("malformed", "a line is not a watch event")) };
   switch (type) {
     case "ADDED":
     case "MODIFIED":
@@ -81,7 +81,7 @@ function readItem(kind: Kind, item: StreamItem): Read {
       return version === "" ? unreadable : { kind: "event", event: { kind: "bookmark", resourceVersion: version } };
     }
     case "ERROR":
-      return { kind: "end", end: endOf(refusal(value, 500)) };
+      return { kind: "end", end: endOf(failureFromStatus(value, 500)) };
     default:
       return unreadable;
   }

@@ -85,7 +85,7 @@ test("failures of a key wait twice as long each time, up to a bound, and success
   await until(() => clock.waiting().includes(100));
 });
 
-test("what the server asked for is the least wait", async () => {
+test("the server's Retry-After is the minimum delay", async () => {
   const { queue, clock, end } = create();
   queue.start();
   queue.add("a");
@@ -151,7 +151,7 @@ test("a key that failed after a success does not wait for the retry from before"
   await until(() => clock.waiting().includes(100));
 });
 
-test("the earliest wish for later counts, and none is lost to an early run", async () => {
+test("the earliest delayed add wins, and none is lost to an early run", async () => {
   const { queue, clock, time, end, runs } = create();
   queue.start();
   queue.addAfter("a", 1_000);

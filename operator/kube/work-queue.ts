@@ -128,7 +128,7 @@ export function createWorkQueue(options: WorkQueueOptions): WorkQueue {
       const outcome = await work(key, signal);
       onEnded(key, outcome, clock.monotonic() - startedAt);
       // The result of an aborted run says nothing about the key.
-      if (!signal.aborted) settle(key, outcome);
+      if (!signal.aborted) handleResult(key, outcome);
     } finally {
       processing.delete(key);
       if (dirty.delete(key)) ready.set(key, clock.monotonic());
@@ -140,7 +140,7 @@ export function createWorkQueue(options: WorkQueueOptions): WorkQueue {
     }
   }
 
-  function settle(key: string, outcome: RunResult): void {
+  function handleResult(key: string, outcome: RunResult): void {
     if (outcome.kind !== "retry") reserved.delete(key);
     switch (outcome.kind) {
       case "done":
@@ -162,7 +162,7 @@ export function createWorkQueue(options: WorkQueueOptions): WorkQueue {
   }
 
   /** Forgets all keys; resolves when the last run has ended. */
-  function empty(): Promise<void> {
+  function clearAndWait(): Promise<void> {
     timers.clear();
     ready.clear();
     dirty.clear();
@@ -185,11 +185,11 @@ export function createWorkQueue(options: WorkQueueOptions): WorkQueue {
     halt() {
       if (state === "started") state = "stopped";
       runs.abort();
-      return empty();
+      return clearAndWait();
     },
     drain() {
       state = "draining";
-      return empty();
+      return clearAndWait();
     },
     depth: () => ready.size,
     running: () => processing.size,

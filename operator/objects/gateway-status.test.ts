@@ -35,7 +35,7 @@ test("all are of a revision once no pod of another one is left", () => {
   expect(isReplaced({ observedGeneration: 1, replicas: 2, updatedReplicas: 2 })).toBe(false);
 });
 
-test("none where the spec asks for some is a fault, whoever scaled them", () => {
+test("zero gateways is a fault when the spec requests some, regardless of the scaler", () => {
   const message = "StatefulSet q-gateway is scaled to zero.";
   expect(read(set(0, {}))).toMatchObject({ wanted: 1, ready: 0, stopped: true, message });
 });
@@ -51,7 +51,7 @@ test("those of an earlier operator's Deployment take payments too, and have to g
   expect(both(all)).toMatchObject({ replaced: false });
 });
 
-test("one whose node is lost is told from one that does not work", () => {
+test("a gateway on a lost node is distinguished from a failing one", () => {
   const gateway = (name: string, reason?: string) => {
     const conditions = [
       { type: "ContainersReady", status: reason === undefined ? "True" : "False" },
@@ -66,7 +66,7 @@ test("one whose node is lost is told from one that does not work", () => {
   expect([read(two, away, failing).nodeLost, read(two).nodeLost]).toEqual([false, false]);
 });
 
-test("one that is not ready says why in its kubelet's words", () => {
+test("an unready gateway is reported with the kubelet's message", () => {
   const waiting = { reason: "ImagePullBackOff", message: "no such image" };
   const containerStatuses = [{ name: "gateway", state: { waiting } }];
   const pod = stored("Pod", "q-gateway-a", "gateway", { status: { containerStatuses } });

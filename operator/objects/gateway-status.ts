@@ -1,9 +1,9 @@
-/** Reads the gateways' workloads and pods: how many take payments, and which revision they are made from. */
+/** Reads the gateways' workloads and pods: how many accept payments, and which revision they run. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../kube/objects.ts";
 import type { Gateways, GreenGateway } from "../plan/snapshot.ts";
 import { type Component, gatewayName, greenGatewayName, revisionAnnotation, swarmLabels } from "./names.ts";
-import { historyOf, isOnLostNode, isReady, ownStatus } from "./pod.ts";
+import { historyOf, isOnLostNode, isReady, mainContainerStatus } from "./pod.ts";
 
 /** `workloads`: StatefulSets first, then Deployments. */
 export function readGateways(
@@ -19,11 +19,10 @@ export function readGateways(
   const [green] = named(greenGatewayName(swarm));
   const scaled = numberAt(serving?.["spec"], "replicas");
   // The cluster deletes a pod on a lost node after some minutes, but keeps it until its end is confirmed.
-  const unready = withDeleted(swarm, "gateway", pods).filter((pod) => !isReady(pod));
+  const unready = podsIncludingTerminating(swarm, "gateway", pods).filter((pod) => !isReady(pod));
   const lost = unready.every(isOnLostNode) ? unready[0] : undefined;
   return {
-    // The number is up to whoever scales the StatefulSet, but a scale of zero counts as a fault where the spec asks
-    // for gateways.
+    // An external scaler may own the replica count, but zero counts as a fault when the spec requests gateways.
     wanted: scaled || gateway.replicas,
     ready: both.reduce((sum, { status }) => sum + (numberAt(status, "availableReplicas") ?? 0), 0),
     revision: serving ? revisionOf(serving) : "",
@@ -39,13 +38,13 @@ export function readGateways(
 
 const revisionOf = ({ metadata }: StoredObject) => metadata.annotations?.[revisionAnnotation] ?? "";
 
-const withDeleted = (swarm: string, component: Component, pods: readonly StoredObject[]) =>
+const podsIncludingTerminating = (swarm: string, component: Component, pods: readonly StoredObject[]) =>
   pods.filter(({ metadata: { labels } }) =>
     Object.entries(swarmLabels(swarm, component)).every(([label, value]) => labels?.[label] === value),
   );
 
 const podsOf = (swarm: string, component: Component, pods: readonly StoredObject[]) =>
-  withDeleted(swarm, component, pods).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  podsIncludingTerminating(swarm, component, pods).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
 
 /** Whether the controller has seen the template and no pod of another one is left. A server omits zeros. */
 const isReplaced = ({ metadata, status }: StoredObject): boolean =>
@@ -62,10 +61,10 @@ function readGreen(deployment: StoredObject, pods: readonly StoredObject[]): Gre
   };
 }
 
-/** Whether as many gateways take payments as the StatefulSet asks for, and at least `least`. */
-export const isServing = (set: StoredObject, least = 0): boolean =>
+/** Whether as many gateways are available as the StatefulSet requests, and at least `minReplicas`. */
+export const isServing = (set: StoredObject, minReplicas = 0): boolean =>
   isReplaced(set) &&
-  (numberAt(set["status"], "availableReplicas") ?? 0) >= Math.max(numberAt(set["spec"], "replicas") ?? 1, least);
+  (numberAt(set["status"], "availableReplicas") ?? 0) >= Math.max(numberAt(set["spec"], "replicas") ?? 1, minReplicas);
 
 /** Why there are fewer pods than wanted: no pod can say that. */
 function whyStuck(set: StoredObject | undefined, scaled = 1): string {
@@ -79,12 +78,12 @@ function whyStuck(set: StoredObject | undefined, scaled = 1): string {
 /** The kubelet's or scheduler's message about the first pod that is not ready. */
 function whyNotReady(pods: readonly StoredObject[]): string {
   const pod = pods.find((each) => !isReady(each));
-  const container = pod && ownStatus(pod);
+  const container = pod && mainContainerStatus(pod);
   const state = isRecord(container) && isRecord(container["state"]) ? container["state"]["waiting"] : undefined;
   const unscheduled = arrayAt(pod?.["status"], "conditions").find(
     (each) => textAt(each, "type") === "PodScheduled" && textAt(each, "status") === "False",
   );
-  const said = [state, unscheduled].find((each) => textAt(each, "reason") !== "");
-  if (!pod || said === undefined) return "";
-  return `${pod.metadata.name}: ${textAt(said, "reason")} ${textAt(said, "message")}`.trimEnd().slice(0, 500);
+  const cause = [state, unscheduled].find((each) => textAt(each, "reason") !== "");
+  if (!pod || cause === undefined) return "";
+  return `${pod.metadata.name}: ${textAt(cause, "reason")} ${textAt(cause, "message")}`.trimEnd().slice(0, 500);
 }

@@ -3,11 +3,11 @@
  * a release is being proven. Gateways hold no voting power, so the planner decides only on their revision.
  */
 import { createHash } from "node:crypto";
-import { millionths } from "../api/rules/quantities.ts";
+import { toMillionths } from "../api/rules/quantities.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, podDisruptionBudgets, services, statefulSets } from "../kube/kinds.ts";
 import type { Kind, KubeObject, StoredObject } from "../kube/objects.ts";
-import { controllerReference } from "../kube/owner.ts";
+import { controllerReference } from "../kube/owner-reference.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
 import { mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
 import {
@@ -19,13 +19,13 @@ import {
   institutionsAnnotation,
   revisionAnnotation,
   swarmLabels,
-  writtenAnnotations,
+  withAnnotationNames,
 } from "./names.ts";
 import type { Platform } from "./platform.ts";
-import { tracing } from "./pod.ts";
-import { placedBy, restrictedContainer, restrictedPod } from "./security.ts";
+import { tracingEnv } from "./pod.ts";
+import { restrictedContainer, restrictedPod, schedulingFields } from "./security.ts";
 
-export interface GatewayOrder {
+export interface GatewayInput {
   readonly swarm: StoredObject;
   /** The present spec; it decides which institutions the gateways serve, and how clients reach them. */
   readonly spec: ValidatorSwarmSpec;
@@ -59,26 +59,26 @@ interface Role {
   readonly ports: ReturnType<Platform["gatewayPorts"]>;
 }
 
-function servingRole({ swarm, spec }: GatewayOrder, platform: Platform): Role {
+function servingRole({ swarm, spec }: GatewayInput, platform: Platform): Role {
   const name = gatewayName(swarm.metadata.name);
   return { component: "gateway", name, file: "config.json", ports: platform.gatewayPorts(name, spec.gateway.port) };
 }
 
-/** The green gateway gets a default port: no client calls it, and on one machine the port in the spec is taken. */
-function greenRole({ swarm }: GatewayOrder, platform: Platform): Role {
+/** The green gateway gets a default port: no client calls it, and on the devnet the spec's port is in use. */
+function greenRole({ swarm }: GatewayInput, platform: Platform): Role {
   const name = greenGatewayName(swarm.metadata.name);
   return { component: "green-gateway", name, file: "green.json", ports: platform.gatewayPorts(name, undefined) };
 }
 
 /** Builds every object of the gateways, in the order of writing. */
-export function gatewayObjects(order: GatewayOrder, platform: Platform): readonly { kind: Kind; object: KubeObject }[] {
-  const { green } = order;
+export function gatewayObjects(input: GatewayInput, platform: Platform): readonly { kind: Kind; object: KubeObject }[] {
+  const { green } = input;
   return [
-    { kind: configMaps, object: configuration(order, platform) },
-    { kind: services, object: service(order, platform) },
-    { kind: podDisruptionBudgets, object: budget(order) },
-    { kind: statefulSets, object: servingGateways(order, platform) },
-    ...(green ? [{ kind: deployments, object: greenGateway(order, green, platform) }] : []),
+    { kind: configMaps, object: buildConfigMap(input, platform) },
+    { kind: services, object: buildService(input, platform) },
+    { kind: podDisruptionBudgets, object: buildDisruptionBudget(input) },
+    { kind: statefulSets, object: buildStatefulSet(input, platform) },
+    ...(green ? [{ kind: deployments, object: buildGreenDeployment(input, green, platform) }] : []),
   ];
 }
 
@@ -87,14 +87,14 @@ export function gatewayObjects(order: GatewayOrder, platform: Platform): readonl
  * up to two minutes late, but at once when the pod itself changes; seats change hands faster than two minutes.
  */
 export function gatewayPods(
-  order: GatewayOrder,
+  input: GatewayInput,
   platform: Platform,
   found: readonly StoredObject[],
 ): readonly KubeObject[] {
-  const { data } = configuration(order, platform);
+  const { data } = buildConfigMap(input, platform);
   const config = digestOf(data);
   const own = (["gateway", "green-gateway"] as const).map((component) =>
-    Object.entries(swarmLabels(order.swarm.metadata.name, component)),
+    Object.entries(swarmLabels(input.swarm.metadata.name, component)),
   );
   return found
     .filter(
@@ -121,10 +121,10 @@ function metadata({ metadata }: StoredObject) {
   return { ...(namespace === undefined ? {} : { namespace }), labels: swarmLabels(name, "gateway") };
 }
 
-function configuration(order: GatewayOrder, platform: Platform): KubeObject {
-  const { swarm } = order;
-  const roles = [servingRole(order, platform), ...(order.green ? [greenRole(order, platform)] : [])];
-  const text = ({ ports }: Role) => `${JSON.stringify(configOf(order, ports, platform), undefined, 2)}\n`;
+function buildConfigMap(input: GatewayInput, platform: Platform): KubeObject {
+  const { swarm } = input;
+  const roles = [servingRole(input, platform), ...(input.green ? [greenRole(input, platform)] : [])];
+  const text = ({ ports }: Role) => `${JSON.stringify(configOf(input, ports, platform), undefined, 2)}\n`;
   return {
     apiVersion: "v1",
     kind: "ConfigMap",
@@ -137,14 +137,14 @@ function configuration(order: GatewayOrder, platform: Platform): KubeObject {
   };
 }
 
-function configOf(order: GatewayOrder, ports: Role["ports"], platform: Platform) {
-  const { swarm, spec } = order;
+function configOf(input: GatewayInput, ports: Role["ports"], platform: Platform) {
+  const { swarm, spec } = input;
   const { name, namespace = "" } = swarm.metadata;
   const secured = platform.tlsSecret(name) !== undefined;
-  const institutions = served(spec);
+  const institutions = servedInstitutions(spec);
   return {
     listen: { host: platform.bindAddress, port: ports.clients, ...(secured ? { tls: clientTls(spec) } : {}) },
-    validators: weighed(order).map(({ name: identity, ...seat }) => ({
+    validators: weightedValidators(input).map(({ name: identity, ...seat }) => ({
       ...seat,
       url: platform.rpcUrl({ identity, swarm: name, namespace }),
     })),
@@ -166,14 +166,13 @@ function configOf(order: GatewayOrder, ports: Role["ports"], platform: Platform)
 const firstWithPowers = 7;
 
 /**
- * Names the seats' voting powers where they differ: if seats counted alike there, many light ones could have gateways
- * believe a lie, though together they have less than the faulty power. A seat without power has proven faulty, and is
- * left out.
+ * Includes the seats' voting powers where they differ: if seats counted equally, many light ones could make gateways
+ * accept a false result while holding less than F together. A seat without power was proven faulty and is left out.
  */
-function weighed({
+function weightedValidators({
   protocolVersion,
   validators,
-}: GatewayOrder): readonly (Omit<GatewayTarget, "power"> & { power?: number })[] {
+}: GatewayInput): readonly (Omit<GatewayTarget, "power"> & { power?: number })[] {
   const isWeighted = new Set(validators.map(({ power }) => power)).size > 1;
   if (!isWeighted || protocolVersion < firstWithPowers) return validators.map(({ name, seat }) => ({ name, seat }));
   return validators.filter(({ power }) => power > 0).map(({ name, seat, power }) => ({ name, seat, power }));
@@ -184,7 +183,7 @@ function weighed({
  * feeds from before a restoration stay beside those of the new chain.
  */
 function feedBytes({ gateway }: ValidatorSwarmSpec, institutions: number): number {
-  const size = Number(millionths(gateway.storage.size) ?? 0n) / 1e6;
+  const size = Number(toMillionths(gateway.storage.size) ?? 0n) / 1e6;
   const each = Math.floor(size / 3 / (2 * institutions));
   return Math.min(Math.max(each, 2 ** 20), 8 * 2 ** 30);
 }
@@ -193,7 +192,7 @@ function feedBytes({ gateway }: ValidatorSwarmSpec, institutions: number): numbe
  * Institutions that the gateways serve: those of genesis, and those that governance admitted later. Genesis never
  * changes, so an institution of genesis gets another residency zone by an entry among the later ones.
  */
-function served({ genesis, gateway }: ValidatorSwarmSpec) {
+function servedInstitutions({ genesis, gateway }: ValidatorSwarmSpec) {
   const zones = new Map(genesis.institutions.map(({ bic, zone }) => [bic, zone]));
   for (const { bic, zone } of gateway.institutions) zones.set(bic, zone ?? zones.get(bic));
   return [...zones].map(([bic, zone]) => ({ bic, zone }));
@@ -207,17 +206,17 @@ function clientTls({ gateway: { tls } }: ValidatorSwarmSpec) {
   return { ca: tlsFilesOf(asked ? "client-ca" : "tls").ca, cert, key, requireClientCertificate: asked };
 }
 
-function service(order: GatewayOrder, platform: Platform): KubeObject {
-  const { swarm, spec } = order;
+function buildService(input: GatewayInput, platform: Platform): KubeObject {
+  const { swarm, spec } = input;
   const { name } = swarm.metadata;
-  const { ports } = servingRole(order, platform);
+  const { ports } = servingRole(input, platform);
   return {
     apiVersion: "v1",
     kind: "Service",
     metadata: {
       ...metadata(swarm),
       name: gatewayName(name),
-      annotations: writtenAnnotations(spec.gateway.service.annotations),
+      annotations: withAnnotationNames(spec.gateway.service.annotations),
       ownerReferences: [controllerReference(swarm)],
     },
     spec: {
@@ -229,7 +228,7 @@ function service(order: GatewayOrder, platform: Platform): KubeObject {
 }
 
 /** Lets a drain evict one gateway at a time, even if it is the only one: otherwise the drain would never end. */
-function budget({ swarm }: GatewayOrder): KubeObject {
+function buildDisruptionBudget({ swarm }: GatewayInput): KubeObject {
   const { name } = swarm.metadata;
   return {
     apiVersion: "policy/v1",
@@ -250,18 +249,18 @@ function spreadOf({ gateway, placement }: ValidatorSwarmSpec) {
  * The gateways that take payments. Each keeps its records on a volume of its own, which the next pod of its name gets
  * again.
  */
-function servingGateways(order: GatewayOrder, platform: Platform): KubeObject {
-  const { swarm, serving } = order;
-  const role = servingRole(order, platform);
+function buildStatefulSet(input: GatewayInput, platform: Platform): KubeObject {
+  const { swarm, serving } = input;
+  const role = servingRole(input, platform);
   const { gateway, storage } = serving.spec;
   const { size, storageClassName = storage.storageClassName } = gateway.storage;
   const labels = swarmLabels(swarm.metadata.name, role.component);
   return {
     apiVersion: "apps/v1",
     kind: "StatefulSet",
-    metadata: workloadMetadata(order, serving, role),
+    metadata: workloadMetadata(input, serving, role),
     spec: {
-      replicas: order.spec.hibernate ? 0 : gateway.replicas,
+      replicas: input.spec.hibernate ? 0 : gateway.replicas,
       selector: { matchLabels: labels },
       serviceName: role.name,
       // Otherwise a gateway that cannot start would keep the others from starting, and itself from a better template.
@@ -269,7 +268,7 @@ function servingGateways(order: GatewayOrder, platform: Platform): KubeObject {
       updateStrategy: { type: "RollingUpdate" },
       // The operator decides on the volumes when the swarm is deleted.
       persistentVolumeClaimRetentionPolicy: { whenDeleted: "Retain", whenScaled: "Retain" },
-      template: podTemplate(order, serving, role, platform),
+      template: podTemplate(input, serving, role, platform),
       volumeClaimTemplates: [
         {
           metadata: { name: "data", labels },
@@ -285,22 +284,22 @@ function servingGateways(order: GatewayOrder, platform: Platform): KubeObject {
 }
 
 /** The gateway of a release that is being proven. It takes no payments, so it has nothing to keep. */
-function greenGateway(order: GatewayOrder, green: GatewayRelease, platform: Platform): KubeObject {
-  const role = greenRole(order, platform);
-  const { spec, ...template } = podTemplate(order, green, role, platform);
+function buildGreenDeployment(input: GatewayInput, green: GatewayRelease, platform: Platform): KubeObject {
+  const role = greenRole(input, platform);
+  const { spec, ...template } = podTemplate(input, green, role, platform);
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
-    metadata: workloadMetadata(order, green, role),
+    metadata: workloadMetadata(input, green, role),
     spec: {
-      replicas: order.spec.hibernate ? 0 : 1,
-      selector: { matchLabels: swarmLabels(order.swarm.metadata.name, role.component) },
+      replicas: input.spec.hibernate ? 0 : 1,
+      selector: { matchLabels: swarmLabels(input.swarm.metadata.name, role.component) },
       template: { ...template, spec: { ...spec, volumes: [{ name: "data", emptyDir: {} }, ...spec.volumes] } },
     },
   };
 }
 
-const workloadMetadata = ({ swarm }: GatewayOrder, { revision }: GatewayRelease, { component, name }: Role) => ({
+const workloadMetadata = ({ swarm }: GatewayInput, { revision }: GatewayRelease, { component, name }: Role) => ({
   ...metadata(swarm),
   name,
   labels: swarmLabels(swarm.metadata.name, component),
@@ -312,7 +311,7 @@ const sampler = { name: "OTEL_TRACES_SAMPLER", value: "parentbased_traceidratio"
 
 /** The template of gateways' pods, without the volume `data`. */
 function podTemplate(
-  { swarm }: GatewayOrder,
+  { swarm }: GatewayInput,
   { spec }: GatewayRelease,
   { component, file, ports }: Role,
   platform: Platform,
@@ -322,7 +321,7 @@ function podTemplate(
   const secret = platform.tlsSecret(name);
   const own = secret === undefined ? undefined : spec.gateway.tls;
   const { earlierChainDays: days } = spec.gateway.storage;
-  const traced = tracing(spec);
+  const traced = tracingEnv(spec);
   // Gateways read their institutions and these zones at the start, so a change has to replace the pods.
   const later = spec.gateway.institutions.map(({ bic, zone }) => (zone === undefined ? bic : `${bic} ${zone}`)).sort();
   const annotations = later.length === 0 ? {} : { annotations: { [institutionsAnnotation]: digestOf(later) } };
@@ -335,7 +334,7 @@ function podTemplate(
     metadata: { labels, ...annotations },
     spec: {
       ...restrictedPod(spec, spec.gateway.serviceAccountName ?? spec.podTemplate.serviceAccountName),
-      ...placedBy(spec.gateway),
+      ...schedulingFields(spec.gateway),
       topologySpreadConstraints: spreadOf(spec).map((each) => ({
         labelSelector: { matchLabels: labels },
         ...each,

@@ -9,7 +9,7 @@ export type Mount = "data" | "config" | "keys" | "tls" | "server-tls" | "client-
 export const mountPath = (mount: Mount) => `/var/lib/swarm/${mount}`;
 
 /**
- * Path for configuration files, relative to the container's working directory, which is the root. On one machine pods
+ * Path for configuration files, relative to the container's working directory, which is the root. On the devnet pods
  * share the file system, and the working directory is the pod's own root.
  */
 export const relativePath = (mount: Mount) => mountPath(mount).slice(1);

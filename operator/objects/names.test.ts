@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import * as names from "./names.ts";
 
-test("swarms whose objects could have the same names are told apart", () => {
+test("detects swarms whose object names could collide", () => {
   const ends = Object.entries(names).flatMap(([name, of]) =>
     typeof of === "function" && of.length === 1 && /(Name|Service|Secret|Volume|Keys)$/.test(name)
       ? [(of as (swarm: string) => string)("a").slice(1)]
@@ -14,7 +14,7 @@ test("swarms whose objects could have the same names are told apart", () => {
   );
   expect(shared).toContain("-checkpoint");
   for (const suffix of shared) {
-    expect(names.namesakes("a")).toContain(`a${suffix}`);
-    expect(names.namesakes(`a${suffix}`)).toContain("a");
+    expect(names.collidingNames("a")).toContain(`a${suffix}`);
+    expect(names.collidingNames(`a${suffix}`)).toContain("a");
   }
 });

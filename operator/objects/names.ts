@@ -1,7 +1,7 @@
 /** Names and labels of a swarm's objects, and how to find an object's swarm, seat and generation from them. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { StoredObject } from "../kube/objects.ts";
-import type { RolloutOrder } from "../plan/desired.ts";
+import type { RolloutCommand } from "../plan/desired-state.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
 
 /** Field manager, reporting controller and `managed-by` label. */
@@ -9,104 +9,104 @@ export const operatorName = "validatorswarm.io-operator";
 /** Name of the operator's own objects, and their `app.kubernetes.io/name`. */
 export const operatorApp = "validator-swarm-operator";
 
-const own = (name: string) => `validatorswarm.io/${name}`;
+const qualified = (name: string) => `validatorswarm.io/${name}`;
 
 /** Keeps a pod's object until the pod's end is confirmed. */
-export const identityFinalizer = own("identity");
+export const identityFinalizer = qualified("identity");
 /** Keeps the swarm's object until its pods have ended. */
-export const swarmFinalizer = own("swarm");
+export const swarmFinalizer = qualified("swarm");
 
-export const seatLabel = own("seat");
-export const generationLabel = own("generation");
+export const seatLabel = qualified("seat");
+export const generationLabel = qualified("generation");
 /** On pods: their region, for selectors (`chaos/`). */
-export const regionLabel = own("region");
+export const regionLabel = qualified("region");
 /** On pods and on gateways' Deployments: `Desired.podRevision` of the spec that they were made from. */
-export const revisionAnnotation = own("revision");
+export const revisionAnnotation = qualified("revision");
 /** On pods: the addresses that its seat announces, separated by spaces. */
-export const announcedAnnotation = own("announced");
+export const announcedAnnotation = qualified("announced");
 /** On pods: `Desired.placing` of its region. */
-export const placingAnnotation = own("placing");
+export const placingAnnotation = qualified("placing");
 /** On pods: `Desired.resources` of their present resources, or the resources that they cannot get while they run. */
-export const resourcesAnnotation = own("resources");
+export const resourcesAnnotation = qualified("resources");
 export const refusedResources = (resources: string) => `refused ${resources}`;
 /**
  * On an identity's configuration: its region from the spec, as JSON, which is still needed after the spec removes the
  * region.
  */
-export const regionAnnotation = own("region");
+export const regionAnnotation = qualified("region");
 /** On a swarm: identities to replace, separated by commas. Names that no longer exist are ignored. */
-export const replaceAnnotation = own("replace");
+export const replaceAnnotation = qualified("replace");
 /**
  * On a swarm: time of the last requested restart, as kubectl writes it. On a pod: the value when the pod was made. Any
  * other text is a new request; times are never compared.
  */
 export const restartAnnotation = "kubectl.kubernetes.io/restartedAt";
 /** On a swarm: a governance transaction that people have signed, base64. */
-export const governanceAnnotation = own("governance");
-/** On swarms and checkpoints: who gave each order, written by the API server's admission (`orders.ts`). */
-export const orderedByAnnotation = own("ordered-by");
+export const governanceAnnotation = qualified("governance");
+/** On swarms and checkpoints: the author of each user command, written at admission (`user-commands.ts`). */
+export const orderedByAnnotation = qualified("ordered-by");
 /** On a gateway's pod: digest of the configuration that it has to read. */
-export const configAnnotation = own("config");
+export const configAnnotation = qualified("config");
 
 /** On gateways' pods: digest of `spec.gateway.institutions`. */
-export const institutionsAnnotation = own("institutions");
+export const institutionsAnnotation = qualified("institutions");
 
 /** On Services and pods: names of the annotations and labels that the spec gave them. */
-export const annotationsAnnotation = own("annotations");
-export const labelsAnnotation = own("labels");
+export const annotationsAnnotation = qualified("annotations");
+export const labelsAnnotation = qualified("labels");
 
 const namesIn = (given: Readonly<Record<string, string>>) => Object.keys(given).sort().join(" ");
 
 /** Adds the list of names, so that an object with an annotation that the spec has dropped is seen to differ. */
-export const writtenAnnotations = (given: Readonly<Record<string, string>>): Readonly<Record<string, string>> => ({
+export const withAnnotationNames = (given: Readonly<Record<string, string>>): Readonly<Record<string, string>> => ({
   ...given,
   [annotationsAnnotation]: namesIn(given),
 });
 
 /** Labels and annotations that a spec adds to its pods, with their names. The operator's own cannot be overridden. */
-export function givenMetadata({ podTemplate }: ValidatorSwarmSpec) {
+export function userPodMetadata({ podTemplate }: ValidatorSwarmSpec) {
   const ours = swarmLabels("", "validator");
   const theirs = (given: Readonly<Record<string, string>>) =>
-    Object.fromEntries(Object.entries(given).filter(([name]) => !name.startsWith(own("")) && !(name in ours)));
+    Object.fromEntries(Object.entries(given).filter(([name]) => !name.startsWith(qualified("")) && !(name in ours)));
   const labels = theirs(podTemplate.labels);
-  const annotations = { ...writtenAnnotations(theirs(podTemplate.annotations)), [labelsAnnotation]: namesIn(labels) };
+  const annotations = { ...withAnnotationNames(theirs(podTemplate.annotations)), [labelsAnnotation]: namesIn(labels) };
   return { labels, annotations };
 }
 
-/** On a swarm: a person's last order about a rollout, `<word> <revision> <time>`. */
-export const rolloutAnnotation = own("rollout");
-const rolloutWords: readonly RolloutOrder["word"][] = ["promote", "pause", "resume", "rollback"];
-/** Most characters of a time, which the planner stores in the status. */
-const longestMoment = 40;
+/** On a swarm: the last rollout command, `<verb> <revision> <time>`. */
+export const rolloutAnnotation = qualified("rollout");
+const rolloutVerbs: readonly RolloutCommand["word"][] = ["promote", "pause", "resume", "rollback"];
+/** Maximum length of a timestamp that the planner stores in the status. */
+const maxTimestampLength = 40;
 
 /** The last requested restart; undefined when there was none. */
 export const restartOf = ({ metadata }: StoredObject): string | undefined =>
-  metadata.annotations?.[restartAnnotation]?.slice(0, longestMoment) || undefined;
+  metadata.annotations?.[restartAnnotation]?.slice(0, maxTimestampLength) || undefined;
 
 export const replacedOf = ({ metadata }: StoredObject): readonly string[] =>
   (metadata.annotations?.[replaceAnnotation] ?? "").split(",").flatMap((identity) => identity.trim() || []);
 
-/** A person's last order about a rollout; undefined when there is none, or its word is unknown. */
-export function rolloutOrderOf({ metadata }: StoredObject): RolloutOrder | undefined {
+/** The last rollout command; undefined when there is none or its verb is unknown. */
+export function readRolloutCommand({ metadata }: StoredObject): RolloutCommand | undefined {
   const [first, revision, at = ""] = (metadata.annotations?.[rolloutAnnotation] ?? "").split(" ");
-  const word = rolloutWords.find((each) => each === first);
-  return word && revision ? { word, revision, at: at.slice(0, longestMoment) } : undefined;
+  const word = rolloutVerbs.find((each) => each === first);
+  return word && revision ? { word, revision, at: at.slice(0, maxTimestampLength) } : undefined;
 }
 
-/** Formats an order for the annotation. */
-export const rolloutOrderText = ({ word, revision, at }: RolloutOrder): string => `${word} ${revision} ${at}`;
+/** Formats a rollout command for the annotation. */
+export const formatRolloutCommand = ({ word, revision, at }: RolloutCommand): string => `${word} ${revision} ${at}`;
 
 /** On pods: uid of the SwarmCheckpoint that they work on. */
-export const checkpointLabel = own("checkpoint");
+export const checkpointLabel = qualified("checkpoint");
 /** On pods: `true` when they give a restored state to validators. */
-export const restoreLabel = own("restore");
+export const restoreLabel = qualified("restore");
 /** On SwarmCheckpoints: `true` when the operator created them, not a person. */
-export const scheduledLabel = own("scheduled");
+export const scheduledLabel = qualified("scheduled");
 /** On volumes: the public keys created on them, lower-case hexadecimal. */
 export const keyAnnotations = {
-  blsKey: own("bls-key"),
-  peerKey: own("peer-key"),
-  proofOfPossession: own("proof-of-possession"),
+  blsKey: qualified("bls-key"),
+  peerKey: qualified("peer-key"),
+  proofOfPossession: qualified("proof-of-possession"),
 } as const;
 
 const instanceLabel = "app.kubernetes.io/instance";
@@ -117,7 +117,7 @@ const managedByLabel = "app.kubernetes.io/managed-by";
  * On namespaces, which only administrators of the cluster can label: `true` when gateways in it may call validators in
  * others.
  */
-export const gatewaysLabel = own("gateways");
+export const gatewaysLabel = qualified("gateways");
 
 /** Selects all objects of all swarms of this operator. */
 export const managedSelector = `${managedByLabel}=${operatorName}`;
@@ -163,13 +163,13 @@ export function identityOf({ metadata }: StoredObject): IdentityLabels | undefin
 /** Suffixes that turn a swarm's name into that of one of its Services or certificates. */
 const suffixes = ["-peers", "-gateway", "-checkpoint", "-operator"];
 /** Names of other swarms whose objects would have the same names as those of this one. */
-export const namesakes = (swarm: string): readonly string[] =>
+export const collidingNames = (swarm: string): readonly string[] =>
   suffixes.flatMap((end) => [`${swarm}${end}`, ...(swarm.endsWith(end) ? [swarm.slice(0, -end.length)] : [])]);
 
 export const genesisName = (swarm: string) => `${swarm}-genesis`;
-/** ConfigMap with the orders that validators have recorded in their audit trails. */
-export const ordersName = (swarm: string) => `${swarm}-orders`;
-export const permitName = (swarm: string) => `${swarm}-permit`;
+/** ConfigMap with the user commands that validators have recorded in their audit trails. */
+export const auditedCommandsName = (swarm: string) => `${swarm}-orders`;
+export const lockName = (swarm: string) => `${swarm}-permit`;
 /** ConfigMap that records what pods of a revision are made from. */
 export const revisionName = (swarm: string, revision: string) => `${swarm}-revision-${revision}`;
 export const gatewayName = (swarm: string) => `${swarm}-gateway`;

@@ -4,7 +4,7 @@
  */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/objects.ts";
-import { controllerReference } from "../kube/owner.ts";
+import { controllerReference } from "../kube/owner-reference.ts";
 import { gatewaysLabel, operatorApp, swarmLabels } from "./names.ts";
 
 const namespaceWith = (matchLabels: Readonly<Record<string, string>>) => ({ namespaceSelector: { matchLabels } });

@@ -1,4 +1,4 @@
-/** The differences between a cluster and one machine: where processes listen, dial and keep their files. */
+/** The differences between a cluster and the devnet: where processes listen, dial and keep their files. */
 
 /** TCP ports of one validator. */
 export interface ValidatorPorts {
@@ -19,9 +19,9 @@ export interface PeerTarget {
 export interface Platform {
   /** Image of validators and gateways when the spec names none. */
   readonly image: string;
-  /** Address on which processes listen: all addresses in a cluster, loopback on one machine. */
+  /** Address on which processes listen: all addresses in a cluster, loopback on the devnet. */
   readonly bindAddress: string;
-  /** Ports of an identity. `p2p` is the port between members in the spec, which one machine replaces by its own. */
+  /** Ports of an identity. `p2p` is the spec's peer port, which the devnet replaces with its own. */
   readonly portsOf: (identity: string, p2p: number) => ValidatorPorts;
   /** TCP multiaddress at which one identity dials another. */
   readonly peerAddress: (from: string, to: PeerTarget, p2p: number) => string;
@@ -37,12 +37,12 @@ export interface Platform {
    * undefined for unencrypted connections, which only the loopback address allows.
    */
   readonly tlsSecret: (swarm: string) => string | undefined;
-  /** Namespace by which NetworkPolicies recognise the operator's pods; absent on one machine. */
+  /** Namespace by which NetworkPolicies recognise the operator's pods; absent on the devnet. */
   readonly operatorNamespace?: string;
-  /** Auditor of the audit trails of swarms that name none: a public RSA key in PEM; only on one machine. */
+  /** Default auditor key for swarms that name none: a public RSA key in PEM. Devnet only. */
   readonly auditorKey?: string | undefined;
-  /** Name of the user who runs everything, and so gives every order; only on one machine. */
+  /** The local user, to whom every command is attributed. Devnet only. */
   readonly localUser?: string;
-  /** Whether callers without a certificate may name their institution in a header; only on one machine. */
+  /** Whether callers without a certificate may name their institution in a header. Devnet only. */
   readonly trustsCallers: boolean;
 }

@@ -9,7 +9,7 @@ const metadata = {
   labels: { "validatorswarm.io/seat": "q-eu-0", "validatorswarm.io/generation": "1" },
 };
 
-test("what a mesh puts into a pod is not taken for the validator", () => {
+test("a service mesh's container is not mistaken for the validator", () => {
   const terminated = (exitCode: number) => ({ terminated: { exitCode, reason: "Error" } });
   const pod: StoredObject = {
     apiVersion: "v1",
@@ -34,7 +34,7 @@ test("what a mesh puts into a pod is not taken for the validator", () => {
   expect(portAddress(pod, "rpc")).toBe("10.0.0.1:7101");
 });
 
-test("a pod that its kubelet rejected has ended, one that others call failed may still run", () => {
+test("a pod rejected by its kubelet has ended; one marked failed by another component may still run", () => {
   const spec = { nodeName: "n", containers: [{ name: "validator" }] };
   const stateOf = (more: object) => {
     const status = { phase: "Failed", ...more };

@@ -1,5 +1,5 @@
 /** Builds the pod of an identity, and reads it for the planner. */
-import { announcedBy } from "../api/rules/seat-names.ts";
+import { announcedAddresses } from "../api/rules/seat-names.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import {
   arrayAt,
@@ -10,14 +10,13 @@ import {
   type StoredObject,
   textAt,
 } from "../kube/objects.ts";
-import { controllerReference } from "../kube/owner.ts";
-import type { Place } from "../plan/actions.ts";
+import { controllerReference } from "../kube/owner-reference.ts";
+import type { PodLocation } from "../plan/actions.ts";
 import { placingsOf, resourcesOf } from "../plan/revision.ts";
 import type { IdentityLabels, Pod } from "../plan/snapshot.ts";
 import { mountPath, secretMount, workingDir } from "./mounts.ts";
 import {
   announcedAnnotation,
-  givenMetadata,
   identityFinalizer,
   identityLabels,
   identityOf,
@@ -30,12 +29,13 @@ import {
   restartOf,
   revisionAnnotation,
   swarmLabels,
+  userPodMetadata,
 } from "./names.ts";
 import type { Platform } from "./platform.ts";
 import { restrictedContainer, restrictedPod } from "./security.ts";
 
 /** Variables that bound the freed memory that a validator keeps (docs/operations/running-a-validator.md). */
-const allocation = [
+const allocatorEnv = [
   { name: "MALLOC_ARENA_MAX", value: "2" },
   { name: "MALLOC_MMAP_THRESHOLD_", value: "1048576" },
   { name: "MALLOC_TRIM_THRESHOLD_", value: "16777216" },
@@ -44,12 +44,12 @@ const allocation = [
 /** Label that identifies a region's nodes when the spec names no other. */
 const nodeRegionLabel = "topology.kubernetes.io/region";
 
-export interface PodOrder {
+export interface PodInput {
   readonly swarm: StoredObject;
   readonly spec: ValidatorSwarmSpec;
   readonly identity: IdentityLabels;
   readonly revision: string;
-  readonly place: Place;
+  readonly place: PodLocation;
   /** The last requested restart at the time of its creation. */
   readonly restart?: string | undefined;
 }
@@ -59,12 +59,12 @@ export interface PodOrder {
  * configuration file.
  */
 export function podObject(
-  { swarm, spec, identity, revision, place, restart }: PodOrder,
+  { swarm, spec, identity, revision, place, restart }: PodInput,
   platform: Platform,
 ): KubeObject {
   const { name, namespace } = swarm.metadata;
   const { podTemplate } = spec;
-  const given = givenMetadata(spec);
+  const given = userPodMetadata(spec);
   const region = spec.regions.find((each) => each.name === place.region);
   const ports = platform.portsOf(identity.name, spec.exposure.port);
   const tls = secretMount("tls", platform.tlsSecret(name));
@@ -85,7 +85,7 @@ export function podObject(
         ...given.annotations,
         ...(restart === undefined ? {} : { [restartAnnotation]: restart }),
         [revisionAnnotation]: revision,
-        [announcedAnnotation]: announcedBy(spec, name, identity.seat).join(" "),
+        [announcedAnnotation]: announcedAddresses(spec, name, identity.seat).join(" "),
         [placingAnnotation]: placingsOf(spec)[place.region] ?? "",
         [resourcesAnnotation]: resourcesOf(spec),
       },
@@ -97,7 +97,8 @@ export function podObject(
       subdomain: peersService(name),
       restartPolicy: "Always",
       terminationGracePeriodSeconds: podTemplate.terminationGracePeriodSeconds,
-      // Clouds give an account's rights to all containers of a pod, and an editor chooses what sidecars run.
+      // Cloud providers grant a service account's permissions to all containers of a pod, and editors choose the
+      // sidecars.
       ...restrictedPod(spec, podTemplate.sidecars?.length ? undefined : podTemplate.serviceAccountName),
       ...placement(spec, place),
       tolerations: region?.tolerations ?? [],
@@ -120,7 +121,7 @@ export function podObject(
           command: ["node", "/app/validator.mjs"],
           args: ["--config", `${mountPath("config")}/config.json`],
           workingDir,
-          env: lastOfEach([...allocation, ...tracing(spec), ...podTemplate.env]),
+          env: dedupeEnv([...allocatorEnv, ...tracingEnv(spec), ...podTemplate.env]),
           ports: [
             { name: "p2p", containerPort: ports.p2p },
             { name: "rpc", containerPort: ports.rpc },
@@ -149,12 +150,12 @@ export function podObject(
 }
 
 /** Keeps the last variable of each name, because a server refuses duplicates; those of the spec come last. */
-function lastOfEach<Variable extends { readonly name: string }>(variables: readonly Variable[]): readonly Variable[] {
+function dedupeEnv<Variable extends { readonly name: string }>(variables: readonly Variable[]): readonly Variable[] {
   return [...new Map(variables.map((variable) => [variable.name, variable])).values()];
 }
 
 /** Variables of the OpenTelemetry specification; empty without an endpoint. */
-export function tracing({ monitoring: { tracing: to } }: ValidatorSwarmSpec) {
+export function tracingEnv({ monitoring: { tracing: to } }: ValidatorSwarmSpec) {
   return to.endpoint === undefined
     ? []
     : [
@@ -171,7 +172,7 @@ const headersFrom = (name: string) => ({
 });
 
 /** Node selector and affinity: the region and zone are required, the node is preferred. */
-function placement(spec: ValidatorSwarmSpec, place: Place): JsonRecord {
+function placement(spec: ValidatorSwarmSpec, place: PodLocation): JsonRecord {
   const region = spec.regions.find((each) => each.name === place.region);
   const affinity = region?.affinity ?? {};
   const nodeAffinity = isRecord(affinity["nodeAffinity"]) ? affinity["nodeAffinity"] : {};
@@ -249,11 +250,11 @@ const ownContainers: ReadonlySet<string> = new Set(["validator", "gateway", "che
 const ownOf = (containers: readonly unknown[]) => containers.find((each) => ownContainers.has(textAt(each, "name")));
 
 /** Status of the pod's own container. */
-export const ownStatus = ({ status }: StoredObject): unknown => ownOf(arrayAt(status, "containerStatuses"));
+export const mainContainerStatus = ({ status }: StoredObject): unknown => ownOf(arrayAt(status, "containerStatuses"));
 
 /** Whether its own container ever started, how often it restarted, and how it last ended. */
 export function historyOf(object: StoredObject): Pick<Pod, "started" | "restarts" | "lastEnd"> {
-  const status = ownStatus(object);
+  const status = mainContainerStatus(object);
   const at = (value: unknown, key: string) => (isRecord(value) ? value[key] : undefined);
   const end = at(at(status, "state"), "terminated") ?? at(at(status, "lastState"), "terminated");
   const exitCode = numberAt(end, "exitCode");
@@ -278,9 +279,9 @@ function allTerminated(object: StoredObject, deleting: boolean): boolean {
 }
 
 /**
- * Whether the kubelet rejected the pod, for example because its node restarted with other labels or less room. Nobody
- * else gives a failed pod a reason. If only the kubelet restarted, it ends what still runs of the pod within seconds,
- * and no other pod can mount the volume before.
+ * Whether the kubelet rejected the pod, for example because its node restarted with other labels or less capacity. Only
+ * the kubelet gives a failed pod a reason. If only the kubelet restarted, it stops the pod's remaining containers
+ * within seconds, and no other pod can mount the volume before that.
  */
 const isRejected = ({ status }: StoredObject): boolean =>
   textAt(status, "phase") === "Failed" &&

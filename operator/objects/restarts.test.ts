@@ -3,18 +3,18 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import { rowOf } from "../api/changes.ts";
+import { rowOf } from "../api/change-classes.ts";
 import { kinds } from "../api/crd/definitions.ts";
-import { fieldsOf } from "../api/crd/reference.ts";
-import type { Structural } from "../api/crd/structural.ts";
-import { member } from "../api/testing/invalid-shapes.ts";
-import { type Edits, edited } from "../api/testing/invalid-specs.ts";
+import { fieldsOf } from "../api/crd/reference-docs.ts";
+import type { StructuralSchema } from "../api/crd/structural-schema.ts";
+import { member } from "../api/testing/invalid-fields.ts";
+import { type Edits, withEdits } from "../api/testing/invalid-specs.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { arrayAt, isRecord, type StoredObject, textAt } from "../kube/objects.ts";
-import { desiredOf } from "../plan/api.ts";
-import { configObject } from "./config.ts";
+import { desiredOf } from "../plan/api-conversion.ts";
 import { podObject } from "./pod.ts";
+import { configObject } from "./validator-config.ts";
 
 const platform = clusterPlatform("validator-swarm:1", "operators");
 const name = "quickstart";
@@ -27,7 +27,7 @@ const [one, two] = ["eu-west", "us-east"].map((region) => ({ region, seat: `${na
 if (!one || !two) throw new Error("there are two seats");
 
 const manifest = parse(readFileSync(join(import.meta.dirname, `../../manifests/${name}.yaml`), "utf8"));
-const withAll = edited(manifest, {
+const withAll = withEdits(manifest, {
   "spec.image": "validator:1",
   "spec.members": [member, { ...member, id: "other-0", blsKey: "d4".repeat(48), peerKey: "e5".repeat(32) }],
   "spec.placement.surviveRegionLoss": false,
@@ -46,7 +46,7 @@ const withAll = edited(manifest, {
 const checked = checkValidatorSwarm(withAll);
 if (checked.kind !== "ok") throw new Error(JSON.stringify(checked.problems));
 const { spec } = checked.swarm;
-const changed = (edits: Edits, from: unknown = spec) => edited(from, edits) as ValidatorSwarmSpec;
+const changed = (edits: Edits, from: unknown = spec) => withEdits(from, edits) as ValidatorSwarmSpec;
 
 /** Genesis with the original parameters. */
 const genesis = new TextEncoder().encode(JSON.stringify({ parameters: spec.consensus }));
@@ -76,7 +76,7 @@ function revised(of: ValidatorSwarmSpec, { seat }: typeof one & {}): unknown {
 const differ = (measure: typeof revised, a: ValidatorSwarmSpec, b: ValidatorSwarmSpec) =>
   [one, two].filter((seat) => measure(a, seat) !== measure(b, seat)).map(({ seat }) => seat);
 
-function another(schema: Structural, value: unknown): unknown {
+function another(schema: StructuralSchema, value: unknown): unknown {
   if (schema.enum) return schema.enum.find((each) => each !== value);
   if (typeof value === "number" || schema.type === "integer") return Number(value ?? schema.minimum ?? 0) + 1;
   if (typeof value === "boolean" || schema.type === "boolean") return value !== true;
@@ -97,7 +97,7 @@ const leaves = fields.filter(
     !/^(canary|autoscaling|checkpoints)\b/.test(path),
 );
 
-describe("another value restarts whom it concerns", () => {
+describe("a changed value restarts exactly the affected seats", () => {
   test.each(leaves.map(({ path, schema }) => ({ path, schema })))("$path", ({ path, schema }) => {
     const place = path.replaceAll("[]", ".0");
     const now = changed({ [place]: another(schema, at(place)) });
@@ -105,13 +105,13 @@ describe("another value restarts whom it concerns", () => {
   });
 });
 
-test("the same amount, written otherwise, is the same", () => {
+test("equal quantities in different notation are not a change", () => {
   const { resources } = desiredOf(name, spec);
   const of = (requests: object) => desiredOf(name, changed({ "resources.requests": requests })).resources;
   expect([of({ cpu: "1000m", memory: "2048Mi" }) === resources, of({ cpu: "2" }) === resources]).toEqual([true, false]);
 });
 
-describe("nobody is restarted by", () => {
+describe("no seat is restarted by", () => {
   const { regions, members } = spec;
   const north = { ...regions[0], name: "north" };
   test.each<[string, Edits]>([

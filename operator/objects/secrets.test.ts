@@ -4,7 +4,7 @@ import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import { fullSpec } from "../api/testing/full-swarm.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { arrayAt, isRecord, type JsonRecord, type StoredObject, textAt } from "../kube/objects.ts";
-import { runObjects } from "./checkpoint.ts";
+import { runObjects } from "./checkpoint-run.ts";
 import { gatewayObjects } from "./gateway.ts";
 import { podObject } from "./pod.ts";
 
@@ -76,7 +76,7 @@ test("of the Secrets that a spec names, pods get the keys that they need, and no
   ]);
 });
 
-test("no container that an editor chooses runs under an account with rights, such as the gateways' to sign", () => {
+test("no editor-chosen container runs under a privileged service account, such as the gateways' signing account", () => {
   const accounts = (podTemplate: object, gateway: object = {}) =>
     Object.entries(
       podsOf({

@@ -26,7 +26,7 @@ export function restrictedPod(
 }
 
 /** Scheduling fields of a pod that is bound to no region. */
-export const placedBy = ({
+export const schedulingFields = ({
   nodeSelector,
   affinity,
   tolerations,

@@ -5,9 +5,9 @@
 
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/objects.ts";
-import { controllerReference } from "../kube/owner.ts";
+import { controllerReference } from "../kube/owner-reference.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
-import { identityLabels, seatLabel, swarmLabels, writtenAnnotations } from "./names.ts";
+import { identityLabels, seatLabel, swarmLabels, withAnnotationNames } from "./names.ts";
 
 export function serviceObject(
   swarm: StoredObject,
@@ -53,7 +53,7 @@ export function seatServiceObject(
       name: seat,
       ...(namespace === undefined ? {} : { namespace }),
       labels: { ...swarmLabels(name, "validator"), [seatLabel]: seat },
-      annotations: writtenAnnotations(exposure.annotations),
+      annotations: withAnnotationNames(exposure.annotations),
       ownerReferences: [controllerReference(swarm)],
     },
     spec: {

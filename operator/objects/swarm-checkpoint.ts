@@ -1,5 +1,5 @@
 /** Builds requests for checkpoints outside the volumes. */
-import { apiVersion } from "../api/object.ts";
+import { apiVersion } from "../api/common.ts";
 import type { KubeObject, StoredObject } from "../kube/objects.ts";
 import { scheduledLabel, swarmLabels } from "./names.ts";
 

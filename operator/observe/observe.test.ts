@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parseValidatorSwarm } from "../api/validator-swarm.ts";
+import type { ObjectCache } from "../kube/informers.ts";
 import type { StoredObject } from "../kube/objects.ts";
-import type { Objects } from "../kube/watched.ts";
-import { observe } from "./observe.ts";
+import { observeSwarm } from "./observe.ts";
 
 const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
 if (parsed.kind !== "ok") throw new Error(parsed.problems[0]?.message);
@@ -12,16 +12,16 @@ const { apiVersion, kind, spec } = parsed.swarm;
 
 const metadata = { name: "quickstart", namespace: "bank", uid: "u", resourceVersion: "1" };
 
-/** Observes the swarm in a cluster that has none of its other objects, except for a permit if one is given. */
-function look(object: StoredObject, permit?: StoredObject) {
-  const get: Objects["get"] = (_, key) => (key === "bank/quickstart-permit" ? permit : undefined);
-  const objects: Objects = { get, list: () => [], partsOf: () => [], hasReached: () => true };
-  return observe({ object, objects, seesNodes: false, reports: [], samples: { windows: [], problem: "" } });
+/** Observes the swarm in a cluster that has none of its other objects, except for a disruption lock if one is given. */
+function observeOnly(object: StoredObject, permit?: StoredObject) {
+  const get: ObjectCache["get"] = (_, key) => (key === "bank/quickstart-permit" ? permit : undefined);
+  const objects: ObjectCache = { get, list: () => [], childrenOf: () => [], hasReached: () => true };
+  return observeSwarm({ object, objects, seesNodes: false, reports: [], samples: { windows: [], problem: "" } });
 }
 const seen = (chainId: string, deletion: { readonly deletionTimestamp?: string } = {}) =>
-  look({ apiVersion, kind, metadata: { ...metadata, ...deletion }, spec, status: { chainId } });
+  observeOnly({ apiVersion, kind, metadata: { ...metadata, ...deletion }, spec, status: { chainId } });
 
-test("a running chain whose genesis record is gone is not taken for one that has not started", () => {
+test("a running chain whose genesis record is gone is not mistaken for a new one", () => {
   const chainId = "ab".repeat(32);
   expect(seen(chainId)).toEqual({
     kind: "damaged",
@@ -41,7 +41,7 @@ test("after a rollback an operator reads what a newer one wrote, without the fie
   const after = (epoch: unknown) => {
     const status = { memory: { seats: [], lost, epoch, ...newer }, ...newer };
     const gateway = { ...spec.gateway, ...newer };
-    return look({ apiVersion, kind, metadata, spec: { ...spec, gateway, ...newer }, status }, permit);
+    return observeOnly({ apiVersion, kind, metadata, spec: { ...spec, gateway, ...newer }, status }, permit);
   };
   const memory = { epoch: 3, lost: [{ identity: "one", why: "retired" }] };
   expect(after(3)).toMatchObject({ kind: "ok", snapshot: { memory, permit: { id: "restart it" } } });

@@ -1,11 +1,10 @@
-/**
- * Builds the snapshot of one swarm from its objects in the stores and its validators' reports, without judging them.
- */
+/** Builds the snapshot of one swarm from its cached objects and its validators' reports, without evaluating them. */
 
-import type { Problem } from "../api/problems.ts";
 import { readStatus, type ValidatorSwarmStatus } from "../api/status.ts";
+import type { Problem } from "../api/validation-errors.ts";
 import { checkValidatorSwarm, type ParseResult, type ValidatorSwarm } from "../api/validator-swarm.ts";
-import { differencesFrom } from "../genesis-document.ts";
+import { diffGenesis } from "../genesis-document.ts";
+import type { ObjectCache } from "../kube/informers.ts";
 import {
   configMaps,
   deployments,
@@ -18,37 +17,36 @@ import {
   validatorSwarms,
 } from "../kube/kinds.ts";
 import { type Kind, keyOf, type StoredObject } from "../kube/objects.ts";
-import type { Objects } from "../kube/watched.ts";
-import { readBudget } from "../objects/budget.ts";
+import { readBudget } from "../objects/disruption-budget.ts";
 import { readGateways } from "../objects/gateway-status.ts";
 import {
+  collidingNames,
   componentOf,
   genesisName,
   identityOf,
-  namesakes,
+  lockName,
   peersService,
-  permitName,
+  readRolloutCommand,
   replacedOf,
   restartOf,
-  rolloutOrderOf,
   swarmFinalizer,
 } from "../objects/names.ts";
 import { isOutOfService, readNode } from "../objects/node.ts";
 import { portAddress, readPod } from "../objects/pod.ts";
-import { readGenesis, readPermit, readRevision } from "../objects/records.ts";
+import { readGenesis, readLock, readRevision } from "../objects/state-config-maps.ts";
 import { readVolume } from "../objects/volume.ts";
-import { desiredOf, memoryOf } from "../plan/api.ts";
-import type { Desired } from "../plan/desired.ts";
-import { presentNames } from "../plan/revision.ts";
+import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
+import type { Desired } from "../plan/desired-state.ts";
+import { revisionAliases } from "../plan/revision.ts";
 import type { GenesisRecord, Report, Samples, Snapshot } from "../plan/snapshot.ts";
 import type { ValidatorTarget } from "./validators.ts";
 
-/** Everything that a visit works with. */
+/** The inputs of one reconcile. */
 export interface Observed {
   readonly swarm: ValidatorSwarm;
   readonly desired: Desired;
   readonly snapshot: Snapshot;
-  /** Present status from the API; undefined before the first visit. */
+  /** Current status from the API; undefined before the first reconcile. */
   readonly status: ValidatorSwarmStatus | undefined;
   /** The genesis document; undefined before it is written. */
   readonly genesis: Uint8Array | undefined;
@@ -66,18 +64,18 @@ export type Observation =
 
 export interface ObserveOptions {
   readonly object: StoredObject;
-  readonly objects: Objects;
+  readonly objects: ObjectCache;
   /** Whether nodes may be listed; false for an operator of some namespaces. */
   readonly seesNodes: boolean;
   readonly reports: readonly Report[];
   readonly samples: Samples;
 }
 
-export function observe({ object, objects, seesNodes, reports, samples }: ObserveOptions): Observation {
+export function observeSwarm({ object, objects, seesNodes, reports, samples }: ObserveOptions): Observation {
   const { status: written, ...document } = object;
   const deleting = object.metadata.deletionTimestamp !== undefined;
   const checked = checkValidatorSwarm(document, true);
-  const parsed = deleting ? whateverItAsks(checked) : checked;
+  const parsed = deleting ? ignoreRuleViolations(checked) : checked;
   if (parsed.kind === "invalid") return parsed;
   const { swarm } = parsed;
   const read = readStatus(written);
@@ -88,32 +86,32 @@ export function observe({ object, objects, seesNodes, reports, samples }: Observ
     };
   const { status } = read;
   const { name, namespace } = object.metadata;
-  const namesake = !status?.chainId && !deleting ? namesakeOf(object, objects) : undefined;
-  if (namesake !== undefined)
+  const collision = !status?.chainId && !deleting ? findNameCollision(object, objects) : undefined;
+  if (collision !== undefined)
     return {
       kind: "invalid",
       problems: [
         {
           field: "metadata.name",
-          message: `Swarm ${namesake} already has objects with the names that this swarm needs. Create this swarm with another name.`,
+          message: `Swarm ${collision} already has objects with the names that this swarm needs. Create this swarm with another name.`,
         },
       ],
     };
 
-  const own = (kind: Kind) => objects.partsOf(kind, keyOf(object));
+  const own = (kind: Kind) => objects.childrenOf(kind, keyOf(object));
   const named = (kind: Kind, wanted: string) =>
     objects.get(kind, namespace === undefined ? wanted : `${namespace}/${wanted}`);
   const genesis = genesisOf(object, named(configMaps, genesisName(name)), status);
   if (genesis.kind === "damaged") return genesis;
-  const permitMap = named(configMaps, permitName(name));
-  const permit = readPermit(permitMap);
+  const lockMap = named(configMaps, lockName(name));
+  const permit = readLock(lockMap);
   if (permit.kind === "damaged") return permit;
 
   const nodeObjects = seesNodes ? objects.list(nodes) : [];
   const outOfService = new Set(nodeObjects.filter(isOutOfService).map(({ metadata }) => metadata.name));
   const podObjects = own(pods);
   const claims = own(persistentVolumeClaims);
-  const names = presentNames(
+  const names = revisionAliases(
     swarm.spec,
     own(configMaps).flatMap((each) => readRevision(each) ?? []),
   );
@@ -122,13 +120,13 @@ export function observe({ object, objects, seesNodes, reports, samples }: Observ
   const volumes = claims.flatMap((each) => readVolume(each) ?? []);
   const record =
     genesis.kind === "found"
-      ? { ...genesis.value.record, differs: differencesFrom(genesis.value.document, swarm.spec) }
+      ? { ...genesis.value.record, differs: diffGenesis(genesis.value.document, swarm.spec) }
       : undefined;
   const desired = desiredOf(name, swarm.spec, {
     seats: [...(memory?.seats ?? []), ...volumes].map(({ seat }) => seat).concat(ownSeats(record)),
     replaced: replacedOf(object),
     restart: restartOf(object),
-    order: rolloutOrderOf(object),
+    order: readRolloutCommand(object),
   });
   const snapshot: Snapshot = {
     swarm: {
@@ -150,7 +148,7 @@ export function observe({ object, objects, seesNodes, reports, samples }: Observ
     nodes: seesNodes ? nodeObjects.map((each) => readNode(each, swarm.spec)) : undefined,
     genesis: record,
     permit: permit.kind === "found" ? permit.value : undefined,
-    permitVersion: permitMap?.metadata.resourceVersion ?? "",
+    lockVersion: lockMap?.metadata.resourceVersion ?? "",
     reports,
     analysis: samples,
     gateways: readGateways(name, swarm.spec, [...own(statefulSets), ...own(deployments)], podObjects),
@@ -186,9 +184,9 @@ function genesisOf({ metadata }: StoredObject, found: StoredObject | undefined, 
 }
 
 /** An older swarm whose objects would have the names of this one's. */
-function namesakeOf({ metadata }: StoredObject, objects: Objects): string | undefined {
+function findNameCollision({ metadata }: StoredObject, objects: ObjectCache): string | undefined {
   const { name, namespace, creationTimestamp: made = "" } = metadata;
-  return namesakes(name).find((other) => {
+  return collidingNames(name).find((other) => {
     const found = objects.get(validatorSwarms, namespace === undefined ? other : `${namespace}/${other}`);
     return found !== undefined && `${found.metadata.creationTimestamp} ${other}` < `${made} ${name}`;
   });
@@ -198,5 +196,5 @@ const ownSeats = (genesis: GenesisRecord | undefined) =>
   genesis?.set.members.flatMap(({ id, managed }) => (managed ? [id] : [])) ?? [];
 
 /** A swarm that is being deleted may break rules. */
-const whateverItAsks = (parsed: ParseResult): ParseResult =>
+const ignoreRuleViolations = (parsed: ParseResult): ParseResult =>
   parsed.swarm ? { kind: "ok", swarm: parsed.swarm } : parsed;

@@ -1,19 +1,19 @@
 /** The operator's interface to validators: their reports, and what it sends them. */
-import type { Governance } from "../../protocol/ledger/governance.ts";
+import type { Governance } from "../../protocol/ledger/governance-transaction.ts";
 import type { GovernanceStatus } from "../api/status.ts";
 import type { ObjectKey } from "../kube/objects.ts";
-import type { Watch } from "../plan/canary.ts";
+import type { SamplingRequest } from "../plan/canary.ts";
 import type { Report, Samples } from "../plan/snapshot.ts";
 import type { Transaction } from "../plan/transactions.ts";
-import type { NotedOrder } from "./reports/connection.ts";
+import type { AuditedCommand } from "./reports/connection.ts";
 
-/** A validator to ask. */
+/** A validator to query. */
 export interface ValidatorTarget {
   readonly identity: string;
   readonly podUid: string;
   /** Address of its services, `host:port`. */
   readonly address: string;
-  /** Host name in its certificate, where the world has certificates. */
+  /** Host name in its certificate, on platforms with TLS. */
   readonly servername: string;
   readonly seat: string;
   /** Address of its metrics, `host:port`; undefined while it has none. */
@@ -28,8 +28,8 @@ export interface OperatorKey {
   readonly publicKey: string;
 }
 
-/** The validators to ask in one swarm, and the subjects. */
-export interface Interest {
+/** Which validators of a swarm to query, and about what. */
+export interface Subscription {
   readonly targets: readonly ValidatorTarget[];
   /** The trust anchor, once it is known. */
   readonly genesis: Uint8Array | undefined;
@@ -40,7 +40,7 @@ export interface Interest {
   readonly watch: SampleWatch | undefined;
 }
 
-export interface SampleWatch extends Watch {
+export interface SampleWatch extends SamplingRequest {
   /** A Prometheus that scrapes the seats, and their namespace there; undefined to read the seats' own endpoints. */
   readonly prometheus: { readonly url: string; readonly namespace: string } | undefined;
 }
@@ -51,7 +51,7 @@ export type CallResult =
   | { readonly kind: "refused"; readonly reason: string }
   | { readonly kind: "failed"; readonly reason: string };
 
-export interface Governed {
+export interface GovernanceResult {
   /** The chain's governance; undefined until it is proven. */
   readonly governance: Governance | undefined;
   readonly transaction: GovernanceStatus["transaction"];
@@ -59,20 +59,20 @@ export interface Governed {
 
 export interface Validators {
   /** Keeps a connection to each target, and closes those to other validators of the swarm. */
-  readonly follow: (swarm: ObjectKey, interest: Interest) => void;
+  readonly follow: (swarm: ObjectKey, interest: Subscription) => void;
   /** The newest report of each validator that answers, or did until a few seconds ago. */
   readonly reports: (swarm: ObjectKey) => readonly Report[];
-  /** Why the identity's pod cannot be asked, a sentence; "" while nothing is known of that. */
-  readonly trouble: (swarm: ObjectKey, identity: string) => string;
-  /** Measurements of the seats, while an interest asks for them. */
+  /** Why the identity's pod cannot be queried; "" when no error is known. */
+  readonly lastError: (swarm: ObjectKey, identity: string) => string;
+  /** Measurements of the seats, while the subscription requests them. */
   readonly samples: (swarm: ObjectKey) => Samples;
   readonly provideGenesis: (swarm: ObjectKey, identity: string, document: Uint8Array) => Promise<CallResult>;
   /** Signs the transaction with the given key and submits it to validators that follow the chain. */
   readonly submit: (swarm: ObjectKey, transaction: Transaction) => Promise<CallResult>;
-  /** Submits a transaction that people have signed until the chain has judged it; undefined when there is none. */
-  readonly govern: (swarm: ObjectKey, transaction: Uint8Array | undefined) => Promise<Governed>;
-  /** Records an order of people in the audit trails of the validators that answer. */
-  readonly noteOrder: (swarm: ObjectKey, order: NotedOrder) => Promise<CallResult>;
+  /** Relays a user-signed transaction until it has an outcome; undefined when there is none. */
+  readonly govern: (swarm: ObjectKey, transaction: Uint8Array | undefined) => Promise<GovernanceResult>;
+  /** Records a user command in the audit trails of the validators that respond. */
+  readonly noteOrder: (swarm: ObjectKey, order: AuditedCommand) => Promise<CallResult>;
   /** Height of the first block at which validators hold two different final ones; undefined when none was seen. */
   readonly forkedAt: (swarm: ObjectKey) => number | undefined;
   readonly forget: (swarm: ObjectKey) => void;

@@ -1,14 +1,14 @@
 /**
- * Actions that the planner may ask a world to perform. A world performs each idempotently and in the order given, and
- * stops at the first that fails; the next plan starts from the state it then finds. Every write carries a precondition
- * that the API checks: creations fail when the name exists, deletions carry the uid, changes of permit and budgets the
- * resourceVersion.
+ * Actions that the planner can return. The executor performs each idempotently and in order, and stops at the first
+ * failure; the next plan starts from the resulting state. Every write has a precondition that the API server checks:
+ * creations fail when the name exists, deletions carry the uid, and changes to the disruption lock and budgets carry
+ * the resourceVersion.
  */
-import type { Budget, Claimed, PublicKeys, ValidatorSet } from "./snapshot.ts";
+import type { Budget, Disruption, PublicKeys, ValidatorSet } from "./snapshot.ts";
 import type { MemberChange, Transaction } from "./transactions.ts";
 
 /** Where an identity runs. */
-export interface Place {
+export interface PodLocation {
   readonly region: string;
   /** Value of the topology key that the pod must be in; undefined allows any zone of the region. */
   readonly zone: string | undefined;
@@ -16,27 +16,27 @@ export interface Place {
   readonly node: string | undefined;
 }
 
-interface Why {
+interface ActionReason {
   /** Reason of the Kubernetes Event: one word in CamelCase. */
   readonly reason: string;
   /** A full sentence. */
   readonly message: string;
 }
 
-interface OfIdentity {
+interface IdentityRef {
   readonly identity: string;
   readonly seat: string;
   readonly generation: number;
 }
 
-export type Action = Why &
+export type Action = ActionReason &
   (
     | { readonly kind: "add-finalizer" }
     | { readonly kind: "remove-finalizer" }
     | { readonly kind: "create-service"; readonly service: string; readonly role: "peers" | "clients" }
     | { readonly kind: "delete-service"; readonly service: string }
     /** Fails when a volume of this name exists. */
-    | ({ readonly kind: "create-volume"; readonly place: Place } & OfIdentity)
+    | ({ readonly kind: "create-volume"; readonly place: PodLocation } & IdentityRef)
     | { readonly kind: "delete-volume"; readonly identity: string; readonly uid: string }
     /** Records the public keys on the volume, once; refused when it already has other keys. */
     | { readonly kind: "record-keys"; readonly identity: string; readonly uid: string; readonly keys: PublicKeys }
@@ -49,8 +49,8 @@ export type Action = Why &
         readonly revision: string;
         readonly restart: string | undefined;
         readonly volumeUid: string;
-        readonly place: Place;
-      } & OfIdentity)
+        readonly place: PodLocation;
+      } & IdentityRef)
     /**
      * Asks the pod to end gracefully; the object stays until it is released. With a version, the deletion is refused
      * when the object has changed since: a pod that is deleted because it is broken may have recovered.
@@ -64,24 +64,21 @@ export type Action = Why &
     /** Removes the operator's finalizer and the object of a pod that has ended, or whose identity no set names. */
     | { readonly kind: "release-pod"; readonly identity: string; readonly uid: string }
     /** Refused when an eviction has changed the budget since this version; "" creates the budget. */
-    | ({ readonly kind: "keep-budget" } & Budget)
+    | ({ readonly kind: "ensure-budget" } & Budget)
     | { readonly kind: "delete-budget"; readonly budget: string; readonly version: string }
-    /**
-     * Writes the genesis object, which is immutable; the world adds institutions, accounts and governance from the
-     * spec.
-     */
+    /** Writes the immutable genesis object; the executor adds institutions, accounts and governance from the spec. */
     | { readonly kind: "write-genesis"; readonly members: readonly MemberChange[]; readonly set: ValidatorSet }
     | { readonly kind: "delete-genesis" }
     /** Calls ProvideGenesis on a validator that waits for it. */
     | { readonly kind: "provide-genesis"; readonly identity: string; readonly podUid: string }
-    /** Refused unless the permit's object still has this version and holds no permit. */
-    | { readonly kind: "take-permit"; readonly claim: Claimed; readonly version: string }
-    | { readonly kind: "clear-permit"; readonly id: string; readonly version: string }
+    /** Refused unless the lock's object still has this version and is free. */
+    | { readonly kind: "acquire-lock"; readonly claim: Disruption; readonly version: string }
+    | { readonly kind: "release-lock"; readonly id: string; readonly version: string }
     /** Creates a SwarmCheckpoint of this name with the spec's destination. */
     | { readonly kind: "request-checkpoint"; readonly checkpoint: string }
     /**
-     * Signs the permit's transaction and hands it to validators, then writes `submittedAt` into the permit of this
-     * version.
+     * Signs the lock's transaction and submits it to validators, then writes `submittedAt` into this version of the
+     * lock.
      */
     | { readonly kind: "submit-governance"; readonly transaction: Transaction; readonly version: string }
   );

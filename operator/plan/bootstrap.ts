@@ -2,11 +2,11 @@
  * Takes a swarm from nothing to a chain: services, one volume and one pod per identity, recorded keys, and a genesis
  * made from them.
  */
-import { goesBack } from "./blue-green/memory.ts";
+import { isRollingBack } from "./blue-green/rollout-state.ts";
 import { act, type Decision, wait } from "./decisions.ts";
-import { identityName } from "./desired.ts";
-import { type Facts, type Identity, keysOf, type Seat } from "./facts.ts";
-import { firstVersion } from "./protocol.ts";
+import { type Facts, type Identity, keysOf, type Seat } from "./derived-facts.ts";
+import { identityName } from "./desired-state.ts";
+import { firstVersion } from "./protocol-upgrade.ts";
 import type { SetMember, ValidatorSet } from "./snapshot.ts";
 import type { MemberChange } from "./transactions.ts";
 
@@ -47,7 +47,7 @@ function nextGeneration({ memory: { rollout } }: Facts, seat: Seat): readonly De
   ];
   if (latest && (known < latest.generation || (known === latest.generation && !memory?.made)))
     return remember(latest.generation, true, `${latest.name} exists.`);
-  const green = rollout && !goesBack(rollout) ? rollout.seats.find((pair) => pair.seat === id)?.green : undefined;
+  const green = rollout && !isRollingBack(rollout) ? rollout.seats.find((pair) => pair.seat === id)?.green : undefined;
   if (plan && memory && green === known && !memory.made)
     return [
       act("BlueGreen", {
@@ -56,11 +56,11 @@ function nextGeneration({ memory: { rollout } }: Facts, seat: Seat): readonly De
         seat: id,
         generation: green,
         place: plan.place,
-        reason: "RolloutBegins",
+        reason: "RolloutStarted",
         message: `Seat ${id} gets a green identity beside its own.`,
       }),
     ];
-  if (!seat.wanting || seat.candidate || !plan) return [];
+  if (!seat.needsIdentity || seat.candidate || !plan) return [];
   if (!memory) return remember(1, false, `Seat ${id} gets its first identity.`);
   const name = identityName(id, known);
   if (!memory.made)
@@ -71,16 +71,16 @@ function nextGeneration({ memory: { rollout } }: Facts, seat: Seat): readonly De
         seat: id,
         generation: known,
         place: plan.place,
-        reason: seat.orphaned ? "IdentityLost" : "SeatWanted",
+        reason: seat.orphaned ? "IdentityLost" : "SeatRequested",
         message: seat.orphaned
-          ? `${lossSentence(seat)} ${name} will take over the seat.`
+          ? `${describeLoss(seat)} ${name} will take over the seat.`
           : `The spec asks for seat ${id} in ${plan.region}.`,
       }),
     ];
   return remember(known + 1, false, `${name} cannot be used again; seat ${id} gets generation ${known + 1}.`);
 }
 
-export function lossSentence({ id, holder }: Seat): string {
+export function describeLoss({ id, holder }: Seat): string {
   if (!holder) return `The identity that holds seat ${id} no longer exists.`;
   switch (holder.loss?.why) {
     case "volume-gone":
@@ -105,11 +105,11 @@ export function lossSentence({ id, holder }: Seat): string {
 
 /** Records the keys that a validator has created in its volume, as soon as it reports them. */
 export function planKeys({ identities, snapshot }: Facts): readonly Decision[] {
-  const taken = new Set(snapshot.volumes.map(({ keys }) => keys?.blsKey));
+  const usedKeys = new Set(snapshot.volumes.map(({ keys }) => keys?.blsKey));
   return identities.flatMap(({ name, volume, report, loss }) => {
     const keys = keysOf(report);
-    if (!keys || !volume || volume.keys || loss || taken.has(keys.blsKey)) return [];
-    taken.add(keys.blsKey);
+    if (!keys || !volume || volume.keys || loss || usedKeys.has(keys.blsKey)) return [];
+    usedKeys.add(keys.blsKey);
     return [
       act("Bootstrap", {
         kind: "record-keys",
@@ -185,7 +185,7 @@ function provideGenesis({ identities }: Facts): readonly Decision[] {
       kind: "provide-genesis",
       identity: name,
       podUid: pod?.uid ?? "",
-      reason: "GenesisWanted",
+      reason: "GenesisRequested",
       message: `${name} waits for its genesis document.`,
     }),
   );

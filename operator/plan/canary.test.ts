@@ -1,15 +1,15 @@
 /** Canary trials from beginning to end: which seats are chosen, what the trial waits for, how it ends. */
 import { describe, expect, test } from "vitest";
 import type { SeatWindow } from "../analysis/window.ts";
-import { memoryOf, toStatus } from "./api.ts";
+import { memoryOf, toStatus } from "./api-conversion.ts";
 import { nextTrial } from "./canary.ts";
-import type { Desired, DesiredCanary } from "./desired.ts";
-import { progress } from "./exploration/events.ts";
-import { observe } from "./exploration/observe.ts";
-import { perFirst, planFor } from "./exploration/operator.ts";
-import { running, specOf } from "./exploration/scenes.ts";
-import { copy, edit, now, type Scene, type World } from "./exploration/world.ts";
-import { gather } from "./facts.ts";
+import { deriveFacts } from "./derived-facts.ts";
+import type { Desired, DesiredCanary } from "./desired-state.ts";
+import { progressEvents } from "./model-checker/events.ts";
+import { observe } from "./model-checker/observe.ts";
+import { performPrefix, planFor } from "./model-checker/operator.ts";
+import { runningWorld, specOf } from "./model-checker/scenarios.ts";
+import { copyWorld, editRegion, now, type Scenario, type World } from "./model-checker/world.ts";
 import { type Plan, plan } from "./plan.ts";
 import type { CanaryTrial, Snapshot } from "./snapshot.ts";
 
@@ -24,23 +24,23 @@ const canary: DesiredCanary = {
   analysis: [{ metric: "ViewTimeouts", maxIncreasePercent: 10, minSamples: 300 }],
 };
 const four = specOf([2, 2, 2, 2], 4);
-const sceneOf = (...specs: readonly Desired[]): Scene => ({
+const scenarioOf = (...specs: readonly Desired[]): Scenario => ({
   name: "trial",
   specs,
   nodes: 2,
   deletes: false,
   namespaced: false,
 });
-const scene = sceneOf(four, { ...four, canary });
+const scene = scenarioOf(four, { ...four, canary });
 
 /** The world with a canary in its spec, after this many rounds of operator and model. */
 function after(rounds: number, of = scene, spec = 1): World {
-  let world = copy(running(of));
+  let world = copyWorld(runningWorld(of));
   world.spec = spec;
   for (let i = 0; i < rounds; i += 1) {
     const planned = planFor(world, of);
-    world = perFirst(world, planned, planned.actions.length, of, true).next;
-    world = progress(world, of)[0]?.next ?? world;
+    world = performPrefix(world, planned, planned.actions.length, of, true).next;
+    world = progressEvents(world, of)[0]?.next ?? world;
   }
   return world;
 }
@@ -53,7 +53,7 @@ const waits = ({ decisions }: Plan) =>
   decisions.flatMap((each) => (each.kind === "wait" && each.topic === "Canary" ? [each] : []));
 
 /** The plan after `minutes` of watching, with windows of half a minute up to now. */
-function judged(minutes: number, events: (seat: string) => number | undefined, of = scene): Plan {
+function planAfter(minutes: number, events: (seat: string) => number | undefined, of = scene): Plan {
   const began = now - minutes * minute;
   const seats = [0, 1, 2, 3].flatMap((r): readonly SeatWindow[] => {
     const count = events(`s-r${r}-0`);
@@ -77,20 +77,24 @@ function judged(minutes: number, events: (seat: string) => number | undefined, o
   return plan(spec, aged, now);
 }
 
-describe("who is chosen", () => {
+describe("seat selection", () => {
   const chosen = (desired: Desired, first = four) => {
-    const of = sceneOf(first, desired);
-    const world = copy(running(of));
+    const of = scenarioOf(first, desired);
+    const world = copyWorld(runningWorld(of));
     world.spec = 1;
     return planFor(world, of);
   };
 
-  test("stands in the status before anybody is restarted", () => {
+  test("is recorded in the status before any restart", () => {
     const planned = chosen({ ...four, canary });
     expect(trialIn(planned)).toMatchObject({ trial: "one", seats: ["s-r0-0"], since: undefined });
     expect(planned.actions).toEqual([]);
     const [next] = planFor(after(1), scene).actions;
-    expect(next).toMatchObject({ kind: "take-permit", reason: "CanaryStarts", claim: { seats: ["s-r0-0"], power: 2 } });
+    expect(next).toMatchObject({
+      kind: "acquire-lock",
+      reason: "CanaryStarting",
+      claim: { seats: ["s-r0-0"], power: 2 },
+    });
   });
 
   test("different regions first, the lightest seats first", () => {
@@ -99,10 +103,10 @@ describe("who is chosen", () => {
     expect(seats).toEqual(["s-r0-0", "s-r1-0", "s-r3-0"]);
   });
 
-  test("never more than F power: it says so, and nobody has the overrides", () => {
+  test("never exceeds F power: the wait is reported, and no seat gets the overrides", () => {
     const planned = chosen({ ...four, canary: { ...canary, seats: 2 } });
     expect(trialIn(planned)).toBeUndefined();
-    expect(waits(planned)).toMatchObject([{ reason: "CanaryHasNoRoom" }]);
+    expect(waits(planned)).toMatchObject([{ reason: "CanaryInsufficientSeats" }]);
     expect(waits(planned)[0]?.message).toContain(
       "1 of 2 canary seats can be chosen. Together they may hold at most F = 2 power",
     );
@@ -114,11 +118,11 @@ describe("who is chosen", () => {
     expect(trialIn(chosen({ ...strict, canary, allowSettlementPause: true }, strict))?.seats).toEqual(["s-r0-0"]);
   });
 
-  test("nobody while something else is under way", () => {
-    const of = sceneOf(four, { ...four, canary });
-    const world = copy(running(of));
+  test("waits while another change is in progress", () => {
+    const of = scenarioOf(four, { ...four, canary });
+    const world = copyWorld(runningWorld(of));
     world.spec = 1;
-    for (const pod of edit(world, 3).pods) pod.healthy = false;
+    for (const pod of editRegion(world, 3).pods) pod.healthy = false;
     const planned = planFor(world, of);
     expect(trialIn(planned)).toBeUndefined();
     expect(waits(planned)[0]?.message).toBe(
@@ -126,7 +130,7 @@ describe("who is chosen", () => {
     );
   });
 
-  test("nobody when the spec says the same anyway", () => {
+  test("selects no seat when the overrides equal the spec", () => {
     const planned = chosen({ ...four, canary: { ...canary, promotedRevision: four.podRevision } });
     expect([trialIn(planned), waits(planned), planned.actions]).toEqual([undefined, [], []]);
     expect(planned.status.canary?.message).toBe("The spec says the same as the overrides.");
@@ -140,23 +144,23 @@ describe("watching", () => {
     const planned = planFor(watching, scene);
     expect(planned.watch).toEqual({ every: 20_000 });
     expect(planned.actions).toEqual([]);
-    expect(health(planned)).toMatchObject({ status: "True", reason: "CanaryWatched" });
+    expect(health(planned)).toMatchObject({ status: "True", reason: "CanaryAnalyzing" });
   });
 
   test("the first minute is not compared, and no window twice", () => {
-    const planned = judged(5, () => 0);
+    const planned = planAfter(5, () => 0);
     expect(trialIn(planned)?.tallies[0]?.moments.count).toBe(8);
-    const facts = gather({ ...four, canary }, { ...observe(watching, scene), memory: planned.status.memory }, now);
+    const facts = deriveFacts({ ...four, canary }, { ...observe(watching, scene), memory: planned.status.memory }, now);
     expect(nextTrial(facts)).toEqual(trialIn(planned));
   });
 
-  test("good figures are no verdict before the time is over", () => {
-    expect(trialIn(judged(5, () => 0))?.outcome).toBeUndefined();
-    expect(trialIn(judged(10, () => 0))?.outcome?.kind).toBe("Promote");
+  test("good metrics give no verdict before the duration ends", () => {
+    expect(trialIn(planAfter(5, () => 0))?.outcome).toBeUndefined();
+    expect(trialIn(planAfter(10, () => 0))?.outcome?.kind).toBe("Promote");
   });
 
-  test("bad ones are, at once, with the numbers", () => {
-    const planned = judged(6, (seat) => (seat === "s-r0-0" ? 200 : 5));
+  test("bad metrics abort at once, with the numbers", () => {
+    const planned = planAfter(6, (seat) => (seat === "s-r0-0" ? 200 : 5));
     expect(trialIn(planned)?.outcome).toMatchObject({ kind: "Abort", at: now });
     expect(trialIn(planned)?.outcome?.message).toMatch(
       /^ViewTimeouts: 40\.00 % against 1\.00 % \(n = 5000 and 15000 in 10 windows\), worse than \+10 % and 1 point: t = /,
@@ -168,11 +172,11 @@ describe("watching", () => {
     ["no samples of the canary", (seat) => (seat === "s-r0-0" ? undefined : 0)],
     ["no samples of the others", (seat) => (seat === "s-r0-0" ? 0 : undefined)],
   ])("%s: inconclusive in the end, never a success", (_, events) => {
-    expect(trialIn(judged(10, events))?.outcome?.kind).toBe("Inconclusive");
+    expect(trialIn(planAfter(10, events))?.outcome?.kind).toBe("Inconclusive");
   });
 
-  const silent = copy(watching);
-  for (const pod of edit(silent, 0).pods) pod.healthy = false;
+  const silent = copyWorld(watching);
+  for (const pod of editRegion(silent, 0).pods) pod.healthy = false;
   const stopped = { kind: "Inconclusive", message: "s-r0-0 stopped voting while it ran with the overrides." };
 
   test("a seat that stops voting ends it", () => {
@@ -180,8 +184,8 @@ describe("watching", () => {
   });
 
   test("a drained node does not end it: it goes on when the seat votes again, which may take five minutes", () => {
-    const drained = copy(watching);
-    Object.assign(edit(drained, 0), { pods: [], processes: [] });
+    const drained = copyWorld(watching);
+    Object.assign(editRegion(drained, 0), { pods: [], processes: [] });
     let memory = watching.memory;
     const visit = (minutes: number, world: World) => {
       const time = now + minutes * minute;
@@ -207,8 +211,8 @@ describe("watching", () => {
   });
 
   test("a pause, and a swarm whose reports are missing, leave it as it is", () => {
-    const paused = sceneOf(four, { ...four, canary, paused: true });
-    expect(trialIn(judged(10, () => 0, paused))?.outcome).toBeUndefined();
+    const paused = scenarioOf(four, { ...four, canary, paused: true });
+    expect(trialIn(planAfter(10, () => 0, paused))?.outcome).toBeUndefined();
     const blind = { ...observe(watching, scene), reports: [] };
     expect(trialIn(plan({ ...four, canary }, blind, now + 60 * minute))).toEqual(watching.memory?.canary);
   });
@@ -233,33 +237,36 @@ describe("watching", () => {
 describe("how it ends", () => {
   /** The plan once a trial has ended this way. */
   const ended = (kind: "Promote" | "Abort" | "Inconclusive", spec: Desired = { ...four, canary }) => {
-    const world = copy(watching);
+    const world = copyWorld(watching);
     const trial = world.memory?.canary;
     if (!world.memory || !trial) throw new Error("it has not begun");
     world.memory = { ...world.memory, canary: { ...trial, outcome: { kind, message: "Because.", at: now } } };
-    return planFor(world, sceneOf(four, spec));
+    return planFor(world, scenarioOf(four, spec));
   };
   const claimed = ({ actions }: Plan) =>
-    actions.map((action) => (action.kind === "take-permit" ? [action.reason, action.claim.seats] : action.kind));
+    actions.map((action) => (action.kind === "acquire-lock" ? [action.reason, action.claim.seats] : action.kind));
 
-  test("promoted: everybody gets the overrides under the budget, also who tried them, without closer logs", () => {
+  test("promoted: all seats, canaries included, get the overrides within the budget, without verbose logs", () => {
     const planned = ended("Promote");
     expect(claimed(planned)).toEqual([["CanaryPromoted", ["s-r0-0"]]]);
     expect(planned.decisions.filter(({ kind }) => kind === "claim")).toHaveLength(4);
     expect(planned.status.canary).toMatchObject({ stage: "Promoted", message: "Because." });
   });
 
-  test.each(["Abort", "Inconclusive"] as const)("%s: the seat alone goes back, and is not asked again", (kind) => {
-    const planned = ended(kind);
-    expect(claimed(planned)).toEqual([[kind === "Abort" ? "CanaryAborted" : "CanaryInconclusive", ["s-r0-0"]]]);
-    expect(health(planned)).toMatchObject({
-      status: "False",
-      message: "Because. It is not tried again until the spec changes.",
-    });
-    expect(planned.watch).toBeUndefined();
-  });
+  test.each(["Abort", "Inconclusive"] as const)(
+    "%s: only the canary seat is reverted, and the trial is not repeated",
+    (kind) => {
+      const planned = ended(kind);
+      expect(claimed(planned)).toEqual([[kind === "Abort" ? "CanaryAborted" : "CanaryInconclusive", ["s-r0-0"]]]);
+      expect(health(planned)).toMatchObject({
+        status: "False",
+        message: "Because. It is not tried again until the spec changes.",
+      });
+      expect(planned.watch).toBeUndefined();
+    },
+  );
 
-  test("what failed is tried again under other terms, what was promoted stays", () => {
+  test("a failed trial is retried under new criteria; a promoted one stays", () => {
     const other = { ...four, canary: { ...canary, terms: "an hour" } };
     for (const kind of ["Abort", "Inconclusive"] as const) {
       const planned = ended(kind, other);
@@ -270,15 +277,15 @@ describe("how it ends", () => {
 
   test("a hibernation ends a trial under way without a result, and forgets no verdict", () => {
     const asleep = { ...four, canary, hibernate: true };
-    expect(trialIn(planFor(watching, sceneOf(four, asleep)))).toBeUndefined();
+    expect(trialIn(planFor(watching, scenarioOf(four, asleep)))).toBeUndefined();
     expect(trialIn(ended("Abort", asleep))?.outcome?.kind).toBe("Abort");
   });
 
-  test("other terms hold at once for a trial under way, and what was measured under the old ones is dropped", () => {
+  test("new criteria apply at once to a running trial and discard its measurements", () => {
     const spec = { ...four, canary: { ...canary, terms: "an hour", duration: 60 * minute } };
-    const planned = judged(10, () => 0, sceneOf(four, spec));
+    const planned = planAfter(10, () => 0, scenarioOf(four, spec));
     expect(trialIn(planned)).toMatchObject({ terms: "an hour", outcome: undefined, seats: ["s-r0-0"] });
-    expect(trialIn(judged(10, () => 0))?.outcome?.kind).toBe("Promote");
+    expect(trialIn(planAfter(10, () => 0))?.outcome?.kind).toBe("Promote");
   });
 
   test("another spec supersedes it: what is left of it goes, then the next one begins", () => {
@@ -286,13 +293,13 @@ describe("how it ends", () => {
     const planned = ended("Promote", { ...four, podRevision: "c", canary: other });
     expect(trialIn(planned)).toBeUndefined();
     expect(planned.decisions.filter(({ kind }) => kind === "claim")).toHaveLength(4);
-    expect(waits(planned)[0]?.reason).toBe("CanaryWaits");
+    expect(waits(planned)[0]?.reason).toBe("CanaryPending");
   });
 
-  test("what is written into the spec after it was promoted restarts nobody", () => {
-    const world = copy(watching);
-    for (const r of [0, 1, 2, 3]) for (const pod of edit(world, r).pods) pod.revision = "promoted";
-    const planned = planFor(world, sceneOf(four, { ...four, podRevision: "promoted" }));
+  test("copying promoted overrides into the spec restarts no seat", () => {
+    const world = copyWorld(watching);
+    for (const r of [0, 1, 2, 3]) for (const pod of editRegion(world, r).pods) pod.revision = "promoted";
+    const planned = planFor(world, scenarioOf(four, { ...four, podRevision: "promoted" }));
     expect([planned.actions, trialIn(planned), planned.status.canary]).toEqual([[], undefined, undefined]);
   });
 });

@@ -3,26 +3,26 @@
  * seats are written before a pod is restarted, and measurements are kept there too, so that the trial survives a
  * restart of the operator. Only evidence promotes the overrides; any other end sends the seats back to the spec.
  */
-import { judge, type Tally, type Verdict, withWindow } from "../analysis/judge.ts";
-import { type Chain, reachable } from "./chain.ts";
+import { evaluateAnalysis, type Tally, type Verdict, withWindow } from "../analysis/verdict.ts";
+import { type Chain, isNodeReachable } from "./chain-state.ts";
 import { type Decision, wait } from "./decisions.ts";
-import type { DesiredCanary } from "./desired.ts";
-import type { Facts, Identity, Seat } from "./facts.ts";
+import type { Facts, Identity, Seat } from "./derived-facts.ts";
+import type { DesiredCanary } from "./desired-state.ts";
+import { describeWindowWait } from "./maintenance-windows.ts";
 import { regionPower } from "./placement.ts";
 import type { CanaryOutcome, CanaryTrial } from "./snapshot.ts";
-import { timeText } from "./time.ts";
-import { windowWait } from "./windows.ts";
+import { formatTime } from "./time.ts";
 
 /** How long one seat may take to vote with the overrides, at first and after an interruption, ms. */
-const startTimeout = 300_000;
+const startTimeoutMs = 300_000;
 /** Part of the duration, at most a minute, that is not compared because a process is slower right after its start. */
-const warmUp = ({ duration }: DesiredCanary) => Math.min(60_000, Math.ceil(duration / 6));
-/** Most windows in one trial, so that the status does not become a time series. */
-const looks = 30;
-const shortestWindow = 2_000;
+const warmUpMs = ({ duration }: DesiredCanary) => Math.min(60_000, Math.ceil(duration / 6));
+/** Maximum windows in one trial, so that the status does not become a time series. */
+const maxWindows = 30;
+const minWindowMs = 2_000;
 
 /** Measurements that the planner asks for. */
-export interface Watch {
+export interface SamplingRequest {
   /** Length of a window, ms. */
   readonly every: number;
 }
@@ -44,7 +44,10 @@ export function canaryRevision(facts: Pick<Facts, "desired" | "memory">, seat: s
 }
 
 /** Says why a pod has to run another revision. */
-export function whyRevised(facts: Facts, { name, seat }: Pick<Identity, "name" | "seat">): Why {
+export function describeRevisionChange(
+  facts: Facts,
+  { name, seat }: Pick<Identity, "name" | "seat">,
+): RevisionChangeReason {
   const trial = trialOf(facts);
   const { kind, message = "" } = trial?.outcome ?? {};
   if (kind === "Promote")
@@ -52,11 +55,11 @@ export function whyRevised(facts: Facts, { name, seat }: Pick<Identity, "name" |
   if (!trial?.seats.includes(seat))
     return { reason: "RevisionOutdated", message: `${name} runs another revision than the spec's` };
   return kind === undefined
-    ? { reason: "CanaryStarts", message: `${name} does not run the revision of its trial yet` }
+    ? { reason: "CanaryStarting", message: `${name} does not run the revision of its trial yet` }
     : { reason: outcomeReason[kind], message: `${name} goes back to the spec's revision (${message.slice(0, 600)})` };
 }
 
-interface Why {
+interface RevisionChangeReason {
   readonly reason: string;
   /** A sentence without its full stop. */
   readonly message: string;
@@ -69,11 +72,11 @@ export const outcomeReason = {
 } as const;
 
 /** Asks for samples while seats have the overrides, and after every analysed step of a promotion. */
-export function watchOf(facts: Facts): Watch | undefined {
+export function samplingRequestOf(facts: Facts): SamplingRequest | undefined {
   const { canary } = facts.desired;
-  if (facts.memory.rollout?.step) return { every: shortestWindow };
+  if (facts.memory.rollout?.step) return { every: minWindowMs };
   const trial = trialOf(facts);
-  return canary && trial && !trial.outcome ? { every: Math.max(shortestWindow, canary.duration / looks) } : undefined;
+  return canary && trial && !trial.outcome ? { every: Math.max(minWindowMs, canary.duration / maxWindows) } : undefined;
 }
 
 /** Says what the trial waits for. The condition reports a trial that has ended. */
@@ -84,20 +87,20 @@ export function planCanary(facts: Facts): readonly Decision[] {
   const trial = trialOf(facts);
   if (trial?.outcome) return [];
   if (trial?.since !== undefined && trial.idleSince === undefined)
-    return [wait("Canary", "CanaryWatched", watchSentence(facts, canary, trial, trial.since))];
+    return [wait("Canary", "CanaryAnalyzing", describeProgress(facts, canary, trial, trial.since))];
   if (trial) {
     const open = trial.seats.filter((id) => !runsTrial(facts, chain, canary, id)).join(", ");
     const begins = trial.since === undefined ? "begins" : "goes on";
-    return [wait("Canary", "CanaryStarts", `The canary ${begins} when ${open} votes with the overrides.`)];
+    return [wait("Canary", "CanaryStarting", `The canary ${begins} when ${open} votes with the overrides.`)];
   }
-  const unready = unreadyFor(facts, chain);
-  if (unready) return [wait("Canary", "CanaryWaits", unready)];
-  const chosen = choose(facts, chain, canary);
+  const unready = findStartBlocker(facts, chain);
+  if (unready) return [wait("Canary", "CanaryPending", unready)];
+  const chosen = chooseSeats(facts, chain, canary);
   if (chosen.length === canary.seats) return [];
   return [
     wait(
       "Canary",
-      "CanaryHasNoRoom",
+      "CanaryInsufficientSeats",
       `${chosen.length} of ${canary.seats} canary seats can be chosen. Together they may hold at most F = ${chain.fault} power, and each required region needs enough power without them. Lower canary.seats, give regions more seats, or set disruption.allowSettlementPause.`,
     ),
   ];
@@ -107,12 +110,12 @@ export function planCanary(facts: Facts): readonly Decision[] {
 const changesNothing = ({ desired }: Pick<Facts, "desired">) =>
   desired.canary?.promotedRevision === desired.podRevision;
 
-function watchSentence(facts: Facts, canary: DesiredCanary, { seats, tallies }: CanaryTrial, since: number): string {
-  const verdict = judge(canary.analysis, tallies);
-  return `${seats.join(", ")} run with the overrides until ${timeText(since + canary.duration)}. So far ${verdictWord[verdict.kind]}: ${verdict.message}${problemOf(facts)}`;
+function describeProgress(facts: Facts, canary: DesiredCanary, { seats, tallies }: CanaryTrial, since: number): string {
+  const verdict = evaluateAnalysis(canary.analysis, tallies);
+  return `${seats.join(", ")} run with the overrides until ${formatTime(since + canary.duration)}. So far ${verdictSummary[verdict.kind]}: ${verdict.message}${problemOf(facts)}`;
 }
 const problemOf = ({ snapshot }: Facts) => (snapshot.analysis?.problem ? ` ${snapshot.analysis.problem}` : "");
-const verdictWord = {
+const verdictSummary = {
   Promote: "they are not worse",
   Abort: "they are worse",
   Inconclusive: "nothing is proven",
@@ -131,34 +134,34 @@ export function nextTrial(facts: Facts): CanaryTrial | undefined {
   if (desired.hibernate) return undefined;
   if (trial && isInterrupted(facts, trial)) return idle;
   if (!chain?.trusted || layout.kind === "refused") return trial;
-  return trial ? goOn(facts, chain, canary, trial) : begin(facts, chain, canary);
+  return trial ? advanceTrial(facts, chain, canary, trial) : beginTrial(facts, chain, canary);
 }
 
 /**
- * Whether a seat is silent because its pod was taken from it: its node is drained or lost, or somebody restarts it.
- * That says nothing about the overrides.
+ * Whether a seat is silent because its pod was disrupted: its node is drained or lost, or a user restarts it. That says
+ * nothing about the overrides.
  */
 function isInterrupted(facts: Facts, { seats }: CanaryTrial): boolean {
   return seats.some((id) => {
     const pod = podOf(facts, id);
     const isAway =
-      !pod || pod.deleting || pod.state === "unscheduled" || pod.nodeLost || !reachable(pod, facts.snapshot);
+      !pod || pod.deleting || pod.state === "unscheduled" || pod.nodeLost || !isNodeReachable(pod, facts.snapshot);
     const isMember = facts.seats.some((seat) => seat.id === id && seat.member);
     return isAway && isMember && facts.chain?.voting.get(id) !== "yes";
   });
 }
 
 /** Leaves out the time of an interruption, and what was measured meanwhile. */
-function resumed(trial: CanaryTrial, canary: DesiredCanary, now: number): CanaryTrial {
+function resumeTrial(trial: CanaryTrial, canary: DesiredCanary, now: number): CanaryTrial {
   const { since, idleSince } = trial;
   if (idleSince === undefined) return trial;
   const going = { ...trial, idleSince: undefined, chosenAt: trial.chosenAt || now };
-  return since === undefined ? going : { ...going, since: since + now - idleSince, counted: now + warmUp(canary) };
+  return since === undefined ? going : { ...going, since: since + now - idleSince, counted: now + warmUpMs(canary) };
 }
 
-function begin(facts: Facts, chain: Chain, canary: DesiredCanary): CanaryTrial | undefined {
-  if (changesNothing(facts) || unreadyFor(facts, chain)) return undefined;
-  const seats = choose(facts, chain, canary).map(({ id }) => id);
+function beginTrial(facts: Facts, chain: Chain, canary: DesiredCanary): CanaryTrial | undefined {
+  if (changesNothing(facts) || findStartBlocker(facts, chain)) return undefined;
+  const seats = chooseSeats(facts, chain, canary).map(({ id }) => id);
   if (seats.length < canary.seats) return undefined;
   const { trial, terms } = canary;
   const fresh = { since: undefined, counted: 0, tallies: [], outcome: undefined };
@@ -169,10 +172,10 @@ function begin(facts: Facts, chain: Chain, canary: DesiredCanary): CanaryTrial |
  * Says why a trial cannot begin yet. A trial needs the other seats as the spec has them, for comparison, and nothing
  * else under way.
  */
-function unreadyFor({ seats, desired, snapshot, memory, now }: Facts, chain: Chain): string | undefined {
+function findStartBlocker({ seats, desired, snapshot, memory, now }: Facts, chain: Chain): string | undefined {
   if (memory.rollout) return "The canary begins when the rollout has ended.";
   if (snapshot.permit || chain.pending) return "The canary begins when the current disruption has ended.";
-  const window = windowWait(desired, now);
+  const window = describeWindowWait(desired, now);
   if (window !== undefined) return window;
   const open = seats.filter(
     ({ id, plan, holder, member }) =>
@@ -187,15 +190,15 @@ function unreadyFor({ seats, desired, snapshot, memory, now }: Facts, chain: Cha
  * Chooses the canary seats: over as many regions as possible, the lightest seats first, ties by name; together never
  * more than F power.
  */
-function choose({ seats, desired }: Facts, chain: Chain, canary: DesiredCanary): readonly Seat[] {
+function chooseSeats({ seats, desired }: Facts, chain: Chain, canary: DesiredCanary): readonly Seat[] {
   const chosen: Seat[] = [];
   const power = (of: readonly Seat[]) => of.reduce((sum, { member }) => sum + (member?.power ?? 0), 0);
   const inRegion = (region: string | undefined) => chosen.filter(({ plan }) => plan?.region === region);
   const covered = (seat: Seat) => {
     const region = seat.plan?.region ?? "";
-    const least = chain.current.requiredRegions[region] ?? 0;
+    const minPower = chain.current.requiredRegions[region] ?? 0;
     const held = regionPower(chain.current.members, region);
-    return desired.allowSettlementPause || held - power([...inRegion(region), seat]) >= least;
+    return desired.allowSettlementPause || held - power([...inRegion(region), seat]) >= minPower;
   };
   const fits = (seat: Seat) =>
     seat.plan !== undefined &&
@@ -219,7 +222,7 @@ const podOf = ({ seats }: Facts, id: string) => seats.find((seat) => seat.id ===
 const runsTrial = (facts: Facts, chain: Chain, { revision }: DesiredCanary, id: string) =>
   podOf(facts, id)?.revision === revision && chain.voting.get(id) === "yes";
 
-function goOn(facts: Facts, chain: Chain, canary: DesiredCanary, known: CanaryTrial): CanaryTrial | undefined {
+function advanceTrial(facts: Facts, chain: Chain, canary: DesiredCanary, known: CanaryTrial): CanaryTrial | undefined {
   const { now, seats } = facts;
   const { terms } = canary;
   // A seat was scaled away. The trial begins anew with others.
@@ -227,9 +230,9 @@ function goOn(facts: Facts, chain: Chain, canary: DesiredCanary, known: CanaryTr
   // The interruption lasts until all of its seats vote, or have had their time for that.
   if (known.idleSince !== undefined && known.seats.some((id) => chain.voting.get(id) !== "yes")) {
     if (known.chosenAt === 0) return { ...known, chosenAt: now };
-    if (now - known.chosenAt < startTimeout * known.seats.length) return known;
+    if (now - known.chosenAt < startTimeoutMs * known.seats.length) return known;
   }
-  const before = resumed(known, canary, now);
+  const before = resumeTrial(known, canary, now);
   // Measurements against another margin say nothing about this one.
   const trial = before.terms === terms ? before : { ...before, terms, tallies: [] };
   const ended = (kind: CanaryOutcome["kind"], message: string): CanaryTrial => ({
@@ -239,9 +242,9 @@ function goOn(facts: Facts, chain: Chain, canary: DesiredCanary, known: CanaryTr
   if (trial.since === undefined) {
     const open = trial.seats.filter((id) => !runsTrial(facts, chain, canary, id));
     if (open.length === 0) return { ...trial, since: now };
-    // A restart that is under way ends with its permit, at the latest after the same time.
+    // A restart in progress ends when its lock is released, at the latest after the same time.
     const isRestarting = open.some((id) => facts.snapshot.permit?.seats.includes(id));
-    if (isRestarting || now - trial.chosenAt < startTimeout * trial.seats.length) return trial;
+    if (isRestarting || now - trial.chosenAt < startTimeoutMs * trial.seats.length) return trial;
     // A seat that still waits for its restart, because another one is down, says nothing about the overrides.
     const tried = open.filter((id) => podOf(facts, id)?.revision === canary.revision).join(", ");
     return tried === ""
@@ -255,16 +258,16 @@ function goOn(facts: Facts, chain: Chain, canary: DesiredCanary, known: CanaryTr
   if (silent && (over || !podOf(facts, silent)?.ready))
     return ended("Inconclusive", `${silent} stopped voting while it ran with the overrides.`);
 
-  const counted = measured(facts, canary, trial, trial.since);
-  const verdict = judge(canary.analysis, counted.tallies);
+  const counted = addNewWindows(facts, canary, trial, trial.since);
+  const verdict = evaluateAnalysis(canary.analysis, counted.tallies);
   if (verdict.kind !== "Abort" && !over) return counted;
   const message = `${verdict.message}${verdict.kind === "Inconclusive" ? problemOf(facts) : ""}`;
   return { ...counted, outcome: { kind: verdict.kind, message, at: now } };
 }
 
 /** Adds the windows that are not counted yet. */
-function measured({ snapshot }: Facts, canary: DesiredCanary, trial: CanaryTrial, since: number): CanaryTrial {
-  const from = Math.max(trial.counted, since + warmUp(canary));
+function addNewWindows({ snapshot }: Facts, canary: DesiredCanary, trial: CanaryTrial, since: number): CanaryTrial {
+  const from = Math.max(trial.counted, since + warmUpMs(canary));
   const changed = new Set(trial.seats);
   const fresh = (snapshot.analysis?.windows ?? []).filter((window) => window.from >= from && window.to > window.from);
   let { counted, tallies } = trial;
@@ -275,7 +278,7 @@ function measured({ snapshot }: Facts, canary: DesiredCanary, trial: CanaryTrial
   return { ...trial, counted, tallies };
 }
 
-/** The status of a canary as people see it. */
+/** User-facing status of a canary. */
 export interface CanaryStatus {
   readonly stage: "Waiting" | "Starting" | "Watching" | "Promoted" | "Aborted" | "Inconclusive";
   readonly seats: readonly string[];
@@ -299,7 +302,7 @@ export function describeCanary(
   const { canary } = facts.desired;
   if (!canary) return undefined;
   const tallies: readonly Tally[] = trial?.tallies ?? [];
-  const verdict = judge(canary.analysis, tallies);
+  const verdict = evaluateAnalysis(canary.analysis, tallies);
   const waiting = decisions.find((each) => each.kind === "wait" && each.topic === "Canary");
   const since = trial?.since;
   return {

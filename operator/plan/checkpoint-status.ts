@@ -1,20 +1,20 @@
 /** The status of a SwarmCheckpoint: what its runs reported, as conditions. */
 import type { SwarmCheckpointStatus } from "../api/swarm-checkpoint.ts";
-import type { CheckpointSnapshot, RunResult, SeenCheckpoint, SeenRun } from "./checkpoints.ts";
+import type { CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./checkpoints.ts";
 import type { Condition } from "./snapshot.ts";
-import { timeText } from "./time.ts";
+import { formatTime } from "./time.ts";
 
 /** Runs for one checkpoint before it is given up. */
-export const mostAttempts = 5;
+export const maxAttempts = 5;
 
 /** The checkpoint's status after what its run reported. A verdict, once there, stays. */
 export function statusAfter(
   { chainId }: CheckpointSnapshot,
-  checkpoint: SeenCheckpoint,
-  run: SeenRun | undefined,
+  checkpoint: ObservedCheckpoint,
+  run: ObservedRun | undefined,
   now: number,
 ): SwarmCheckpointStatus {
-  const { generation, verify, destined } = checkpoint;
+  const { generation, verify, hasDestination } = checkpoint;
   const before: SwarmCheckpointStatus = checkpoint.status ?? {
     observedGeneration: 0,
     conditions: [],
@@ -32,25 +32,25 @@ export function statusAfter(
   const known = (type: "Complete" | "Verified", fallback: Finding): Finding =>
     before.conditions.find((each) => each.type === type) ?? fallback;
   const unverified: Finding = verify
-    ? { type: "Verified", status: "Unknown", reason: "NotYet", message: "It is restored once it is written." }
-    : { type: "Verified", status: "Unknown", reason: "NotAsked", message: "spec.verifyByRestore is false." };
+    ? { type: "Verified", status: "Unknown", reason: "AwaitingWrite", message: "It is restored once it is written." }
+    : { type: "Verified", status: "Unknown", reason: "NotRequested", message: "spec.verifyByRestore is false." };
   const pending: Finding = { type: "Complete", status: "Unknown", reason: "Pending", message: "No run has begun." };
   const complete = known("Complete", pending);
   const verified = known("Verified", unverified);
-  if (!destined)
+  if (!hasDestination)
     return set(
       before,
-      no("Complete", "NoDestination", "Set spec.destination, or checkpoints.destination of the swarm."),
+      falseCondition("Complete", "NoDestination", "Set spec.destination, or checkpoints.destination of the swarm."),
       verified,
     );
-  if (!run) return set(before, isLost(complete) ? lost(before.attempts) : complete, verified);
+  if (!run) return set(before, isLost(complete) ? lostRunCondition(before.attempts) : complete, verified);
   // A run may already be over when it is first seen.
   const counted = isRunCounted(before, run)
     ? before
-    : { ...before, chainId, attempts: before.attempts + 1, startedAt: timeText(run.createdAt) };
+    : { ...before, chainId, attempts: before.attempts + 1, startedAt: formatTime(run.createdAt) };
   if (!run.end) {
     if (complete.status === "True") return set(counted, complete, verified);
-    const message = `Run ${counted.attempts} of ${mostAttempts} is under way in the pod ${run.pod}.`;
+    const message = `Run ${counted.attempts} of ${maxAttempts} is under way in the pod ${run.pod}.`;
     return set(counted, { type: "Complete", status: "Unknown", reason: "Running", message }, verified);
   }
   const { written, verification, failure } = run.end.result;
@@ -58,17 +58,17 @@ export function statusAfter(
   let done: Finding = complete;
   if (written) {
     const { completedAt, ...fields } = written;
-    status = { ...status, ...fields, completedAt: timeText(completedAt) };
-    done = completeAs(written, run.end.result);
-  } else if (complete.status !== "True" && failure) done = no("Complete", failure.reason, failure.message);
+    status = { ...status, ...fields, completedAt: formatTime(completedAt) };
+    done = completeCondition(written, run.end.result);
+  } else if (complete.status !== "True" && failure) done = falseCondition("Complete", failure.reason, failure.message);
   let proven: Finding = verified;
   if (verification) {
     const { verifiedAt, replayedTo, stateRoot } = verification;
-    status = { ...status, verification: { verifiedAt: timeText(verifiedAt), replayedTo, stateRoot } };
+    status = { ...status, verification: { verifiedAt: formatTime(verifiedAt), replayedTo, stateRoot } };
     const message = `Restored, and replayed to height ${replayedTo} with the certified root.`;
     proven = { type: "Verified", status: "True", reason: "Restored", message };
   } else if (verify && done.status === "True" && failure && verified.status !== "True")
-    proven = no("Verified", failure.reason, failure.message);
+    proven = falseCondition("Verified", failure.reason, failure.message);
   return set(status, done, proven, ...trailsStored(run.end.result, verify));
 }
 
@@ -76,7 +76,7 @@ export function statusAfter(
 export const notPruned = "NotPruned";
 
 /** Old checkpoints are removed last, so what failed after the audit trails were stored is that. */
-function completeAs(
+function completeCondition(
   { height, chunks, bytes }: NonNullable<RunResult["written"]>,
   { filed, failure }: RunResult,
 ): Finding {
@@ -90,25 +90,28 @@ function completeAs(
 function trailsStored({ written, verification, filed, failure }: RunResult, verify: boolean): readonly Finding[] {
   const message = `The store has what ${filed?.trails} audit trails contained.`;
   if (filed) return [{ type: "TrailsStored", status: "True", reason: "Stored", message }];
-  return written && failure && (verification || !verify) ? [no("TrailsStored", failure.reason, failure.message)] : [];
+  return written && failure && (verification || !verify)
+    ? [falseCondition("TrailsStored", failure.reason, failure.message)]
+    : [];
 }
 
 /** True for a run that was under way and is gone: its pod was taken away, and nothing else will say how it ended. */
 const isLost = ({ status, reason }: Finding) => status === "Unknown" && reason === "Running";
-const lost = (attempts: number) =>
-  no(
+const lostRunCondition = (attempts: number) =>
+  falseCondition(
     "Complete",
     "RunFailed",
-    `Run ${attempts} of ${mostAttempts} gave no result: its pod never started, was deleted, or took too long. The pod's events say more.`,
+    `Run ${attempts} of ${maxAttempts} gave no result: its pod never started, was deleted, or took too long. The pod's events say more.`,
   );
 
-const isRunCounted = (status: SwarmCheckpointStatus, run: SeenRun) => status.startedAt === timeText(run.createdAt);
+const isRunCounted = (status: SwarmCheckpointStatus, run: ObservedRun) =>
+  status.startedAt === formatTime(run.createdAt);
 
 type Finding = Pick<SwarmCheckpointStatus["conditions"][number] | Condition, "status" | "reason" | "message"> & {
   readonly type: string;
 };
 
-const no = (type: "Complete" | "Verified" | "TrailsStored", reason: string, message: string): Finding => ({
+const falseCondition = (type: "Complete" | "Verified" | "TrailsStored", reason: string, message: string): Finding => ({
   type,
   status: "False",
   reason,
@@ -129,6 +132,6 @@ export function conditionOf<Type extends string>(
     reason,
     message,
     observedGeneration: generation,
-    lastTransitionTime: old?.status === status ? old.lastTransitionTime : timeText(now),
+    lastTransitionTime: old?.status === status ? old.lastTransitionTime : formatTime(now),
   };
 }

@@ -4,10 +4,10 @@ import { checkpoints as checkpointsSpec } from "../api/spec/storage.ts";
 import {
   type CheckpointAction,
   type CheckpointSnapshot,
+  type ObservedCheckpoint,
+  type ObservedRun,
   planCheckpoints,
   type RunResult,
-  type SeenCheckpoint,
-  type SeenRun,
 } from "./checkpoints.ts";
 
 const noon = Date.UTC(2026, 10, 23, 12, 0, 0);
@@ -27,7 +27,7 @@ const base: CheckpointSnapshot = {
 };
 const policy = base.policy!;
 
-const asked = (name: string, of: Partial<SeenCheckpoint> = {}): SeenCheckpoint => ({
+const manualCheckpoint = (name: string, of: Partial<ObservedCheckpoint> = {}): ObservedCheckpoint => ({
   name,
   uid: `uid-${name}`,
   generation: 1,
@@ -35,12 +35,12 @@ const asked = (name: string, of: Partial<SeenCheckpoint> = {}): SeenCheckpoint =
   scheduled: false,
   deleting: false,
   verify: true,
-  destined: true,
+  hasDestination: true,
   status: undefined,
   ...of,
 });
 
-const run = (checkpoint: string, createdAt: number, result?: RunResult): SeenRun => ({
+const run = (checkpoint: string, createdAt: number, result?: RunResult): ObservedRun => ({
   checkpoint,
   pod: `checkpoint-${checkpoint}`,
   podUid: `pod-${checkpoint}-${createdAt}`,
@@ -78,7 +78,7 @@ function play(start: CheckpointSnapshot, results: readonly RunResult[], steps = 
     }));
     snapshot = { ...snapshot, checkpoints, conditions: [planned.fresh] };
     for (const action of planned.actions) {
-      story.push(action.kind === "start" ? `${action.command} ${action.checkpoint}` : wordsOf(action));
+      story.push(action.kind === "start" ? `${action.command} ${action.checkpoint}` : describeAction(action));
       snapshot = after(snapshot, action, now);
     }
     now += 1_000;
@@ -87,12 +87,12 @@ function play(start: CheckpointSnapshot, results: readonly RunResult[], steps = 
       const result = results[done++] ?? { failure: { reason: "NoSource", message: "nobody answers" } };
       snapshot = { ...snapshot, runs: [{ ...going, end: { at: now, result } }] };
     }
-    now += planned.actions.length === 0 ? Math.min(planned.requeueAfter ?? minute, minute) : 0;
+    now += planned.actions.length === 0 ? Math.min(planned.requeueAfterMs ?? minute, minute) : 0;
   }
   return { snapshot, story, plan: planCheckpoints(snapshot, now), now };
 }
 
-const wordsOf = (action: CheckpointAction) =>
+const describeAction = (action: CheckpointAction) =>
   action.kind === "create"
     ? `create ${action.name}`
     : action.kind === "delete"
@@ -103,7 +103,10 @@ function after(snapshot: CheckpointSnapshot, action: CheckpointAction, now: numb
   const { checkpoints, runs } = snapshot;
   switch (action.kind) {
     case "create":
-      return { ...snapshot, checkpoints: [...checkpoints, asked(action.name, { scheduled: true, createdAt: now })] };
+      return {
+        ...snapshot,
+        checkpoints: [...checkpoints, manualCheckpoint(action.name, { scheduled: true, createdAt: now })],
+      };
     case "start":
       return { ...snapshot, runs: [...runs, run(action.checkpoint, now)] };
     case "end":
@@ -119,8 +122,8 @@ const finding = (snapshot: CheckpointSnapshot, name: string) =>
     ?.status?.conditions.map(({ type, status, reason }) => `${type}=${status} ${reason}`);
 
 describe("on demand", () => {
-  test("a checkpoint that a person asked for is written, restored, and the pod taken away", () => {
-    const { story, snapshot, plan } = play({ ...base, checkpoints: [asked("mine")] }, [
+  test("a manual checkpoint is written and verified, and its pod is deleted", () => {
+    const { story, snapshot, plan } = play({ ...base, checkpoints: [manualCheckpoint("mine")] }, [
       { written: written(16), verification },
     ]);
     expect(story).toEqual(["take mine", "end"]);
@@ -129,15 +132,15 @@ describe("on demand", () => {
     expect(plan.actions).toEqual([]);
   });
 
-  test("a run that finds nobody is tried again, and given up after five", () => {
-    const { story, snapshot } = play({ ...base, checkpoints: [asked("mine")] }, []);
+  test("a run that reaches no validator is retried, up to five attempts", () => {
+    const { story, snapshot } = play({ ...base, checkpoints: [manualCheckpoint("mine")] }, []);
     expect(story.filter((each) => each === "take mine")).toHaveLength(5);
     expect(finding(snapshot, "mine")?.[0]).toBe("Complete=False NoSource");
   });
 
   test("a run whose pod is gone without a result has failed, the last one too", () => {
-    let mine = asked("mine");
-    const plan = (...runs: readonly SeenRun[]) => {
+    let mine = manualCheckpoint("mine");
+    const plan = (...runs: readonly ObservedRun[]) => {
       const { statuses, actions } = planCheckpoints({ ...base, checkpoints: [mine], runs }, noon);
       mine = { ...mine, status: statuses.get("mine") ?? mine.status };
       return [mine.status?.conditions[0]?.reason, ...actions.map(({ kind }) => kind)];
@@ -152,7 +155,7 @@ describe("on demand", () => {
   test("a run may take hours for a large ledger, a pod that does not start may not", () => {
     const later = (started: boolean) => {
       const runs = [{ ...run("mine", noon), started }];
-      return planCheckpoints({ ...base, checkpoints: [asked("mine")], runs }, noon + 120 * minute).actions;
+      return planCheckpoints({ ...base, checkpoints: [manualCheckpoint("mine")], runs }, noon + 120 * minute).actions;
     };
     expect(later(true)).toEqual([]);
     expect(later(false)).toMatchObject([{ kind: "end" }]);
@@ -161,32 +164,34 @@ describe("on demand", () => {
   test("a pod that is being deleted is waited for, unless its node does not answer", () => {
     const actions = (abandoned: boolean) => {
       const runs = [{ ...run("mine", noon), deleting: true, abandoned }];
-      return planCheckpoints({ ...base, checkpoints: [asked("mine")], runs }, noon).actions;
+      return planCheckpoints({ ...base, checkpoints: [manualCheckpoint("mine")], runs }, noon).actions;
     };
     expect(actions(false)).toEqual([]);
     expect(actions(true)).toMatchObject([{ kind: "end" }]);
   });
 
-  test("written and not restorable: a verdict stays, an obstacle is tried again without writing anew", () => {
+  test("written but not restorable: a verdict is final, and a transient failure is retried without rewriting", () => {
     const forged = { written: written(16), failure: { reason: "RootMismatch", message: "another root" } };
-    const verdict = play({ ...base, checkpoints: [asked("mine")] }, [forged]);
+    const verdict = play({ ...base, checkpoints: [manualCheckpoint("mine")] }, [forged]);
     expect(verdict.story).toEqual(["take mine", "end"]);
     expect(finding(verdict.snapshot, "mine")).toEqual(["Complete=True Written", "Verified=False RootMismatch"]);
     const full = { written: written(16), failure: { reason: "ScratchFailed", message: "no space" } };
-    const obstacle = play({ ...base, checkpoints: [asked("mine")] }, [full, { verification }]);
+    const obstacle = play({ ...base, checkpoints: [manualCheckpoint("mine")] }, [full, { verification }]);
     expect(obstacle.story).toEqual(["take mine", "end", "verify mine", "end"]);
     expect(finding(obstacle.snapshot, "mine")?.[1]).toBe("Verified=True Restored");
   });
 
   test("without a destination it says so, and nothing is started; nor while the swarm is held", () => {
-    const nowhere = play({ ...base, checkpoints: [asked("mine", { destined: false })] }, []);
+    const nowhere = play({ ...base, checkpoints: [manualCheckpoint("mine", { hasDestination: false })] }, []);
     expect(nowhere.story).toEqual([]);
     expect(finding(nowhere.snapshot, "mine")?.[0]).toBe("Complete=False NoDestination");
-    expect(play({ ...base, held: "the swarm hibernates", checkpoints: [asked("mine")] }, []).story).toEqual([]);
+    expect(play({ ...base, held: "the swarm hibernates", checkpoints: [manualCheckpoint("mine")] }, []).story).toEqual(
+      [],
+    );
   });
 
   test("one run at a time, oldest first", () => {
-    const two = [asked("younger", { createdAt: noon + 5 }), asked("older")];
+    const two = [manualCheckpoint("younger", { createdAt: noon + 5 }), manualCheckpoint("older")];
     const good = { written: written(16), verification };
     expect(play({ ...base, checkpoints: two }, [good, good]).story).toEqual([
       "take older",
@@ -201,7 +206,7 @@ test("audit trails that the store did not get, and old checkpoints that stay, ar
   const failure = { reason: "TrailRefused", message: "demo-eu-0-g1 now gives another file" };
   const trails = (result: RunResult) => {
     const good = { written: written(16), verification };
-    const { snapshot, plan } = play({ ...base, checkpoints: [asked("mine")] }, [{ ...good, ...result }], 3);
+    const { snapshot, plan } = play({ ...base, checkpoints: [manualCheckpoint("mine")] }, [{ ...good, ...result }], 3);
     return [finding(snapshot, "mine")?.[2], plan.fresh.status, plan.fresh.reason];
   };
   expect(trails({ failure })).toEqual(["TrailsStored=False TrailRefused", "False", "TrailRefused"]);
@@ -210,7 +215,7 @@ test("audit trails that the store did not get, and old checkpoints that stay, ar
   expect(trails({ filed: { trails: 4 }, failure })).toEqual(["TrailsStored=True Stored", "False", "NotPruned"]);
 });
 
-test("while the store is away, failed checkpoints replace each other and none that was written", () => {
+test("while the store is down, failed checkpoints replace each other but never a written one", () => {
   const good = [16, 24].map((height) => ({ written: written(height), verification }));
   const { story, snapshot } = play({ ...base, policy: { ...policy, schedule: "* * * * *" } }, good, 200);
   expect(story.some((each) => each.startsWith("delete "))).toBe(true);
@@ -225,7 +230,7 @@ describe("by the clock and by count", () => {
     expect(actions).toMatchObject([{ kind: "create", name: "demo-20261123t120000z" }]);
   });
 
-  test("whatever schedule is admitted can be planned by", () => {
+  test("every admitted schedule can be planned", () => {
     const number = fc.nat(62);
     const range = fc.tuple(number, number).map((ends) => ends.join("-"));
     const start = fc.oneof(fc.constant("*"), number.map(String), range);
@@ -248,14 +253,14 @@ describe("by the clock and by count", () => {
   test("every so many blocks, and none while the last one is still to be written", () => {
     const start = { ...base, height: 350, policy: { ...policy, everyBlocks: 100 } };
     expect(planCheckpoints(start, noon).actions).toMatchObject([{ kind: "create", name: "demo-h300" }]);
-    const waiting = { ...start, checkpoints: [asked("demo-h200", { scheduled: true })] };
+    const waiting = { ...start, checkpoints: [manualCheckpoint("demo-h200", { scheduled: true })] };
     expect(planCheckpoints(waiting, noon).actions).toMatchObject([{ kind: "start", checkpoint: "demo-h200" }]);
   });
 });
 
 describe("retention and freshness", () => {
   const complete = (name: string, height: number, at: number, verified: boolean) =>
-    asked(name, {
+    manualCheckpoint(name, {
       scheduled: true,
       createdAt: at,
       status: {
@@ -283,7 +288,7 @@ describe("retention and freshness", () => {
     const start = { ...base, height: 350, policy: { ...policy, everyBlocks: 100 }, checkpoints };
     const planned = planCheckpoints(start, noon);
     expect(planned.actions).toMatchObject([{ kind: "create", name: "demo-h300" }]);
-    expect([planned.last, planned.fresh.reason]).toEqual([undefined, "NoneYet"]);
+    expect([planned.last, planned.fresh.reason]).toEqual([undefined, "NoCheckpointYet"]);
     // The name is taken by the other chain's.
     expect(planCheckpoints({ ...start, height: 850 }, noon).actions).toEqual([]);
   });
@@ -307,7 +312,7 @@ describe("retention and freshness", () => {
   });
 
   test("fresh by the newest verified one, not by one that is only written", () => {
-    const freshAt = (now: number, ...checkpoints: readonly SeenCheckpoint[]) =>
+    const freshAt = (now: number, ...checkpoints: readonly ObservedCheckpoint[]) =>
       planCheckpoints({ ...base, checkpoints }, now).fresh;
     expect([noon, noon + 10 * minute].map((now) => freshAt(now).status)).toEqual(["Unknown", "False"]);
     expect(freshAt(noon, complete("a", 8, noon, true))).toMatchObject({ status: "True" });

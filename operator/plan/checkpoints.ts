@@ -1,12 +1,12 @@
 /**
- * Plans the checkpoints kept outside the volumes: which are made, run again, given up or deleted. The plan is pure like
- * that of the seats, and separate from it: checkpoints take no power, so they need no permit.
+ * Plans the checkpoints kept outside the volumes: which are created, retried, abandoned or deleted. The plan is pure
+ * like that of the seats, and separate from it: checkpoints take no power, so they need no disruption lock.
  */
 import type { SwarmCheckpointStatus } from "../api/swarm-checkpoint.ts";
-import { conditionOf, mostAttempts, notPruned, statusAfter } from "./checkpoint-status.ts";
-import type { Condition, StandingCheckpoint } from "./snapshot.ts";
-import { timeText } from "./time.ts";
-import { cronOf } from "./windows.ts";
+import { conditionOf, maxAttempts, notPruned, statusAfter } from "./checkpoint-status.ts";
+import { parseCron } from "./maintenance-windows.ts";
+import type { CheckpointSummary, Condition } from "./snapshot.ts";
+import { formatTime } from "./time.ts";
 
 /** The spec's policy for checkpoints. Times in ms. */
 export interface CheckpointPolicy {
@@ -20,7 +20,7 @@ export interface CheckpointPolicy {
 }
 
 /** A SwarmCheckpoint as it stands in the API. */
-export interface SeenCheckpoint {
+export interface ObservedCheckpoint {
   readonly name: string;
   readonly uid: string;
   readonly generation: number;
@@ -33,11 +33,11 @@ export interface SeenCheckpoint {
   readonly deleting: boolean;
   readonly verify: boolean;
   /** Whether a destination is known. */
-  readonly destined: boolean;
+  readonly hasDestination: boolean;
   readonly status: SwarmCheckpointStatus | undefined;
 }
 
-/** The result that a run's pod reported at its end (protocol/checkpoint/outcome.ts). */
+/** The result that a run's pod reported at its end (protocol/checkpoint/run-outcome.ts). */
 export interface RunResult {
   readonly written?:
     | undefined
@@ -61,7 +61,7 @@ export interface RunResult {
 }
 
 /** A pod that works on a checkpoint. */
-export interface SeenRun {
+export interface ObservedRun {
   readonly checkpoint: string;
   readonly pod: string;
   readonly podUid: string;
@@ -87,8 +87,8 @@ export interface CheckpointSnapshot {
   /** Why no run may start now; "" when one may. */
   readonly held: string;
   readonly policy: CheckpointPolicy | undefined;
-  readonly checkpoints: readonly SeenCheckpoint[];
-  readonly runs: readonly SeenRun[];
+  readonly checkpoints: readonly ObservedCheckpoint[];
+  readonly runs: readonly ObservedRun[];
   /** Conditions of the swarm. */
   readonly conditions: readonly Condition[];
 }
@@ -109,7 +109,7 @@ export interface CheckpointPlan {
   /** Statuses to write before any action, by checkpoint name. */
   readonly statuses: ReadonlyMap<string, SwarmCheckpointStatus>;
   readonly actions: readonly CheckpointAction[];
-  readonly standing: readonly StandingCheckpoint[];
+  readonly standing: readonly CheckpointSummary[];
   /** The newest complete checkpoint. */
   readonly last:
     | { readonly name: string; readonly status: SwarmCheckpointStatus; readonly verified: boolean }
@@ -117,20 +117,20 @@ export interface CheckpointPlan {
   /** Condition `CheckpointFresh` of the swarm. */
   readonly fresh: Condition;
   /** ms until the next plan; undefined when no timer is needed. */
-  readonly requeueAfter: number | undefined;
+  readonly requeueAfterMs: number | undefined;
 }
 
 /** Pause between a failed run and the next, ms. */
 const retryMs = 15_000;
 /** Age at which a run is ended, ms. A large ledger takes hours. */
-const longestRunMs = 21_600_000;
-/** Age at which a pod is taken away that has not started, ms: other checkpoints wait for it. */
-const longestStartMs = 4_500_000;
-const mostMs = ({ started }: SeenRun) => (started ? longestRunMs : longestStartMs);
+const runTimeoutMs = 21_600_000;
+/** Age at which a pod that has not started is deleted: other checkpoints wait for it. */
+const startTimeoutMs = 4_500_000;
+const timeoutMsOf = ({ started }: ObservedRun) => (started ? runTimeoutMs : startTimeoutMs);
 /** How often the chain's height is compared with `everyBlocks`, ms. */
-const countEveryMs = 5_000;
-/** Longest wait until the clock is looked at again, ms. */
-const longestWaitMs = 3_600_000;
+const heightPollMs = 5_000;
+/** Maximum requeue delay. */
+const maxRequeueMs = 3_600_000;
 
 export function planCheckpoints(snapshot: CheckpointSnapshot, now: number): CheckpointPlan {
   const { runs, chainId } = snapshot;
@@ -139,7 +139,7 @@ export function planCheckpoints(snapshot: CheckpointSnapshot, now: number): Chec
     ({ status }) => chainId === "" || (status?.chainId || chainId) === chainId,
   );
   const statuses = new Map<string, SwarmCheckpointStatus>();
-  const after = checkpoints.map((checkpoint): SeenCheckpoint => {
+  const after = checkpoints.map((checkpoint): ObservedCheckpoint => {
     const run = runs.find((each) => each.checkpoint === checkpoint.name && !each.deleting);
     const status = statusAfter(snapshot, checkpoint, run, now);
     if (JSON.stringify(status) !== JSON.stringify(checkpoint.status)) statuses.set(checkpoint.name, status);
@@ -150,25 +150,25 @@ export function planCheckpoints(snapshot: CheckpointSnapshot, now: number): Chec
     .toSorted((a, b) => (a.status?.height ?? 0) - (b.status?.height ?? 0) || (a.name < b.name ? -1 : 1));
   const newest = complete.at(-1);
   const actions = [
-    ...endings(snapshot, after, now),
-    ...due(snapshot, after, now),
-    ...starts(snapshot, after),
-    ...expired(snapshot, after),
+    ...planRunCleanup(snapshot, after, now),
+    ...planDueCheckpoints(snapshot, after, now),
+    ...planNextRun(snapshot, after),
+    ...planRetention(snapshot, after),
   ];
   return {
     statuses,
     actions,
-    standing: after.filter(({ deleting }) => !deleting).map(standingOf),
+    standing: after.filter(({ deleting }) => !deleting).map(summarizeCheckpoint),
     last: newest?.status && { name: newest.name, status: newest.status, verified: isTrue(newest.status, "Verified") },
-    fresh: freshness(snapshot, complete, now),
-    requeueAfter: nextLook(snapshot, after, now),
+    fresh: freshnessCondition(snapshot, complete, now),
+    requeueAfterMs: nextRequeueMs(snapshot, after, now),
   };
 }
 
 /** Ends pods whose result is recorded, whose checkpoint is gone, or that take too long. */
-function endings(
+function planRunCleanup(
   { runs }: CheckpointSnapshot,
-  checkpoints: readonly SeenCheckpoint[],
+  checkpoints: readonly ObservedCheckpoint[],
   now: number,
 ): readonly CheckpointAction[] {
   return runs
@@ -181,7 +181,7 @@ function endings(
       if (!checkpoint || checkpoint.deleting) return [{ ...action, message: `${run.checkpoint} is no longer needed.` }];
       if (end && now >= end.at + (isFailed(end.result) ? retryMs : 0))
         return [{ ...action, message: `The result of the run for ${run.checkpoint} is in its status.` }];
-      if (!end && now >= createdAt + mostMs(run))
+      if (!end && now >= createdAt + timeoutMsOf(run))
         return [{ ...action, message: `The run for ${run.checkpoint} takes too long.` }];
       return [];
     });
@@ -190,7 +190,7 @@ function endings(
 const isFailed = ({ failure }: RunResult) => failure !== undefined;
 
 /** Failures that lie in the written checkpoint itself: another run would report the same. */
-const verdicts: ReadonlySet<string> = new Set([
+const permanentFailures: ReadonlySet<string> = new Set([
   "Corrupted",
   "Truncated",
   "Forged",
@@ -200,16 +200,16 @@ const verdicts: ReadonlySet<string> = new Set([
 ]);
 
 /** The command that a checkpoint needs next; undefined when it is finished or given up. */
-function commandFor({ deleting, destined, verify, status }: SeenCheckpoint): "take" | "verify" | undefined {
-  if (deleting || !destined || (status?.attempts ?? 0) >= mostAttempts) return undefined;
+function commandFor({ deleting, hasDestination, verify, status }: ObservedCheckpoint): "take" | "verify" | undefined {
+  if (deleting || !hasDestination || (status?.attempts ?? 0) >= maxAttempts) return undefined;
   if (!isTrue(status, "Complete")) return "take";
   const verified = status?.conditions.find(({ type }) => type === "Verified");
-  if (!verify || verified?.status === "True" || verdicts.has(verified?.reason ?? "")) return undefined;
+  if (!verify || verified?.status === "True" || permanentFailures.has(verified?.reason ?? "")) return undefined;
   return "verify";
 }
 
 /** The checkpoint's state as a rollout that waits for it sees it. */
-function standingOf(checkpoint: SeenCheckpoint): StandingCheckpoint {
+function summarizeCheckpoint(checkpoint: ObservedCheckpoint): CheckpointSummary {
   const { name, verify, status } = checkpoint;
   const saved = isTrue(status, verify ? "Verified" : "Complete");
   const state = saved ? "saved" : commandFor(checkpoint) ? "pending" : "failed";
@@ -218,7 +218,10 @@ function standingOf(checkpoint: SeenCheckpoint): StandingCheckpoint {
 }
 
 /** Starts one run at a time: the destination's volume is mounted once, and a validator serves one reader. */
-function starts(snapshot: CheckpointSnapshot, checkpoints: readonly SeenCheckpoint[]): readonly CheckpointAction[] {
+function planNextRun(
+  snapshot: CheckpointSnapshot,
+  checkpoints: readonly ObservedCheckpoint[],
+): readonly CheckpointAction[] {
   if (snapshot.held !== "" || snapshot.runs.length > 0) return [];
   const waiting = checkpoints.toSorted((a, b) => a.createdAt - b.createdAt || (a.name < b.name ? -1 : 1));
   for (const checkpoint of waiting) {
@@ -234,9 +237,9 @@ function starts(snapshot: CheckpointSnapshot, checkpoints: readonly SeenCheckpoi
  * Creates the checkpoints that are due by schedule and by height. Each name derives from the moment or height, so that
  * a repeated plan creates nothing twice.
  */
-function due(
+function planDueCheckpoints(
   snapshot: CheckpointSnapshot,
-  checkpoints: readonly SeenCheckpoint[],
+  checkpoints: readonly ObservedCheckpoint[],
   now: number,
 ): readonly CheckpointAction[] {
   const { policy, swarm, held } = snapshot;
@@ -249,11 +252,11 @@ function due(
     if (!snapshot.checkpoints.some((each) => each.name === name))
       actions.push({ kind: "create", name, verify: policy.verify, message });
   };
-  const moment = lastMoment(snapshot, scheduled, now);
+  const moment = lastScheduledTime(snapshot, scheduled, now);
   if (moment !== undefined)
     add(
-      `${swarm}-${timeText(moment).replaceAll(/[-:]/g, "").toLowerCase()}`,
-      `The schedule asks for a checkpoint at ${timeText(moment)}.`,
+      `${swarm}-${formatTime(moment).replaceAll(/[-:]/g, "").toLowerCase()}`,
+      `The schedule asks for a checkpoint at ${formatTime(moment)}.`,
     );
   const height = dueHeight(snapshot, checkpoints);
   if (height !== undefined && actions.length === 0)
@@ -265,30 +268,36 @@ function due(
 }
 
 /** The newest moment of the schedule since the last scheduled checkpoint; earlier ones that were missed are skipped. */
-function lastMoment(
+function lastScheduledTime(
   { policy, createdAt }: CheckpointSnapshot,
-  scheduled: readonly SeenCheckpoint[],
+  scheduled: readonly ObservedCheckpoint[],
   now: number,
 ): number | undefined {
-  const cron = policy?.schedule === undefined ? undefined : cronOf(policy.schedule);
+  const cron = policy?.schedule === undefined ? undefined : parseCron(policy.schedule);
   const since = scheduled.reduce((latest, each) => Math.max(latest, each.createdAt), createdAt);
   const [moment] = cron?.previousRuns(1, new Date(now)) ?? [];
   return moment && moment.getTime() > since && moment.getTime() <= now ? moment.getTime() : undefined;
 }
 
-function dueHeight({ policy, height }: CheckpointSnapshot, checkpoints: readonly SeenCheckpoint[]): number | undefined {
+function dueHeight(
+  { policy, height }: CheckpointSnapshot,
+  checkpoints: readonly ObservedCheckpoint[],
+): number | undefined {
   const every = policy?.everyBlocks;
   if (every === undefined) return undefined;
-  const last = checkpoints.reduce((most, { status }) => Math.max(most, status?.height ?? 0), 0);
+  const last = checkpoints.reduce((max, { status }) => Math.max(max, status?.height ?? 0), 0);
   const next = Math.floor(height / every) * every;
   return next > 0 && next > last && height >= last + every ? next : undefined;
 }
 
 /**
- * Deletes scheduled checkpoints beyond `retention`, but never the newest verified one. Those that were never written
- * count apart: while a store is away they must not replace the ones that can be restored.
+ * Deletes scheduled checkpoints beyond `retention`, but never the newest verified one. Unwritten ones are counted
+ * separately: while a store is down they must not displace restorable ones.
  */
-function expired({ policy }: CheckpointSnapshot, checkpoints: readonly SeenCheckpoint[]): readonly CheckpointAction[] {
+function planRetention(
+  { policy }: CheckpointSnapshot,
+  checkpoints: readonly ObservedCheckpoint[],
+): readonly CheckpointAction[] {
   if (!policy) return [];
   const byAge = checkpoints
     .filter(({ deleting }) => !deleting)
@@ -298,7 +307,7 @@ function expired({ policy }: CheckpointSnapshot, checkpoints: readonly SeenCheck
     .toSorted((a, b) => (b.status?.height ?? 0) - (a.status?.height ?? 0))[0];
   const scheduled = byAge.filter((each) => each.scheduled);
   return [...Map.groupBy(scheduled, ({ status }) => isTrue(status, "Complete")).values()]
-    .flatMap((alike) => alike.slice(policy.retention))
+    .flatMap((group) => group.slice(policy.retention))
     .filter((each) => each.uid !== lastVerified?.uid)
     .map(({ name, uid }) => ({
       kind: "delete",
@@ -308,9 +317,9 @@ function expired({ policy }: CheckpointSnapshot, checkpoints: readonly SeenCheck
     }));
 }
 
-function freshness(
+function freshnessCondition(
   { policy, createdAt, generation, conditions }: CheckpointSnapshot,
-  complete: readonly SeenCheckpoint[],
+  complete: readonly ObservedCheckpoint[],
   now: number,
 ): Condition {
   const set = (status: Condition["status"], reason: string, message: string) =>
@@ -327,7 +336,7 @@ function freshness(
     if (failed) return set("False", failed.reason, failed.message);
     // The first one of a new swarm may take as long as each later one.
     const status = now - createdAt > policy.maxAge ? "False" : "Unknown";
-    return set(status, "NoneYet", `There is no ${policy.verify ? "verified" : "complete"} checkpoint yet.`);
+    return set(status, "NoCheckpointYet", `There is no ${policy.verify ? "verified" : "complete"} checkpoint yet.`);
   }
   if (now - at > policy.maxAge)
     return set(
@@ -343,20 +352,20 @@ function freshness(
   return set("True", "Fresh", `${newest.name} is of height ${newest.status?.height} and younger than ${seconds} s.`);
 }
 
-function nextLook(
+function nextRequeueMs(
   snapshot: CheckpointSnapshot,
-  checkpoints: readonly SeenCheckpoint[],
+  checkpoints: readonly ObservedCheckpoint[],
   now: number,
 ): number | undefined {
   const { policy, runs } = snapshot;
-  const waits = runs.map((run) => (run.end ? run.end.at + retryMs : run.createdAt + mostMs(run)) - now);
-  if (policy?.everyBlocks !== undefined) waits.push(countEveryMs);
-  const next = policy?.schedule === undefined ? undefined : cronOf(policy.schedule).nextRun(new Date(now));
+  const waits = runs.map((run) => (run.end ? run.end.at + retryMs : run.createdAt + timeoutMsOf(run)) - now);
+  if (policy?.everyBlocks !== undefined) waits.push(heightPollMs);
+  const next = policy?.schedule === undefined ? undefined : parseCron(policy.schedule).nextRun(new Date(now));
   if (next) waits.push(next.getTime() - now);
   if (policy) waits.push(policy.maxAge);
-  if (snapshot.held !== "" && checkpoints.some((each) => commandFor(each))) waits.push(countEveryMs);
+  if (snapshot.held !== "" && checkpoints.some((each) => commandFor(each))) waits.push(heightPollMs);
   if (waits.length === 0) return undefined;
-  return Math.min(longestWaitMs, Math.max(1_000, Math.min(...waits)));
+  return Math.min(maxRequeueMs, Math.max(1_000, Math.min(...waits)));
 }
 
 function isTrue(status: SwarmCheckpointStatus | undefined, type: "Complete" | "Verified"): boolean {

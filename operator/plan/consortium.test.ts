@@ -1,20 +1,20 @@
 /** A seat among those of other institutions, whose validators send no reports here. */
 import { describe, expect, test } from "vitest";
-import { readChain } from "./chain.ts";
-import type { Desired } from "./desired.ts";
-import { converge } from "./exploration/converge.ts";
-import { observe } from "./exploration/observe.ts";
-import { planFor } from "./exploration/operator.ts";
-import { running, specOf } from "./exploration/scenes.ts";
-import { viewOf } from "./exploration/view.ts";
-import { type Flaw, keysFor, now, type Scene, type World } from "./exploration/world.ts";
-import { emptyMemory } from "./facts.ts";
+import { readChain } from "./chain-state.ts";
+import { emptyMemory } from "./derived-facts.ts";
+import type { Desired } from "./desired-state.ts";
+import { converge } from "./model-checker/converge.ts";
+import { observe } from "./model-checker/observe.ts";
+import { planFor } from "./model-checker/operator.ts";
+import { runningWorld, specOf } from "./model-checker/scenarios.ts";
+import { type Flaw, keysFor, now, type Scenario, type World } from "./model-checker/world.ts";
+import { createWorldCache } from "./model-checker/world-cache.ts";
 import { plan } from "./plan.ts";
 import type { ConditionType, Report, SetMember } from "./snapshot.ts";
 
 const banks = ["bank-1", "bank-2", "bank-3"];
 const members = banks.map((id) => ({ id, power: 2, region: id, zones: [], ...keysFor(`key ${id}`) }));
-const sceneOf = (...specs: readonly Desired[]): Scene => ({
+const scenarioOf = (...specs: readonly Desired[]): Scenario => ({
   name: "consortium",
   specs,
   nodes: 2,
@@ -22,12 +22,12 @@ const sceneOf = (...specs: readonly Desired[]): Scene => ({
   namespaced: false,
 });
 const spec = specOf([2], 1, { members });
-const scene = sceneOf(spec, { ...spec, podRevision: "b" });
-const up = running(scene);
+const scene = scenarioOf(spec, { ...spec, podRevision: "b" });
+const up = runningWorld(scene);
 
 test("a swarm is ready when the only validator here hears the others, and its status shows their seats", () => {
   const { conditions, power, seats } = planFor(up, scene).status;
-  expect(conditions.find(({ type }) => type === "Ready")).toMatchObject({ status: "True", reason: "AllSeatsVote" });
+  expect(conditions.find(({ type }) => type === "Ready")).toMatchObject({ status: "True", reason: "AllSeatsVoting" });
   expect(power).toEqual({ total: 8, available: 8, fault: 2, budgetLeft: 2 });
   expect(seats.map(({ seat, voting }) => [seat, voting])).toEqual(["s-r0-0", ...banks].map((seat) => [seat, "yes"]));
 });
@@ -36,8 +36,11 @@ describe("the only seat here", () => {
   /** The world at rest after the upgrade to a release, which may have a flaw. */
   function upgraded(strategy: Desired["rollout"]["strategy"], flaw?: Flaw): World | undefined {
     const former = { ...spec, rollout: { ...spec.rollout, strategy } };
-    const upgrade = { ...sceneOf(former, { ...former, podRevision: "b" }), ...(flaw ? { releases: { b: flaw } } : {}) };
-    const outcome = converge({ ...running(upgrade), spec: 1 }, viewOf(upgrade), new Set());
+    const upgrade = {
+      ...scenarioOf(former, { ...former, podRevision: "b" }),
+      ...(flaw ? { releases: { b: flaw } } : {}),
+    };
+    const outcome = converge({ ...runningWorld(upgrade), spec: 1 }, createWorldCache(upgrade), new Set());
     if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
     return outcome.worlds.at(-1);
   }
@@ -47,7 +50,7 @@ describe("the only seat here", () => {
     expect(revisions(upgraded(strategy))).toEqual(["b"]);
   });
 
-  test("goes back from a green that dies of it: the blue tells that the others vote", () => {
+  test("rolls back from a crashing green, using the blue's report that the others vote", () => {
     const world = upgraded("BlueGreen", "dies");
     expect(revisions(world)).toEqual(["a"]);
     expect(world?.memory?.failedRollout?.reason).toBe("GreenCrashed");
@@ -59,13 +62,13 @@ describe("the only seat here", () => {
   ])("is not restarted, %s, while other seats are silent: %i", (reason, count) => {
     const silent = banks.slice(0, count);
     const { actions, decisions, status } = planFor({ ...up, spec: 1, silent }, scene);
-    expect(actions.map(({ kind }) => kind)).not.toContain("take-permit");
+    expect(actions.map(({ kind }) => kind)).not.toContain("acquire-lock");
     expect(decisions).toContainEqual(expect.objectContaining({ kind: "wait", reason }));
     expect(status.seats.find(({ seat }) => seat === "bank-1")?.voting).not.toBe("yes");
   });
 });
 
-test("who lost the volume of the only seat here learns that another institution has to admit the new validator", () => {
+test("after the only local seat loses its volume, the status says that another institution must admit the new validator", () => {
   const seen = observe(up, scene);
   const successor = { name: "s-r0-0-g2", generation: 2 };
   const keys = keysFor("another key");
@@ -80,9 +83,9 @@ test("who lost the volume of the only seat here learns that another institution 
     const { status } = plan(spec, { ...seen, memory, pods, volumes, reports }, now);
     return status.conditions.find(({ type }) => type === about);
   };
-  expect(said("Ready", { kind: "absent" })).toMatchObject({ status: "False", reason: "AdmissionNeeded" });
+  expect(said("Ready", { kind: "absent" })).toMatchObject({ status: "False", reason: "AdmissionRequired" });
   // Neither condition advises to restore a chain that goes on elsewhere.
-  expect(said("QuorumAvailable", { kind: "absent" })).toMatchObject({ status: "Unknown", reason: "AdmissionNeeded" });
+  expect(said("QuorumAvailable", { kind: "absent" })).toMatchObject({ status: "Unknown", reason: "AdmissionRequired" });
   // It is admitted by now, and catches up.
   const sets: Report["sets"] = seen.reports[0]?.sets ?? { kind: "absent" };
   expect([sets.kind, said("Ready", sets)?.reason]).toEqual(["verified", "TooFewReports"]);
@@ -109,9 +112,9 @@ test.each<[string, Partial<SetMember>]>([
   ]);
 });
 
-test("nobody counts as voting whom one of the validators here does not hear", () => {
+test("an external member counts as voting only if every local validator hears it", () => {
   const two = specOf([2], 2, { members });
-  const snapshot = observe(running(sceneOf(two)), sceneOf(two));
+  const snapshot = observe(runningWorld(scenarioOf(two)), scenarioOf(two));
   const votingWith = (deaf: number) => {
     const reports = snapshot.reports.map((report, i) =>
       i < deaf ? { ...report, heard: report.heard.filter((id) => id !== "bank-1") } : report,

@@ -2,14 +2,14 @@
  * Plans for members whose power the chain has taken because they equivocated. Their keys may be stolen, so power comes
  * back only together with new ones, in one transaction: a member without power always counts as convicted.
  */
-import { type Chain, convictedIn } from "./chain.ts";
+import { type Chain, convictedIn } from "./chain-state.ts";
 import { type Decision, wait } from "./decisions.ts";
-import { type Facts, type Identity, isConvicted, type Seat } from "./facts.ts";
-import { admit, caughtUp, chainBusy, membershipClaim } from "./membership.ts";
-import { faultPower, lapse, powerOf } from "./placement.ts";
+import { type Facts, type Identity, isConvicted, type Seat } from "./derived-facts.ts";
+import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from "./membership.ts";
+import { movedPower } from "./membership-steps.ts";
+import { faultPower, findLostGuarantee, powerOf } from "./placement.ts";
 import { setMembersBody } from "./scale.ts";
 import type { SetMember } from "./snapshot.ts";
-import { movedPower } from "./steps.ts";
 
 export const seatConvicted = "SeatConvicted";
 
@@ -27,42 +27,42 @@ export function planConvictions(facts: Facts): readonly Decision[] {
     return [
       wait(
         "Membership",
-        "GovernanceNeeded",
+        "GovernanceRequired",
         `The chain took the power of ${elsewhere.id} for equivocation. No other power changes hands until the governance keys have given that seat new keys or removed it.`,
       ),
     ];
   const wanted = seats.filter((seat) => seat.plan && isConvicted(seat));
-  const blocked = wanted.flatMap((seat) => hurdle(facts, chain, seat) ?? []);
-  return blocked.length > 0 ? blocked : [chainBusy(facts, chain) ?? restore(facts, chain, wanted)];
+  const blocked = wanted.flatMap((seat) => findBlocker(facts, chain, seat) ?? []);
+  return blocked.length > 0 ? blocked : [waitIfChainBusy(facts, chain) ?? claimPowerRestoration(facts, chain, wanted)];
 }
 
 /** Says what a person has to do about a convicted seat that is not being replaced yet. */
-export const convictionSentence = ({ id }: Pick<Seat, "id">): string =>
+export const describeConviction = ({ id }: Pick<Seat, "id">): string =>
   `The chain took the power of ${id} for equivocation: its keys may be stolen. Keep its volume as evidence, then \`kubectl swarm replace ${id}\` gives it new keys and its power.`;
 
 /** The claim or wait that comes before a successor can take the seat; undefined when it can. */
-function hurdle(facts: Facts, chain: Chain, seat: Seat): Decision | undefined {
+function findBlocker(facts: Facts, chain: Chain, seat: Seat): Decision | undefined {
   const { id, orphaned, candidate } = seat;
-  if (!orphaned) return wait("Membership", seatConvicted, convictionSentence(seat));
+  if (!orphaned) return wait("Membership", seatConvicted, describeConviction(seat));
   if (!candidate) return wait("Membership", "KeysMissing", `${id} has no new identity yet.`);
-  return chainBusy(facts, chain) ?? admit(facts, chain, candidate) ?? caughtUp(chain, candidate);
+  return waitIfChainBusy(facts, chain) ?? ensureAdmitted(facts, chain, candidate) ?? waitForCatchUp(chain, candidate);
 }
 
-function restore(facts: Facts, chain: Chain, seats: readonly Seat[]): Decision {
+function claimPowerRestoration(facts: Facts, chain: Chain, seats: readonly Seat[]): Decision {
   const convicted = convictedIn(chain).map(({ id }) => id);
   const what = convicted.join(", ");
-  // When too few vote for any next set, the permit says so.
+  // When too few vote for any next set, the disruption lock's rules report it.
   const next = largestNextSet(facts, chain, seats, chain.available) ?? largestNextSet(facts, chain, seats, chain.total);
   if (!next)
     return wait(
       "Membership",
-      "GuaranteeWouldLapse",
+      "GuaranteeAtRisk",
       `The other seats hold too little power to give any back to ${what}. The governance keys have to sign the next set.`,
     );
   const successors = new Map<string, Identity>(
     seats.flatMap(({ id, candidate }) => (candidate ? [[id, candidate]] : [])),
   );
-  const fates = convicted.map((id) => {
+  const outcomes = convicted.map((id) => {
     const successor = successors.get(id);
     return successor ? `${id} goes to ${successor.name} and gets power back` : `${id} leaves the set`;
   });
@@ -75,7 +75,7 @@ function restore(facts: Facts, chain: Chain, seats: readonly Seat[]): Decision {
     power: movedPower(chain.current.members, next),
     body: setMembersBody(facts.desired, chain, next, successors),
     reason: "ConvictedSeatsChanged",
-    message: `After the conviction ${fates.join("; ")}.`,
+    message: `After the conviction ${outcomes.join("; ")}.`,
   });
 }
 
@@ -90,8 +90,8 @@ function largestNextSet(
   voting: number,
 ): readonly SetMember[] | undefined {
   const { members } = chain.current;
-  const most = Math.max(1, ...seats.map(({ plan }) => plan?.power ?? 0));
-  for (let limit = most; limit >= 1; limit = Math.floor(limit / 2)) {
+  const maxPower = Math.max(1, ...seats.map(({ plan }) => plan?.power ?? 0));
+  for (let limit = maxPower; limit >= 1; limit = Math.floor(limit / 2)) {
     const next = members.flatMap((member) => {
       if (member.power > 0) return [member];
       const { plan, candidate } = seats.find(({ id }) => id === member.id) ?? {};
@@ -101,7 +101,7 @@ function largestNextSet(
     });
     const quorum = powerOf(next) - faultPower(next, desired.faultModel);
     const restored = powerOf(next) - chain.total;
-    if (voting >= quorum && restored < quorum - chain.fault && !lapse(members, next, desired)) return next;
+    if (voting >= quorum && restored < quorum - chain.fault && !findLostGuarantee(members, next, desired)) return next;
   }
   return undefined;
 }

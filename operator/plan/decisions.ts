@@ -1,6 +1,6 @@
-/** Decisions of a concern: act at once, claim the permit, remember, or wait; each with a sentence. */
+/** Decisions of a sub-planner: act at once, claim the disruption lock, persist a fact, or wait; each with a message. */
 import type { Action } from "./actions.ts";
-import type { Claimed, Permit, SeatMemory } from "./snapshot.ts";
+import type { Disruption, DisruptionLock, SeatMemory } from "./snapshot.ts";
 
 export type Topic =
   | "Bootstrap"
@@ -18,15 +18,16 @@ export type Decision =
   /** An action that takes no power away and can be done at any time. */
   | { readonly kind: "act"; readonly topic: Topic; readonly action: Action }
   /**
-   * An act that takes power or changes the chain, and so needs the permit. `steps` are the actions to perform under it.
+   * An action that takes power or changes the chain, and so needs the disruption lock. `steps` are performed while it
+   * is held.
    */
   | {
       readonly kind: "claim";
       readonly topic: Topic;
-      readonly claim: Claimed;
+      readonly claim: Disruption;
       readonly reason: string;
       readonly message: string;
-      readonly steps: (permit: Permit) => readonly Action[];
+      readonly steps: (permit: DisruptionLock) => readonly Action[];
     }
   /** A fact to write into the status before anything is done that depends on it. */
   | { readonly kind: "remember"; readonly topic: Topic; readonly seat: SeatMemory; readonly message: string }

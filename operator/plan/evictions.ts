@@ -3,9 +3,9 @@
  * budget lets as many seats be away at once as the protocol can lose; another protects the seats that the swarm cannot
  * do without. The API server counts ready pods, so that both hold while the operator is down.
  */
-import type { Chain } from "./chain.ts";
+import type { Chain } from "./chain-state.ts";
 import { act, type Decision } from "./decisions.ts";
-import type { Facts } from "./facts.ts";
+import type { Facts } from "./derived-facts.ts";
 import { byZone, powerOf, regionPower } from "./placement.ts";
 import type { Budget, SetMember } from "./snapshot.ts";
 
@@ -17,8 +17,8 @@ const openBudget = (swarm: string) => swarm;
 const heldBudget = (swarm: string) => `${swarm}.held`;
 
 export interface Evictions {
-  /** Number of seats that may be away at once, including those that already are. */
-  readonly most: number;
+  /** Number of seats that may be unavailable at once, including those that already are. */
+  readonly maxUnavailable: number;
   /** Number of further seats that may leave now. */
   readonly now: number;
   /** Seats that may never leave, each with the reason as a sentence. */
@@ -44,10 +44,15 @@ export function evictionsOf(facts: Facts, chain: Chain): Evictions {
   const silent = current.members.filter((member) => voting.get(member.id) !== "yes" && !away.includes(member));
   const taken = permit?.power ?? 0;
   const left = fault - taken - powerOf(silent);
-  const regions = mostByCoverage(facts, chain, free) - (taken > 0 ? 1 : 0);
-  const most = trusted ? Math.max(0, Math.min(mostWithin(free, left), regions)) : 0;
-  const now = Math.max(0, most - away.length);
-  return { most, now, held, obstacle: now > 0 ? "" : obstacle(facts, chain, held, [...silent, ...away]) };
+  const regions = maxByCoverage(facts, chain, free) - (taken > 0 ? 1 : 0);
+  const maxUnavailable = trusted ? Math.max(0, Math.min(maxSeatsWithin(free, left), regions)) : 0;
+  const now = Math.max(0, maxUnavailable - away.length);
+  return {
+    maxUnavailable,
+    now,
+    held,
+    obstacle: now > 0 ? "" : describeObstacle(facts, chain, held, [...silent, ...away]),
+  };
 }
 
 const managed = ({ current }: Chain) => current.members.filter((member) => member.managed);
@@ -59,7 +64,7 @@ function isUnready({ seats }: Facts, id: string): boolean {
 }
 
 /** Number of seats, whichever they are, whose power together is at most `power`: the heaviest are counted. */
-function mostWithin(members: readonly SetMember[], power: number): number {
+function maxSeatsWithin(members: readonly SetMember[], power: number): number {
   const heaviest = members.toSorted((a, b) => b.power - a.power);
   const sums = heaviest.map((_, i) => powerOf(heaviest.slice(0, i + 1)));
   return sums.filter((sum) => sum <= power).length;
@@ -69,44 +74,50 @@ function mostWithin(members: readonly SetMember[], power: number): number {
  * Power that a region can lose while settlement goes on; undefined when settlement does not wait for the region, or may
  * pause.
  */
-function spareOf({ desired }: Facts, { current }: Chain, region: string): number | undefined {
-  const least = current.requiredRegions[region];
-  if (desired.allowSettlementPause || least === undefined || current.degradedRegions.includes(region)) return undefined;
-  return regionPower(current.members, region) - least;
+function sparePowerOf({ desired }: Facts, { current }: Chain, region: string): number | undefined {
+  const required = current.requiredRegions[region];
+  if (desired.allowSettlementPause || required === undefined || current.degradedRegions.includes(region))
+    return undefined;
+  return regionPower(current.members, region) - required;
 }
 
-function mostByCoverage(facts: Facts, chain: Chain, free: readonly SetMember[]): number {
+function maxByCoverage(facts: Facts, chain: Chain, free: readonly SetMember[]): number {
   const bounds = [...Map.groupBy(free, ({ region }) => region)].flatMap(([region, members]) => {
-    const spare = spareOf(facts, chain, region);
-    return spare === undefined ? [] : [mostWithin(members, spare)];
+    const spare = sparePowerOf(facts, chain, region);
+    return spare === undefined ? [] : [maxSeatsWithin(members, spare)];
   });
-  return Math.min(free.length, ...bounds, ...mostByZone(facts, chain, free));
+  return Math.min(free.length, ...bounds, ...maxByZone(facts, chain, free));
 }
 
 /**
  * Number of seats that each residency zone can spare: settlement requires more than two thirds of its power. A zone
  * that can never spare one is left out, because its nodes could not be drained.
  */
-function mostByZone({ desired }: Facts, { current }: Chain, free: readonly SetMember[]): readonly number[] {
+function maxByZone({ desired }: Facts, { current }: Chain, free: readonly SetMember[]): readonly number[] {
   if (desired.allowSettlementPause) return [];
   return [...byZone(current.members).values()]
     .map((members) => {
       const inside = free.filter((member) => members.includes(member));
-      return inside.length === 0 ? 0 : mostWithin(inside, Math.ceil(powerOf(members) / 3) - 1);
+      return inside.length === 0 ? 0 : maxSeatsWithin(inside, Math.ceil(powerOf(members) / 3) - 1);
     })
-    .filter((most) => most > 0);
+    .filter((count) => count > 0);
 }
 
 function whyHeld(facts: Facts, chain: Chain, { id, power, region }: SetMember): string {
   if (power > chain.fault)
     return `${id} holds ${power} power, but the swarm can only lose F = ${chain.fault}. Give its region more seats.`;
-  const spare = spareOf(facts, chain, region);
+  const spare = sparePowerOf(facts, chain, region);
   return spare !== undefined && power > spare
     ? `Settlement waits for region ${region}, which would have too little power without ${id}. Give it another seat, or set disruption.allowSettlementPause.`
     : "";
 }
 
-function obstacle({ snapshot }: Facts, chain: Chain, held: Evictions["held"], missing: readonly SetMember[]): string {
+function describeObstacle(
+  { snapshot }: Facts,
+  chain: Chain,
+  held: Evictions["held"],
+  missing: readonly SetMember[],
+): string {
   if (!chain.trusted) return "Too few validators report, so it is not known which seats vote.";
   if (missing.length > 0)
     return `${missing.map(({ id }) => id).join(", ")} does not vote. The next seat may be evicted when it votes again.`;
@@ -114,11 +125,11 @@ function obstacle({ snapshot }: Facts, chain: Chain, held: Evictions["held"], mi
   return [...held.values()][0] ?? "The operator runs no seat.";
 }
 
-/** Brings both budgets up to date before the permit is used, whose power already counts as taken. */
+/** Updates both budgets before the disruption lock is used; its power already counts as unavailable. */
 export function planBudgets(facts: Facts): readonly Decision[] {
   const { chain, desired, snapshot } = facts;
   if (!chain) return [];
-  const { most, held, obstacle: why } = evictionsOf(facts, chain);
+  const { maxUnavailable, held, obstacle: why } = evictionsOf(facts, chain);
   const seats = managed(chain).map(({ id }) => id);
   const fixed = seats.filter((id) => held.has(id)).sort();
   const [open, closed] = [openBudget(desired.name), heldBudget(desired.name)];
@@ -132,9 +143,9 @@ export function planBudgets(facts: Facts): readonly Decision[] {
         ...(fixed.length > 0
           ? [{ budget: closed, held: fixed, least: fixed.filter((id) => !isUnready(facts, id)).length }]
           : []),
-        { budget: open, held: fixed, least: seats.length - fixed.length - most },
+        { budget: open, held: fixed, minAvailable: seats.length - fixed.length - maxUnavailable },
       ];
-  const message = why === "" ? `${most} of ${seats.length} seats may be down at once.` : why;
+  const message = why === "" ? `${maxUnavailable} of ${seats.length} seats may be down at once.` : why;
   const changed = wanted.filter((budget) => !isSame(known(budget.budget), budget));
   const gone = snapshot.budgets.filter(
     ({ budget }) => budget !== open && (budget !== closed || (!keeps && fixed.length === 0)),
@@ -142,7 +153,7 @@ export function planBudgets(facts: Facts): readonly Decision[] {
   return [
     ...changed.map((budget) =>
       act("Eviction", {
-        kind: "keep-budget",
+        kind: "ensure-budget",
         ...budget,
         version: known(budget.budget)?.version ?? "",
         reason: "BudgetChanged",
@@ -161,5 +172,5 @@ export function planBudgets(facts: Facts): readonly Decision[] {
   ];
 }
 
-const isSame = (known: Budget | undefined, { held, least }: Omit<Budget, "version">) =>
-  known !== undefined && known.least === least && known.held.join() === held.join();
+const isSame = (known: Budget | undefined, { held, minAvailable }: Omit<Budget, "version">) =>
+  known !== undefined && known.minAvailable === minAvailable && known.held.join() === held.join();

@@ -1,11 +1,11 @@
 /** Explains a plan in words: the next actions, their reasons, and what blocks the rest. */
-import { type Explanation, explanationText } from "../api/explanation.ts";
+import { type Explanation, formatExplanation } from "../api/explanation.ts";
 import type { Action } from "./actions.ts";
 import type { Plan } from "./plan.ts";
 
 /** Lines for a terminal, without a final line break. */
-export function explain(plan: Plan): string {
-  return `${explanationText(explanationOf(plan))}\nLooks again in ${Math.ceil(plan.requeueAfter / 1_000)} s, or when something changes.`;
+export function explainPlan(plan: Plan): string {
+  return `${formatExplanation(explanationOf(plan))}\nReconciles again in ${Math.ceil(plan.requeueAfterMs / 1_000)} s, or when something changes.`;
 }
 
 /** The explanation that the operator publishes. */
@@ -15,7 +15,7 @@ export function explanationOf({ actions, decisions, status }: Plan): Explanation
     epoch: status.epoch,
     power: status.power,
     underWay: status.disruption,
-    next: actions.map((action) => ({ what: phrase(action), reason: action.reason, message: action.message })),
+    next: actions.map((action) => ({ what: describeAction(action), reason: action.reason, message: action.message })),
     waits: [
       ...decisions.flatMap((each) =>
         each.kind === "wait" ? [{ topic: each.topic, reason: each.reason, message: each.message }] : [],
@@ -29,19 +29,19 @@ export function explanationOf({ actions, decisions, status }: Plan): Explanation
 }
 
 /** The action in words, such as `create pod bank-north-0-g1`. */
-export function phrase(action: Action): string {
+export function describeAction(action: Action): string {
   const words = action.kind.replaceAll("-", " ");
   switch (action.kind) {
-    case "take-permit":
+    case "acquire-lock":
       return `${words} for "${action.claim.id}", ${action.claim.power} power`;
     case "submit-governance":
       return `${words} "${action.transaction.id}"`;
-    case "clear-permit":
+    case "release-lock":
       return `${words} of "${action.id}"`;
     case "create-service":
     case "delete-service":
       return `${words} ${action.service}`;
-    case "keep-budget":
+    case "ensure-budget":
     case "delete-budget":
       return `${words} ${action.budget}`;
     case "request-checkpoint":

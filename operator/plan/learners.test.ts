@@ -1,12 +1,12 @@
 /** Learners that the chain has, and that no seat or rollout of this operator needs. */
 import { expect, test } from "vitest";
-import { observe } from "./exploration/observe.ts";
-import { running, specOf } from "./exploration/scenes.ts";
-import { keysFor, now, type Scene } from "./exploration/world.ts";
+import { observe } from "./model-checker/observe.ts";
+import { runningWorld, specOf } from "./model-checker/scenarios.ts";
+import { keysFor, now, type Scenario } from "./model-checker/world.ts";
 import { plan } from "./plan.ts";
 import type { Report, SetLearner } from "./snapshot.ts";
 
-const sceneOf = (spec: Scene["specs"][number]): Scene => ({
+const scenarioOf = (spec: Scenario["specs"][number]): Scenario => ({
   name: "learners",
   specs: [spec],
   nodes: 2,
@@ -27,17 +27,17 @@ test("another institution's next validator stays, though its operator names it a
   const banks = ["s-bank-1", "s-bank-2", "s-bank-3"];
   const members = banks.map((id) => ({ id, power: 2, region: id, zones: [], ...keysFor(`key ${id}`) }));
   const spec = specOf([2], 1, { members });
-  const seen = observe(running(sceneOf(spec)), sceneOf(spec));
+  const seen = observe(runningWorld(scenarioOf(spec)), scenarioOf(spec));
   const isDismissed = (id: string) => {
     const reports = seen.reports.map((report) => withLearner(report, { id, peerKey: "another" }));
-    return plan(spec, { ...seen, reports }, now).actions.some(({ kind }) => kind === "take-permit");
+    return plan(spec, { ...seen, reports }, now).actions.some(({ kind }) => kind === "acquire-lock");
   };
   expect(["s-bank-1-g2", "s-r0-0-g7"].map(isDismissed)).toEqual([false, true]);
 });
 
 test("a name that is given a second time is admitted with its new keys, in place of the lost ones", () => {
   const spec = specOf([2, 2, 2, 2], 4);
-  const seen = observe(running(sceneOf(spec)), sceneOf(spec));
+  const seen = observe(runningWorld(scenarioOf(spec)), scenarioOf(spec));
   const [seat, name, generation, keys] = ["s-r0-0", "s-r0-0-g2", 2, keysFor("another key")] as const;
   const pods = seen.pods.map((pod) => (pod.seat === seat ? { ...pod, name, generation } : pod));
   const volumes = seen.volumes.map((volume) => (volume.seat === seat ? { ...volume, name, generation, keys } : volume));
@@ -47,7 +47,7 @@ test("a name that is given a second time is admitted with its new keys, in place
     return { ...report, ...said, identity: name, keys: { kind: "verified", value: keys } };
   });
   const { actions } = plan(spec, { ...seen, pods, volumes, reports }, now);
-  const asked = actions.flatMap((action) => (action.kind === "take-permit" ? [action.claim.transaction?.body] : []));
+  const asked = actions.flatMap((action) => (action.kind === "acquire-lock" ? [action.claim.transaction?.body] : []));
   const admit = [{ seat, learner: name, peerKey: keys.peerKey }];
   expect(asked).toEqual([{ kind: "change-learners", admit, dismiss: [name] }]);
 });

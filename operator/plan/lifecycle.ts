@@ -2,15 +2,15 @@
 
 import type { Action } from "./actions.ts";
 import { servicesOf } from "./bootstrap.ts";
-import { reachable } from "./chain.ts";
+import { isNodeReachable } from "./chain-state.ts";
 import { act, type Decision, wait } from "./decisions.ts";
-import type { Facts } from "./facts.ts";
+import type { Facts } from "./derived-facts.ts";
 import { hasEnded, howToConfirm } from "./repair.ts";
 
 export function planFinalizer({ snapshot }: Facts): readonly Decision[] {
   if (snapshot.swarm.finalizer) return [];
   const message = "Nothing else is deleted before the swarm's pods have ended.";
-  return [act("Bootstrap", { kind: "add-finalizer", reason: "FirstVisit", message })];
+  return [act("Bootstrap", { kind: "add-finalizer", reason: "FirstReconcile", message })];
 }
 
 /** Ends all pods; volumes and seats stay. No budget applies, because the user has asked for everything to stop. */
@@ -22,18 +22,18 @@ function endPods(facts: Facts, reason: string, message: string, unconfirmed: boo
   return facts.identities.flatMap((identity): readonly Decision[] => {
     const { name, pod } = identity;
     if (!pod) return [];
-    const lostFromSight = pod.deleting && !reachable(pod, facts.snapshot);
-    if (hasEnded(identity) || (unconfirmed && lostFromSight))
+    const isUnreachable = pod.deleting && !isNodeReachable(pod, facts.snapshot);
+    if (hasEnded(identity) || (unconfirmed && isUnreachable))
       return [act("Deletion", { kind: "release-pod", identity: name, uid: pod.uid, reason, message })];
     if (!pod.deleting)
       return [
         act("Deletion", { kind: "delete-pod", identity: name, uid: pod.uid, version: undefined, reason, message }),
       ];
-    if (!lostFromSight) return [];
+    if (!isUnreachable) return [];
     return [
       wait(
         "Deletion",
-        "EndNotConfirmed",
+        "TerminationNotConfirmed",
         `Node ${pod.node} has not confirmed that ${name} ended. ${howToConfirm(pod, facts.snapshot)}`,
       ),
     ];
@@ -62,7 +62,7 @@ export function planDeletion(facts: Facts): readonly Decision[] {
     })),
     ...services.map(({ service }) => ({ kind: "delete-service" as const, service, reason, message })),
     ...(snapshot.permit
-      ? [{ kind: "clear-permit" as const, id: snapshot.permit.id, version: snapshot.permit.version, reason, message }]
+      ? [{ kind: "release-lock" as const, id: snapshot.permit.id, version: snapshot.permit.version, reason, message }]
       : []),
     ...(remove
       ? snapshot.volumes

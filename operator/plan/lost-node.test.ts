@@ -1,19 +1,19 @@
-/** What happens to a seat whose node does not answer, and what a person is told. */
+/** What happens to a seat whose node is unreachable, and what the status reports. */
 import { expect, test } from "vitest";
-import { progress } from "./exploration/events.ts";
-import { observe } from "./exploration/observe.ts";
-import { perFirst, planFor } from "./exploration/operator.ts";
-import { running, specOf } from "./exploration/scenes.ts";
-import { votingPower } from "./exploration/voting.ts";
-import { copy, edit, now, type Scene } from "./exploration/world.ts";
+import { progressEvents } from "./model-checker/events.ts";
+import { observe } from "./model-checker/observe.ts";
+import { performPrefix, planFor } from "./model-checker/operator.ts";
+import { runningWorld, specOf } from "./model-checker/scenarios.ts";
+import { votingPower } from "./model-checker/voting.ts";
+import { copyWorld, editRegion, now, type Scenario } from "./model-checker/world.ts";
 import { plan } from "./plan.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 const four = specOf([2, 2, 2, 2], 4);
-const base: Scene = { name: "story", specs: [four], nodes: 2, deletes: true, namespaced: false };
-const up = running(base);
+const base: Scenario = { name: "story", specs: [four], nodes: 2, deletes: true, namespaced: false };
+const up = runningWorld(base);
 
-test("a pod whose node was deleted can be freed by hand, as nobody can declare that node out of service", () => {
+test("a pod whose node was deleted can be released by hand, since that node cannot be declared out of service", () => {
   const { nodes = [], ...seen } = observe(up, base);
   const pods = seen.pods.map((pod) => ({ ...pod, deleting: pod.name === "s-r0-0-g1", nodeLost: true }));
   const told = (left: Snapshot["nodes"]) => JSON.stringify(plan(four, { ...seen, pods, nodes: left }, now).decisions);
@@ -25,14 +25,14 @@ test("a pod whose node was deleted can be freed by hand, as nobody can declare t
 });
 
 test("a person can have a seat replaced that votes on a node which only the operator cannot reach", () => {
-  const asking: Scene = { ...base, specs: [{ ...four, replaced: ["s-r1-0-g1"] }] };
-  let world = copy(up);
-  Object.assign(edit(world, 1).nodes[0] ?? {}, { state: "hidden", since: now });
+  const asking: Scenario = { ...base, specs: [{ ...four, replaced: ["s-r1-0-g1"] }] };
+  let world = copyWorld(up);
+  Object.assign(editRegion(world, 1).nodes[0] ?? {}, { state: "hidden", since: now });
   const powers = new Set<number>();
   for (let round = 0; round < 40; round += 1) {
     const planned = planFor(world, asking);
-    world = perFirst(world, planned, planned.actions.length, asking, true).next;
-    world = progress(world, asking)[0]?.next ?? world;
+    world = performPrefix(world, planned, planned.actions.length, asking, true).next;
+    world = progressEvents(world, asking)[0]?.next ?? world;
     powers.add(votingPower(world, false));
   }
   expect(world.chain?.current.members.map(({ blsKey }) => blsKey)).toContain("key s-r1-0-g2");

@@ -1,21 +1,21 @@
 /**
  * Requests to the chain to admit and dismiss learners and to change parameters; each is one transaction under the
- * permit.
+ * disruption lock.
  */
-import { blueName } from "./blue-green/memory.ts";
-import type { Chain } from "./chain.ts";
+import { blueName } from "./blue-green/rollout-state.ts";
+import type { Chain } from "./chain-state.ts";
 import { type Decision, type Topic, wait } from "./decisions.ts";
-import { type Facts, type Identity, isConvicted, isKept } from "./facts.ts";
+import { type Facts, type Identity, isConvicted, isKept } from "./derived-facts.ts";
 import type { RefusedTransaction, SetLearner, SetMember } from "./snapshot.ts";
-import { timeText } from "./time.ts";
+import { formatTime } from "./time.ts";
 import type { TransactionBody } from "./transactions.ts";
 
-/** Most blocks that a learner may be behind the newest proven height and still count as caught up. */
+/** Maximum blocks that a learner may lag the newest proven height and still count as caught up. */
 export const maxLearnerLag = 64;
 /** How long to wait before a refused request is repeated, ms; a change of the spec repeats it at once. */
-const refusalPause = 600_000;
+const refusalBackoffMs = 600_000;
 
-interface MembershipWish {
+interface MembershipRequest {
   readonly topic: Topic;
   readonly purpose?: "membership" | "parameters";
   readonly epoch: number;
@@ -29,10 +29,11 @@ interface MembershipWish {
 }
 
 /**
- * Claims the permit for a transaction. The permit holds the transaction, so that every operator submits the same one.
+ * Claims the disruption lock for a transaction. The lock stores the transaction, so that every operator submits the
+ * same one.
  */
-export function membershipClaim(wish: MembershipWish): Decision {
-  const { topic, epoch, what, seats, identities, power, body, reason, message } = wish;
+export function membershipClaim(request: MembershipRequest): Decision {
+  const { topic, epoch, what, seats, identities, power, body, reason, message } = request;
   const id = `${epoch} ${body.kind} ${what}`;
   return {
     kind: "claim",
@@ -41,7 +42,7 @@ export function membershipClaim(wish: MembershipWish): Decision {
     message,
     claim: {
       id,
-      purpose: wish.purpose ?? "membership",
+      purpose: request.purpose ?? "membership",
       seats,
       identities,
       power,
@@ -56,7 +57,7 @@ export function membershipClaim(wish: MembershipWish): Decision {
  * Says why the chain can take no request now; undefined when it can. A seat that is lost, or goes back to the former
  * release, is `urgent`: it does not wait because the chain refused something else, such as a parameter.
  */
-export function chainBusy(facts: Facts, chain: Chain, urgent = false): Decision | undefined {
+export function waitIfChainBusy(facts: Facts, chain: Chain, urgent = false): Decision | undefined {
   const { memory, snapshot, now } = facts;
   if (chain.pending)
     return wait(
@@ -65,13 +66,13 @@ export function chainBusy(facts: Facts, chain: Chain, urgent = false): Decision 
       `The validator set of epoch ${chain.epoch + 1} is decided, and starts with that epoch.`,
     );
   const { refused } = memory;
-  const again = !refused || refused.generation !== snapshot.swarm.generation || now - refused.at >= refusalPause;
+  const again = !refused || refused.generation !== snapshot.swarm.generation || now - refused.at >= refusalBackoffMs;
   return again || (urgent && !wasUrgent(facts, refused))
     ? undefined
     : wait(
         "Membership",
         "ChainRefused",
-        `The chain refused "${refused.id}": ${refused.reason}. The operator tries again at ${timeText(refused.at + refusalPause)}, or when the spec changes.`,
+        `The chain refused "${refused.id}": ${refused.reason}. The operator tries again at ${formatTime(refused.at + refusalBackoffMs)}, or when the spec changes.`,
       );
 }
 
@@ -90,21 +91,21 @@ const isAdmitted = ({ current, pending }: Chain, peerKey: string) =>
   (pending ?? current).learners.some((learner) => learner.peerKey === peerKey);
 
 /** The claim or wait that an identity needs before it may follow the chain; undefined when it may already. */
-export function admit(facts: Facts, chain: Chain, identity: Identity): Decision | undefined {
+export function ensureAdmitted(facts: Facts, chain: Chain, identity: Identity): Decision | undefined {
   if (!identity.keys)
     return wait(
       "Membership",
       "KeysMissing",
       `${identity.name} has not reported its public keys yet. See why its pod does not answer.`,
     );
-  return admission(facts, chain, [identity], "Membership");
+  return claimAdmission(facts, chain, [identity], "Membership");
 }
 
 /**
  * Claims one transaction that admits all identities with known keys that are not admitted yet; undefined when there are
  * none.
  */
-export function admission(
+export function claimAdmission(
   facts: Facts,
   chain: Chain,
   identities: readonly Identity[],
@@ -116,7 +117,9 @@ export function admission(
   if (open.length === 0) return undefined;
   const names = open.map(({ learner }) => learner);
   // These would stand in the way: a seat has two learners at most, and no two have one name.
-  const dismiss = unwanted(facts, chain).filter((id) => open.some(({ seat }) => id.startsWith(`${seat}-g`)));
+  const dismiss = findObsoleteLearners(facts, chain).filter((id) =>
+    open.some(({ seat }) => id.startsWith(`${seat}-g`)),
+  );
   return membershipClaim({
     topic,
     epoch: chain.epoch,
@@ -125,7 +128,7 @@ export function admission(
     identities: names,
     power: 0,
     body: { kind: "change-learners", admit: open, dismiss },
-    reason: "LearnersWait",
+    reason: "LearnersPending",
     message: `To follow the chain without a vote: ${names.join(", ")}.`,
   });
 }
@@ -135,7 +138,7 @@ export const heightOf = (report: Identity["report"]): number =>
   report?.height.kind === "verified" && Number.isSafeInteger(report.height.value) ? report.height.value : -1;
 
 /** Says why a learner cannot take a seat yet; undefined when it can. */
-export function caughtUp(chain: Chain, { name, report, keys }: Identity): Decision | undefined {
+export function waitForCatchUp(chain: Chain, { name, report, keys }: Identity): Decision | undefined {
   // On a young chain even a learner that reaches no peer is only a few blocks behind, so it must also have seen its own
   // admission.
   const { sets } = report ?? {};
@@ -156,8 +159,8 @@ export function caughtUp(chain: Chain, { name, report, keys }: Identity): Decisi
 /** Dismisses the operator's own learners that no seat or rollout needs. */
 export function planDismissals(facts: Facts): readonly Decision[] {
   const { chain } = facts;
-  if (!chain || chainBusy(facts, chain)) return [];
-  const dismiss = unwanted(facts, chain);
+  if (!chain || waitIfChainBusy(facts, chain)) return [];
+  const dismiss = findObsoleteLearners(facts, chain);
   if (dismiss.length === 0) return [];
   return [
     membershipClaim({
@@ -168,7 +171,7 @@ export function planDismissals(facts: Facts): readonly Decision[] {
       identities: [],
       power: 0,
       body: { kind: "change-learners", admit: [], dismiss },
-      reason: "LearnersUnwanted",
+      reason: "LearnersObsolete",
       message: `No longer wanted as learners: ${dismiss.join(", ")}.`,
     }),
   ];
@@ -178,7 +181,7 @@ export function planDismissals(facts: Facts): readonly Decision[] {
  * The operator's own learners that no identity needs. Some have former keys, and the name of an identity that is
  * needed: names are given a second time after the status was lost, or restored from a backup.
  */
-function unwanted(facts: Facts, chain: Chain): readonly string[] {
+function findObsoleteLearners(facts: Facts, chain: Chain): readonly string[] {
   const kept = new Map(
     facts.identities.filter((each) => isKept(facts, each)).map(({ name, keys }) => [name, keys?.peerKey]),
   );
@@ -198,7 +201,7 @@ function isOurs(swarm: string, { current }: Chain, learner: string): boolean {
  * Compares members run elsewhere with the spec. The operator never changes them: where spec and chain differ, their
  * institutions have to agree.
  */
-export function planOthers({ chain, desired }: Facts): readonly Decision[] {
+export function planExternalMembers({ chain, desired }: Facts): readonly Decision[] {
   if (!chain) return [];
   const shape = ({ id, power, region, zones, blsKey }: Omit<SetMember, "peerKey" | "managed">) =>
     `${id} ${power} ${region} ${zones.toSorted()} ${blsKey}`;
@@ -213,7 +216,7 @@ export function planOthers({ chain, desired }: Facts): readonly Decision[] {
   return [
     wait(
       "Membership",
-      "GovernanceNeeded",
+      "GovernanceRequired",
       `spec.members and the chain differ on ${ids.join(", ")}. The operator never changes other institutions' seats: have the governance keys sign the change, or correct spec.members.`,
     ),
   ];
@@ -228,7 +231,7 @@ export function planParameters(facts: Facts): readonly Decision[] {
   );
   const names = Object.keys(changed).sort();
   if (names.length === 0) return [];
-  const busy = chainBusy(facts, chain);
+  const busy = waitIfChainBusy(facts, chain);
   if (busy) return [busy];
   return [
     membershipClaim({

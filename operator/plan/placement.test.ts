@@ -1,9 +1,9 @@
 /** Placement of seats, and requests that are impossible. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { type Desired, splitPower } from "./desired.ts";
-import { specOf } from "./exploration/scenes.ts";
-import { faultPower, lapse, regionPowers, solve } from "./placement.ts";
+import { type Desired, splitPower } from "./desired-state.ts";
+import { specOf } from "./model-checker/scenarios.ts";
+import { faultPower, findLostGuarantee, regionPowers, solveLayout } from "./placement.ts";
 import type { Node } from "./snapshot.ts";
 
 const node = (name: string, region: string, zone: string, change: Partial<Node> = {}): Node => ({
@@ -17,11 +17,11 @@ const node = (name: string, region: string, zone: string, change: Partial<Node> 
 });
 
 function seats(desired: Desired, nodes?: readonly Node[]) {
-  const layout = solve(desired, nodes);
+  const layout = solveLayout(desired, nodes);
   if (layout.kind === "refused") throw new Error(layout.message);
   return layout.seats;
 }
-const message = (desired: Desired, nodes?: readonly Node[]) => solve(desired, nodes).message;
+const message = (desired: Desired, nodes?: readonly Node[]) => solveLayout(desired, nodes).message;
 
 describe("a region's power is its weight", () => {
   test("a second seat splits it", () => {
@@ -41,7 +41,7 @@ describe("a region's power is its weight", () => {
         fc.nat(20),
         (weights, more) => {
           const desired = specOf(weights, weights.length + more, { surviveRegionLoss: false });
-          const layout = solve(desired, undefined);
+          const layout = solveLayout(desired, undefined);
           if (layout.kind === "refused") return layout.reason === "WeightTooSmall";
           const held = regionPowers(layout.seats).map(([, power]) => power);
           return JSON.stringify(held) === JSON.stringify(weights) && layout.seats.every(({ power }) => power > 0);
@@ -80,19 +80,19 @@ describe("seats of a region are spread", () => {
   });
 });
 
-describe("what cannot be is refused with numbers and the nearest request", () => {
+describe("an impossible layout is refused with numbers and the nearest feasible one", () => {
   test("three equal regions cannot lose one", () => {
     expect(message(specOf([3, 3, 3], 3))).toBe(
       "3 equal regions of 3 hold 3 > F = 2 each: losing one would stop the swarm. Use four regions of equal weight, or set placement.surviveRegionLoss to false.",
     );
-    expect(solve(specOf([3, 3, 3], 3, { faultModel: "Crash" }), undefined).kind).toBe("placed");
+    expect(solveLayout(specOf([3, 3, 3], 3, { faultModel: "Crash" }), undefined).kind).toBe("placed");
   });
 
   test("one heavy region, and how much it may hold", () => {
     expect(message(specOf([24, 12, 12, 12, 12], 5))).toBe(
       "r0 holds 24 > F = 23: losing one would stop the swarm. Lower the weight of r0 to at most 23, or set placement.surviveRegionLoss to false.",
     );
-    expect(solve(specOf([23, 12, 12, 12, 12], 5), undefined).kind).toBe("placed");
+    expect(solveLayout(specOf([23, 12, 12, 12, 12], 5), undefined).kind).toBe("placed");
   });
 
   test("the offered weight is right, and one more is not", () => {
@@ -106,8 +106,8 @@ describe("what cannot be is refused with numbers and the nearest request", () =>
           const offer = message(spec(weights)).match(/weight of r(\d+) to at most (\d+)/);
           if (!offer) return;
           const [at, most] = [Number(offer[1]), Number(offer[2])];
-          expect(solve(spec(weights.with(at, most)), undefined).kind).toBe("placed");
-          expect(solve(spec(weights.with(at, most + 1)), undefined).kind).toBe("refused");
+          expect(solveLayout(spec(weights.with(at, most)), undefined).kind).toBe("placed");
+          expect(solveLayout(spec(weights.with(at, most + 1)), undefined).kind).toBe("refused");
         },
       ),
     );
@@ -123,7 +123,7 @@ describe("what cannot be is refused with numbers and the nearest request", () =>
       peerKey: "p",
       proofOfPossession: "x",
     };
-    expect(solve(specOf([3, 3, 3], 3, { members: [elsewhere] }), undefined).kind).toBe("placed");
+    expect(solveLayout(specOf([3, 3, 3], 3, { members: [elsewhere] }), undefined).kind).toBe("placed");
     expect(message(specOf([3, 3, 3], 3, { members: [{ ...elsewhere, power: 9 }] }))).toContain(
       "elsewhere holds 9 > F = 5",
     );
@@ -146,7 +146,7 @@ describe("what cannot be is refused with numbers and the nearest request", () =>
 
   test("seats of a region may share its only node: it weighs no more than its region", () => {
     const four = [0, 1, 2, 3].map((i) => node(`n${i}`, `r${i}`, "a"));
-    expect(solve(specOf([2, 2, 2, 2], 8), four).kind).toBe("placed");
+    expect(solveLayout(specOf([2, 2, 2, 2], 8), four).kind).toBe("placed");
   });
 });
 
@@ -184,7 +184,7 @@ describe("a guarantee that would lapse", () => {
     [[2, 2, 2], [2, 2, 3], undefined],
   ])("%j to %j", (from, to, sentence) => {
     expect(
-      lapse(
+      findLostGuarantee(
         members(...from),
         members(...to),
         from.length === 4 && to[0] === 1 ? { ...desired, surviveRegionLoss: false, faultModel: "Crash" } : desired,

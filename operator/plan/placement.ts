@@ -3,11 +3,12 @@
  * power inside a region and never between regions. An impossible request is refused with the numbers and the nearest
  * request that is possible.
  */
-import { coversResidency, totals } from "../../protocol/consensus/power.ts";
+
 import type { FaultModel } from "../../protocol/consensus/types.ts";
 import { power } from "../../protocol/consensus/types.ts";
-import type { Place } from "./actions.ts";
-import { type Desired, seatName, seatsOf, splitPower } from "./desired.ts";
+import { computeThresholds, coversResidency } from "../../protocol/consensus/voting-power.ts";
+import type { PodLocation } from "./actions.ts";
+import { type Desired, seatName, seatsOf, splitPower } from "./desired-state.ts";
 import type { Node } from "./snapshot.ts";
 
 /** One seat of the layout. */
@@ -16,14 +17,14 @@ export interface SeatPlan {
   readonly region: string;
   readonly power: number;
   readonly zones: readonly string[];
-  readonly place: Place;
+  readonly place: PodLocation;
 }
 
 export type Layout =
   | { readonly kind: "placed"; readonly seats: readonly SeatPlan[]; readonly message: string }
   | { readonly kind: "refused"; readonly reason: string; readonly message: string };
 
-interface Weighed {
+interface WeightedMember {
   readonly id: string;
   readonly power: number;
   readonly region: string;
@@ -37,26 +38,26 @@ export const powerOf = (members: readonly { readonly power: number }[]): number 
   members.reduce((sum, { power }) => sum + power, 0);
 
 /** Power that the members hold in the region. */
-export const regionPower = (members: readonly Weighed[], region: string): number =>
+export const regionPower = (members: readonly WeightedMember[], region: string): number =>
   powerOf(members.filter((member) => member.region === region));
 
 /** F of these powers, in whole units. */
 export function faultPower(members: readonly { readonly power: number }[], faultModel: FaultModel): number {
-  return totals(
+  return computeThresholds(
     members.map((member) => ({ power: power(member.power) })),
     faultModel,
   ).fault;
 }
 
 /** Places every seat, or says why that is impossible. */
-export function solve(desired: Desired, nodes: readonly Node[] | undefined): Layout {
-  return refusal(desired, nodes) ?? placed(desired, nodes);
+export function solveLayout(desired: Desired, nodes: readonly Node[] | undefined): Layout {
+  return findRefusal(desired, nodes) ?? placeSeats(desired, nodes);
 }
 
-function placed(desired: Desired, nodes: readonly Node[] | undefined): Layout {
+function placeSeats(desired: Desired, nodes: readonly Node[] | undefined): Layout {
   const seats = desired.regions.flatMap((region, i) => {
     const count = seatsOf(i, desired.replicas, desired.regions.length);
-    const places = spread(region.name, count, nodes);
+    const places = spreadSeats(region.name, count, nodes);
     return splitPower(region.weight, count).map(
       (share, n): SeatPlan => ({
         id: seatName(desired.seatPrefix, region.name, n),
@@ -67,29 +68,29 @@ function placed(desired: Desired, nodes: readonly Node[] | undefined): Layout {
       }),
     );
   });
-  return { kind: "placed", seats, message: describe(desired, seats) };
+  return { kind: "placed", seats, message: describeLayout(desired, seats) };
 }
 
-function describe(desired: Desired, seats: readonly SeatPlan[]): string {
+function describeLayout(desired: Desired, seats: readonly SeatPlan[]): string {
   const all = [...seats, ...desired.members];
   const fault = faultPower(all, desired.faultModel);
-  const heaviest = regionPowers(all).reduce((most, [, held]) => Math.max(most, held), 0);
+  const heaviest = regionPowers(all).reduce((max, [, held]) => Math.max(max, held), 0);
   const seat = all.find((each) => each.power > fault);
   const shape = `${seats.length} seats in ${desired.regions.length} regions, F = ${fault}`;
   if (seat)
     return `${shape}; ${seat.id} holds ${seat.power} > F, so no seat of its weight can be replaced while the swarm runs: for development only.`;
   return heaviest <= fault
-    ? `${shape}; any one region may be lost, the heaviest holds ${heaviest}.${waiting(all)}`
-    : `${shape}; losing the heaviest region, which holds ${heaviest}, stops the swarm until it is back.${waiting(all)}`;
+    ? `${shape}; any one region may be lost, the heaviest holds ${heaviest}.${describeZoneRisks(all)}`
+    : `${shape}; losing the heaviest region, which holds ${heaviest}, stops the swarm until it is back.${describeZoneRisks(all)}`;
 }
 
 /**
  * Warns of residency zones that one seat or one region can halt: blocks with a zone's private data settle only with
  * more than two thirds of the zone's power, for ever.
  */
-function waiting(all: readonly (Weighed & Zoned)[]): string {
+function describeZoneRisks(all: readonly (WeightedMember & Zoned)[]): string {
   const zones = [...byZone(all)];
-  const haltedBy = (held: (inside: readonly Weighed[]) => readonly number[]) =>
+  const haltedBy = (held: (inside: readonly WeightedMember[]) => readonly number[]) =>
     zones.flatMap(([zone, inside]) => {
       const powers = held(inside);
       const total = powers.reduce((sum, each) => sum + each, 0);
@@ -109,7 +110,7 @@ function waiting(all: readonly (Weighed & Zoned)[]): string {
 }
 
 /** Spreads the seats of one region over its zones and their nodes: the least used first, ties by name. */
-function spread(region: string, count: number, nodes: readonly Node[] | undefined): readonly Place[] {
+function spreadSeats(region: string, count: number, nodes: readonly Node[] | undefined): readonly PodLocation[] {
   const own = (nodes ?? []).filter((node) => node.region === region);
   const usable = own.filter((node) => node.reachable && !node.cordoned);
   const from = (usable.length > 0 ? usable : own).toSorted((a, b) => (a.name < b.name ? -1 : 1));
@@ -165,7 +166,10 @@ const rules: readonly Rule[] = [
     const held = equal
       ? `${regions.length} equal regions of ${first} hold ${first} > F = ${fault} each`
       : `${heavy.map(([name, its]) => `${name} holds ${its}`).join(", ")} > F = ${fault}`;
-    return refuse("RegionTooHeavy", `${held}: losing one would stop the swarm. ${nearest(desired, regions, heavy)}`);
+    return refuse(
+      "RegionTooHeavy",
+      `${held}: losing one would stop the swarm. ${suggestFeasibleSpec(desired, regions, heavy)}`,
+    );
   },
   function everyRegionHasNodes(desired, nodes) {
     if (!nodes) return undefined;
@@ -179,7 +183,7 @@ const rules: readonly Rule[] = [
   },
 ];
 
-function refusal(desired: Desired, nodes: readonly Node[] | undefined): Layout | undefined {
+function findRefusal(desired: Desired, nodes: readonly Node[] | undefined): Layout | undefined {
   for (const rule of rules) {
     const layout = rule(desired, nodes);
     if (layout) return layout;
@@ -187,13 +191,13 @@ function refusal(desired: Desired, nodes: readonly Node[] | undefined): Layout |
   return undefined;
 }
 
-const weights = (desired: Desired): readonly Weighed[] => [
+const weights = (desired: Desired): readonly WeightedMember[] => [
   ...desired.regions.map((region) => ({ id: region.name, power: region.weight, region: region.name })),
   ...desired.members,
 ];
 
 /** Power by region, in the order in which members first name it. */
-export function regionPowers(members: readonly Weighed[]): readonly (readonly [string, number])[] {
+export function regionPowers(members: readonly WeightedMember[]): readonly (readonly [string, number])[] {
   const held = new Map<string, number>();
   for (const member of members) held.set(member.region, (held.get(member.region) ?? 0) + member.power);
   return [...held];
@@ -206,25 +210,25 @@ export function byZone<Seat extends Zoned>(seats: readonly Seat[]): ReadonlyMap<
 }
 
 /** Suggests the nearest request that could be granted. */
-function nearest(
+function suggestFeasibleSpec(
   { faultModel, regions: own }: Desired,
   regions: readonly (readonly [string, number])[],
   heavy: readonly (readonly [string, number])[],
 ): string {
-  const least = faultModel === "Byzantine" ? 4 : 3;
+  const minRegions = faultModel === "Byzantine" ? 4 : 3;
   const words = ["", "one region", "two regions", "three regions", "four regions"];
   const options: string[] = [];
-  if (regions.length < least) options.push(`use ${words[least]} of equal weight`);
+  if (regions.length < minRegions) options.push(`use ${words[minRegions]} of equal weight`);
   const total = regions.reduce((sum, [, held]) => sum + held, 0);
   const [name, held] = heavy[0] ?? ["", 0];
   const rest = total - held;
   // Largest x with x <= F(rest + x): 3x <= rest + x - 1, or 2x <= rest + x - 1.
-  const most = faultModel === "Byzantine" ? Math.floor((rest - 1) / 2) : rest - 1;
+  const maxWeight = faultModel === "Byzantine" ? Math.floor((rest - 1) / 2) : rest - 1;
   const others = regions.filter(([other]) => other !== name);
-  const shrunk = faultPower([{ power: most }, ...others.map(([, its]) => ({ power: its }))], faultModel);
+  const shrunk = faultPower([{ power: maxWeight }, ...others.map(([, its]) => ({ power: its }))], faultModel);
   const shrinks = own.some((region) => region.name === name);
-  if (shrinks && most > 0 && others.every(([, its]) => its <= shrunk))
-    options.push(`lower the weight of ${name} to at most ${most}`);
+  if (shrinks && maxWeight > 0 && others.every(([, its]) => its <= shrunk))
+    options.push(`lower the weight of ${name} to at most ${maxWeight}`);
   options.push("set placement.surviveRegionLoss to false");
   const sentence = options.join(", or ");
   return `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`;
@@ -234,9 +238,9 @@ function nearest(
  * Says in a sentence which guarantee holds for `from` but not for `to`; undefined when none lapses. A guarantee that
  * did not hold before cannot lapse, so that a swarm that lacks one can improve step by step.
  */
-export function lapse(
-  from: readonly Weighed[],
-  to: readonly Weighed[],
+export function findLostGuarantee(
+  from: readonly WeightedMember[],
+  to: readonly WeightedMember[],
   { faultModel, surviveRegionLoss, requiredRegions }: Desired,
 ): string | undefined {
   const [before, after] = [faultPower(from, faultModel), faultPower(to, faultModel)];
@@ -249,11 +253,11 @@ export function lapse(
     const heavy = next.find(([, power]) => power > after);
     if (heavy) return `region ${heavy[0]} would hold ${heavy[1]} > F = ${after}: losing it would stop the swarm`;
   }
-  for (const [region, least] of Object.entries(requiredRegions)) {
+  for (const [region, required] of Object.entries(requiredRegions)) {
     const had = held.find(([name]) => name === region)?.[1] ?? 0;
     const has = next.find(([name]) => name === region)?.[1] ?? 0;
-    if (had >= least && has < least)
-      return `region ${region} would hold ${has} of the ${least} power that settlement requires of it`;
+    if (had >= required && has < required)
+      return `region ${region} would hold ${has} of the ${required} power that settlement requires of it`;
   }
   return undefined;
 }

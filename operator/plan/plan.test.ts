@@ -1,18 +1,18 @@
 /** The planner's next steps for one swarm, with their reasons and waits. */
 import { describe, expect, test } from "vitest";
-import type { Desired } from "./desired.ts";
-import { explain } from "./explain.ts";
-import { converge } from "./exploration/converge.ts";
-import { observe } from "./exploration/observe.ts";
-import { perFirst, planFor } from "./exploration/operator.ts";
-import { running, specOf } from "./exploration/scenes.ts";
-import { viewOf } from "./exploration/view.ts";
-import { copy, edit, emptyWorld, now, type Scene, tick, type World } from "./exploration/world.ts";
+import type { Desired } from "./desired-state.ts";
+import { explainPlan } from "./explain.ts";
+import { converge } from "./model-checker/converge.ts";
+import { observe } from "./model-checker/observe.ts";
+import { performPrefix, planFor } from "./model-checker/operator.ts";
+import { runningWorld, specOf } from "./model-checker/scenarios.ts";
+import { copyWorld, editRegion, emptyWorld, now, type Scenario, tick, type World } from "./model-checker/world.ts";
+import { createWorldCache } from "./model-checker/world-cache.ts";
 import { type Plan, plan } from "./plan.ts";
 import type { ConditionType, Snapshot } from "./snapshot.ts";
-import { timeText } from "./time.ts";
+import { formatTime } from "./time.ts";
 
-const scene = (...specs: readonly Desired[]): Scene => ({
+const scenarioOf = (...specs: readonly Desired[]): Scenario => ({
   name: "story",
   specs,
   nodes: 2,
@@ -20,11 +20,11 @@ const scene = (...specs: readonly Desired[]): Scene => ({
   namespaced: false,
 });
 const four = specOf([2, 2, 2, 2], 4);
-const base = scene(four, { ...four, podRevision: "b" });
-const up = running(base);
+const base = scenarioOf(four, { ...four, podRevision: "b" });
+const up = runningWorld(base);
 
 function changed(world: World, change: (world: World) => void): World {
-  const next = copy(world);
+  const next = copyWorld(world);
   change(next);
   return next;
 }
@@ -37,7 +37,7 @@ const revised = changed(up, (world) => {
 });
 
 describe("bootstrap", () => {
-  test("nothing is made before its generation stands in the status", () => {
+  test("nothing is created before its generation is in the status", () => {
     const first = planFor(emptyWorld(base), base);
     expect(kinds(first)).toEqual(["add-finalizer", "create-service", "create-service"]);
     expect(first.status.memory.seats.map(({ seat, generation, made }) => [seat, generation, made])).toContainEqual([
@@ -47,7 +47,7 @@ describe("bootstrap", () => {
     ]);
   });
 
-  test("every condition is set at the first visit, with a sentence", () => {
+  test("every condition is set in the first reconcile, with a message", () => {
     const { conditions } = planFor(emptyWorld(base), base).status;
     expect(conditions.map(({ type }) => type)).toEqual([
       "Ready",
@@ -69,7 +69,7 @@ describe("bootstrap", () => {
   });
 
   test("a refused layout makes nothing, and says why", () => {
-    const three = scene(specOf([3, 3, 3], 3));
+    const three = scenarioOf(specOf([3, 3, 3], 3));
     const refused = planFor(emptyWorld(three), three);
     expect(kinds(refused).filter((kind) => kind.startsWith("create-volume"))).toEqual([]);
     expect(condition(refused, "PlacementSatisfied")).toMatchObject({ status: "False", reason: "RegionTooHeavy" });
@@ -78,8 +78,8 @@ describe("bootstrap", () => {
 
   test("a running swarm is left alone", () => {
     const quiet = planFor(up, base);
-    expect([kinds(quiet), waits(quiet), quiet.requeueAfter]).toEqual([[], [], 60_000]);
-    expect(condition(quiet, "Ready")).toMatchObject({ status: "True", reason: "AllSeatsVote" });
+    expect([kinds(quiet), waits(quiet), quiet.requeueAfterMs]).toEqual([[], [], 60_000]);
+    expect(condition(quiet, "Ready")).toMatchObject({ status: "True", reason: "AllSeatsVoting" });
   });
 
   test("a swarm whose gateways take no payments is not ready, and says why", () => {
@@ -91,7 +91,7 @@ describe("bootstrap", () => {
       message: "s-gateway-x: ImagePullBackOff no such image",
     };
     const told = plan(four, { ...observe(up, base), gateways }, now);
-    const why = { status: "False", reason: "NoGatewayServes", message: expect.stringContaining("no such image") };
+    const why = { status: "False", reason: "NoGatewayAvailable", message: expect.stringContaining("no such image") };
     expect([condition(told, "Ready"), condition(told, "GatewaysAvailable")]).toMatchObject([why, why]);
     const served = plan(four, { ...observe(up, base), gateways: { ...gateways, ready: 1 } }, now);
     expect([condition(served, "Ready")?.status, condition(served, "GatewaysAvailable")?.status]).toEqual([
@@ -101,18 +101,18 @@ describe("bootstrap", () => {
   });
 });
 
-describe("one permit", () => {
-  test("is not given back unused by an operator that has heard nobody yet", () => {
-    const governed = scene(four, { ...four, parameters: { epochBlocks: 200 } });
-    const wanted = changed(running(governed), (world) => {
+describe("the disruption lock", () => {
+  test("is not released unused by an operator that has no reports yet", () => {
+    const governed = scenarioOf(four, { ...four, parameters: { epochBlocks: 200 } });
+    const wanted = changed(runningWorld(governed), (world) => {
       world.spec = 1;
     });
     const planned = planFor(wanted, governed);
-    expect(kinds(planned)).toEqual(["take-permit"]);
-    const taken = perFirst(wanted, planned, 1, governed, false).next;
+    expect(kinds(planned)).toEqual(["acquire-lock"]);
+    const taken = performPrefix(wanted, planned, 1, governed, false).next;
     const deaf = changed(taken, (world) => {
       for (const i of world.regions.keys()) {
-        const region = edit(world, i);
+        const region = editRegion(world, i);
         region.mute = region.pods.map(({ name }) => name);
       }
     });
@@ -121,17 +121,17 @@ describe("one permit", () => {
     const later = changed(deaf, (world) => {
       if (world.permit) world.permit = { ...world.permit, takenAt: now - tick };
     });
-    expect(kinds(planFor(later, governed))).toEqual(["clear-permit"]);
+    expect(kinds(planFor(later, governed))).toEqual(["release-lock"]);
   });
 
-  test("is taken before the act, and names the pod", () => {
+  test("is acquired before the action, and names the pod", () => {
     const [take] = planFor(revised, base).actions;
-    expect(take).toMatchObject({ kind: "take-permit", claim: { purpose: "restart", seats: ["s-r0-0"], power: 2 } });
+    expect(take).toMatchObject({ kind: "acquire-lock", claim: { purpose: "restart", seats: ["s-r0-0"], power: 2 } });
   });
 
-  test("a node failure is spent first", () => {
+  test("a node failure counts against the fault budget first", () => {
     const down = changed(revised, (world) => {
-      const region = edit(world, 3);
+      const region = editRegion(world, 3);
       region.processes = [];
       for (const node of region.nodes) Object.assign(node, { state: "dead", since: now });
     });
@@ -142,7 +142,7 @@ describe("one permit", () => {
 
   test("without a quorum of fresh reports nothing voluntary happens", () => {
     const silent = changed(revised, (world) => {
-      for (const r of [0, 1]) edit(world, r).mute = [`s-r${r}-0-g1`];
+      for (const r of [0, 1]) editRegion(world, r).mute = [`s-r${r}-0-g1`];
     });
     expect(kinds(planFor(silent, base))).toEqual([]);
     expect(waits(planFor(silent, base))).toContain("TooFewReports");
@@ -151,46 +151,47 @@ describe("one permit", () => {
 
   test("a broken pod never blocks its own fix: it is first, and only as it was seen", () => {
     const broken = changed(revised, (world) => {
-      for (const pod of edit(world, 2).pods) pod.healthy = false;
+      for (const pod of editRegion(world, 2).pods) pod.healthy = false;
     });
     const [take] = planFor(broken, base).actions;
-    expect(take).toMatchObject({ kind: "take-permit", claim: { seats: ["s-r2-0"], power: 0 } });
-    const taken = perFirst(broken, planFor(broken, base), 1, base, false).next;
+    expect(take).toMatchObject({ kind: "acquire-lock", claim: { seats: ["s-r2-0"], power: 0 } });
+    const taken = performPrefix(broken, planFor(broken, base), 1, base, false).next;
     expect(planFor(taken, base).actions).toMatchObject([
       { kind: "delete-pod", identity: "s-r2-0-g1", version: expect.stringContaining("false") },
     ]);
   });
 
-  test("a pod that never started is made anew from a corrected spec, whoever holds the permit", () => {
-    const fixed = scene(four, { ...four, podRevision: "b" }, { ...four, podRevision: "c" });
+  test("a pod that never started is recreated from a corrected spec, regardless of the lock", () => {
+    const fixed = scenarioOf(four, { ...four, podRevision: "b" }, { ...four, podRevision: "c" });
     const missing = changed(up, (world) => {
       world.spec = 2;
-      for (const pod of edit(world, 2).pods) Object.assign(pod, { revision: "b", started: false, healthy: false });
-      edit(world, 2).processes = [];
+      for (const pod of editRegion(world, 2).pods)
+        Object.assign(pod, { revision: "b", started: false, healthy: false });
+      editRegion(world, 2).processes = [];
       const held = { id: "restart s-r2-0-g1 before", purpose: "restart" as const, seats: ["s-r2-0"], power: 2 };
       const when = { podUid: "before", transaction: undefined, takenAt: now, submittedAt: undefined };
       world.permit = { ...held, ...when, identities: ["s-r2-0-g1"] };
     });
     expect(kinds(planFor(missing, fixed))).toContain("delete-pod s-r2-0-g1");
     const crashing = changed(missing, (world) => {
-      for (const pod of edit(world, 2).pods) pod.started = true;
+      for (const pod of editRegion(world, 2).pods) pod.started = true;
     });
-    expect(kinds(planFor(crashing, fixed))).toContain("clear-permit");
-    const cleared = perFirst(crashing, planFor(crashing, fixed), 9, fixed, false).next;
+    expect(kinds(planFor(crashing, fixed))).toContain("release-lock");
+    const cleared = performPrefix(crashing, planFor(crashing, fixed), 9, fixed, false).next;
     const claim = expect.objectContaining({ seats: ["s-r2-0"] });
-    expect(planFor(cleared, fixed).actions).toContainEqual(expect.objectContaining({ kind: "take-permit", claim }));
+    expect(planFor(cleared, fixed).actions).toContainEqual(expect.objectContaining({ kind: "acquire-lock", claim }));
   });
 
   test("an unready pod that its peers hear votes still: its restart costs its power", () => {
     const wedged = changed(revised, (world) => {
-      for (const pod of edit(world, 2).pods) pod.wedged = true;
+      for (const pod of editRegion(world, 2).pods) pod.wedged = true;
     });
     expect(planFor(wedged, base).actions).toMatchObject([
-      { kind: "take-permit", claim: { seats: ["s-r2-0"], power: 2 } },
+      { kind: "acquire-lock", claim: { seats: ["s-r2-0"], power: 2 } },
     ]);
   });
 
-  test("who may be named by a set that is not seen now is not restarted as a learner", () => {
+  test("an identity that an unobserved set may name is not restarted as a learner", () => {
     const rotated = changed(revised, (world) => {
       const set = world.chain?.current;
       if (!world.chain || !set) throw new Error("the swarm runs");
@@ -199,19 +200,19 @@ describe("one permit", () => {
       world.chain.genesis = { ...set, members };
       world.chain.current = { ...set, epoch: 1 };
       if (world.memory) world.memory = { ...world.memory, epoch: 1 };
-      for (const r of [0, 1, 2, 3]) edit(world, r).mute = [`s-r${r}-0-g1`];
+      for (const r of [0, 1, 2, 3]) editRegion(world, r).mute = [`s-r${r}-0-g1`];
     });
     expect(kinds(planFor(rotated, base))).toEqual([]);
-    expect(waits(planFor(rotated, base))).toContain("NamedPerhaps");
+    expect(waits(planFor(rotated, base))).toContain("MembershipUnknown");
   });
 
   test("coverage of a required region is kept, unless a pause is allowed", () => {
     const required = { requiredRegions: { r0: 1, r1: 1, r2: 1, r3: 1 } };
-    const careful = scene(
+    const careful = scenarioOf(
       { ...four, ...required, allowSettlementPause: false },
       { ...four, ...required, allowSettlementPause: false, podRevision: "b" },
     );
-    const world = changed(running(careful), (next) => {
+    const world = changed(runningWorld(careful), (next) => {
       next.spec = 1;
     });
     expect(kinds(planFor(world, careful))).toEqual([]);
@@ -221,16 +222,16 @@ describe("one permit", () => {
   test("a seat of a residency zone is not restarted while the zone needs it because another is down", () => {
     const spec = specOf([2, 2, 2, 2], 8, { allowSettlementPause: false });
     const regions = spec.regions.map((region, i) => ({ ...region, zones: i < 2 ? ["EU"] : [] }));
-    const zoned = scene({ ...spec, regions }, { ...spec, regions, podRevision: "b" });
-    const world = changed(running(zoned), (next) => {
+    const zoned = scenarioOf({ ...spec, regions }, { ...spec, regions, podRevision: "b" });
+    const world = changed(runningWorld(zoned), (next) => {
       next.spec = 1;
-      for (const region of [2, 3]) for (const pod of edit(next, region).pods) pod.revision = "b";
+      for (const region of [2, 3]) for (const pod of editRegion(next, region).pods) pod.revision = "b";
     });
     const restarted = ({ actions }: ReturnType<typeof planFor>) =>
-      actions.flatMap((action) => (action.kind === "take-permit" ? action.claim.seats : []));
+      actions.flatMap((action) => (action.kind === "acquire-lock" ? action.claim.seats : []));
     expect(restarted(planFor(world, zoned))).toHaveLength(1);
     const cut = changed(world, (next) => {
-      for (const node of edit(next, 0).nodes.slice(0, 1)) Object.assign(node, { state: "cut", since: now });
+      for (const node of editRegion(next, 0).nodes.slice(0, 1)) Object.assign(node, { state: "cut", since: now });
     });
     expect(restarted(planFor(cut, zoned))).toEqual([]);
     expect(waits(planFor(cut, zoned))).toContain("CoverageAtRisk");
@@ -239,45 +240,45 @@ describe("one permit", () => {
 
 describe("repair", () => {
   const cut = changed(up, (world) => {
-    const region = edit(world, 1);
+    const region = editRegion(world, 1);
     for (const node of region.nodes) if (node.name === "r1-n0") Object.assign(node, { state: "cut", since: now });
   });
 
   test("a node that does not answer is waited for, with its countdown in the status", () => {
     const counting = planFor(cut, base);
     expect(kinds(counting)).toEqual([]);
-    expect(counting.status.seats.find(({ seat }) => seat === "s-r1-0")?.replacedAt).toBe(timeText(now + 300_000));
-    expect(waits(counting)).toContain("IdentityMissed");
+    expect(counting.status.seats.find(({ seat }) => seat === "s-r1-0")?.replacedAt).toBe(formatTime(now + 300_000));
+    expect(waits(counting)).toContain("IdentityMissing");
   });
 
   test("a node that does not answer is not waited for once a person has its seat replaced", () => {
-    const asking = scene(four, { ...four, replaced: ["s-r1-0-g1"] });
+    const asking = scenarioOf(four, { ...four, replaced: ["s-r1-0-g1"] });
     const { memory } = planFor({ ...cut, spec: 1 }, asking).status;
     expect(memory.seats).toContainEqual({ seat: "s-r1-0", generation: 2, made: false });
   });
 
   test("then a new generation is named, and only then made", () => {
     const late = changed(cut, (world) => {
-      for (const node of edit(world, 1).nodes) if (node.since === now) node.since = now - tick;
+      for (const node of editRegion(world, 1).nodes) if (node.since === now) node.since = now - tick;
       const memory = planFor(cut, base).status.memory;
       world.memory = { ...memory, lost: memory.lost.map((each) => ({ ...each, since: now - tick })) };
     });
     const naming = planFor(late, base);
     expect(kinds(naming)).toEqual([]);
     expect(naming.status.memory.seats).toContainEqual({ seat: "s-r1-0", generation: 2, made: false });
-    const named = perFirst(late, naming, 0, base, false).next;
+    const named = performPrefix(late, naming, 0, base, false).next;
     expect(kinds(planFor(named, base))).toEqual(["create-volume s-r1-0-g2"]);
   });
 
-  test("who can be scheduled nowhere is given up like who cannot be reached, with the moment in the status", () => {
+  test("an unschedulable identity times out like an unreachable one, with the deadline in the status", () => {
     const nowhere = changed(up, (world) => {
-      const region = edit(world, 1);
+      const region = editRegion(world, 1);
       region.processes = [];
       for (const node of region.nodes) node.cordoned = true;
       for (const pod of region.pods) Object.assign(pod, { state: "unscheduled", node: "", started: false });
     });
     const counting = planFor(nowhere, base);
-    expect(counting.status.seats.find(({ seat }) => seat === "s-r1-0")?.replacedAt).toBe(timeText(now + 300_000));
+    expect(counting.status.seats.find(({ seat }) => seat === "s-r1-0")?.replacedAt).toBe(formatTime(now + 300_000));
     const late = changed(nowhere, (world) => {
       const { memory } = counting.status;
       world.memory = { ...memory, lost: memory.lost.map((each) => ({ ...each, since: now - tick })) };
@@ -287,18 +288,18 @@ describe("repair", () => {
 
   test("a lost volume is a lost identity: its name is never used again", () => {
     const lost = changed(up, (world) => {
-      edit(world, 0).volumes = [];
+      editRegion(world, 0).volumes = [];
     });
     expect(planFor(lost, base).status.memory.seats).toContainEqual({ seat: "s-r0-0", generation: 2, made: false });
   });
 
-  test("a successor nobody needs any more, on a node that does not answer: its name goes before its pod", () => {
+  test("an unneeded successor on an unreachable node: its name is retired before its pod is released", () => {
     const dropped = changed(up, (world) => {
       world.memory = world.memory && {
         ...world.memory,
         seats: world.memory.seats.map((each) => (each.seat === "s-r0-0" ? { ...each, generation: 2 } : each)),
       };
-      const region = edit(world, 0);
+      const region = editRegion(world, 0);
       const [pod] = region.pods;
       const [volume] = region.volumes;
       if (!pod || !volume) throw new Error("the swarm runs");
@@ -309,13 +310,13 @@ describe("repair", () => {
     });
     // If the name were wanted again later, it could get a second pod on the same volume while the first still runs.
     expect(kinds(planFor(dropped, base))).toEqual(["delete-volume s-r0-0-g2"]);
-    const without = perFirst(dropped, planFor(dropped, base), 9, base, false).next;
+    const without = performPrefix(dropped, planFor(dropped, base), 9, base, false).next;
     expect(kinds(planFor(without, base))).toEqual(["release-pod s-r0-0-g2"]);
   });
 
   test("with more than F gone the condition names disaster recovery", () => {
     const gone = changed(up, (world) => {
-      for (const r of [0, 1]) Object.assign(edit(world, r), { volumes: [], processes: [], pods: [] });
+      for (const r of [0, 1]) Object.assign(editRegion(world, r), { volumes: [], processes: [], pods: [] });
     });
     expect(condition(planFor(gone, base), "QuorumAvailable")?.message).toContain("spec.restoreFrom");
     expect(waits(planFor(gone, base))).toContain("QuorumLost");
@@ -324,42 +325,45 @@ describe("repair", () => {
 
 describe("scale", () => {
   test("a step that would make a guarantee lapse waits, and says which", () => {
-    const uneven = scene(four, {
+    const uneven = scenarioOf(four, {
       ...four,
       regions: four.regions.map((region) => ({ ...region, weight: 1 + region.name.length })),
     });
-    const tripled = scene(four, specOf([6, 2, 2, 2], 4, { surviveRegionLoss: false, faultModel: "Crash" }));
+    const tripled = scenarioOf(four, specOf([6, 2, 2, 2], 4, { surviveRegionLoss: false, faultModel: "Crash" }));
     for (const each of [uneven, tripled]) {
-      const world = changed(running(each), (next) => {
+      const world = changed(runningWorld(each), (next) => {
         next.spec = 1;
       });
       const { decisions } = planFor(world, each);
-      const said = decisions.find((decision) => decision.kind === "wait" && decision.reason === "GuaranteeWouldLapse");
+      const said = decisions.find((decision) => decision.kind === "wait" && decision.reason === "GuaranteeAtRisk");
       const claimed = decisions.some((decision) => decision.kind === "claim");
       expect(said !== undefined || claimed).toBe(true);
     }
   });
 
   test("one chain change at a time, at most F power", () => {
-    const one = scene(specOf([12], 4, { surviveRegionLoss: false }), specOf([12], 7, { surviveRegionLoss: false }));
-    let world = changed(running(one), (next) => {
+    const one = scenarioOf(
+      specOf([12], 4, { surviveRegionLoss: false }),
+      specOf([12], 7, { surviveRegionLoss: false }),
+    );
+    let world = changed(runningWorld(one), (next) => {
       next.spec = 1;
     });
-    const { members } = running(one).chain?.current ?? { members: [] };
+    const { members } = runningWorld(one).chain?.current ?? { members: [] };
     expect(members.map(({ power }) => power)).toEqual([3, 3, 3, 3]);
-    for (let round = 0; round < 12; round += 1) world = perFirst(world, planFor(world, one), 99, one, true).next;
+    for (let round = 0; round < 12; round += 1) world = performPrefix(world, planFor(world, one), 99, one, true).next;
     expect(world.permit === undefined || world.permit.power <= 3).toBe(true);
   });
 });
 
-describe("life and sleep", () => {
+describe("lifecycle and hibernation", () => {
   test("a restart that a person asks for reaches every pod, one after the other, and each once", () => {
-    const restarted = scene(four, { ...four, restart: "now" });
-    const asked = changed(running(restarted), (next) => {
+    const restarted = scenarioOf(four, { ...four, restart: "now" });
+    const asked = changed(runningWorld(restarted), (next) => {
       next.spec = 1;
     });
-    expect(planFor(asked, restarted).decisions[0]).toMatchObject({ reason: "RestartAsked" });
-    const outcome = converge(asked, viewOf(restarted), new Set());
+    expect(planFor(asked, restarted).decisions[0]).toMatchObject({ reason: "RestartRequested" });
+    const outcome = converge(asked, createWorldCache(restarted), new Set());
     if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
     const pods = (world: World | undefined) => world?.regions.flatMap((region) => region.pods) ?? [];
     expect(pods(outcome.worlds.at(-1)).map(({ uid, restart }) => [uid.slice(-2), restart])).toEqual(
@@ -371,20 +375,20 @@ describe("life and sleep", () => {
 
   test("a region's residency zones change in one transaction that moves no power", () => {
     const regions = four.regions.map((region, i) => ({ ...region, zones: i < 2 ? ["EU"] : [] }));
-    const fewer = scene({ ...four, regions }, four);
-    const asked = changed(running(fewer), (next) => {
+    const fewer = scenarioOf({ ...four, regions }, four);
+    const asked = changed(runningWorld(fewer), (next) => {
       next.spec = 1;
     });
-    expect(planFor(asked, fewer).actions).toMatchObject([{ kind: "take-permit", claim: { power: 0, seats: [] } }]);
-    const outcome = converge(asked, viewOf(fewer), new Set());
+    expect(planFor(asked, fewer).actions).toMatchObject([{ kind: "acquire-lock", claim: { power: 0, seats: [] } }]);
+    const outcome = converge(asked, createWorldCache(fewer), new Set());
     if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
     const set = outcome.worlds.at(-1)?.chain?.current;
     expect(set).toMatchObject({ epoch: 1, members: four.regions.map(() => ({ zones: [] })) });
   });
 
-  test("paused: nothing is done, everything is said", () => {
-    const paused = scene(four, { ...four, podRevision: "b", paused: true });
-    const world = changed(running(paused), (next) => {
+  test("paused: no action is taken, but the status is reported", () => {
+    const paused = scenarioOf(four, { ...four, podRevision: "b", paused: true });
+    const world = changed(runningWorld(paused), (next) => {
       next.spec = 1;
     });
     expect(kinds(planFor(world, paused))).toEqual([]);
@@ -392,31 +396,31 @@ describe("life and sleep", () => {
   });
 
   test("hibernation ends every pod and keeps every volume", () => {
-    const sleepy = scene(four, { ...four, hibernate: true });
-    const world = changed(running(sleepy), (next) => {
+    const sleepy = scenarioOf(four, { ...four, hibernate: true });
+    const world = changed(runningWorld(sleepy), (next) => {
       next.spec = 1;
     });
     expect(kinds(planFor(world, sleepy))).toEqual([0, 1, 2, 3].map((r) => `delete-pod s-r${r}-0-g1`));
   });
 
   test.each(["Retain", "Delete"] as const)("deletion with %s", (retainPolicy) => {
-    const mortal = scene({ ...four, retainPolicy });
-    let world = changed(running(mortal), (next) => {
+    const mortal = scenarioOf({ ...four, retainPolicy });
+    let world = changed(runningWorld(mortal), (next) => {
       next.deleting = true;
-      for (const r of [0, 1, 2, 3]) Object.assign(edit(next, r), { pods: [], processes: [] });
+      for (const r of [0, 1, 2, 3]) Object.assign(editRegion(next, r), { pods: [], processes: [] });
     });
     const left = kinds(planFor(world, mortal));
     expect(left.some((kind) => kind.startsWith("delete-volume"))).toBe(retainPolicy === "Delete");
     expect(left).not.toContain("remove-finalizer");
-    world = perFirst(world, planFor(world, mortal), 99, mortal, true).next;
-    if (retainPolicy === "Delete") for (const r of [0, 1, 2, 3]) edit(world, r).volumes = [];
+    world = performPrefix(world, planFor(world, mortal), 99, mortal, true).next;
+    if (retainPolicy === "Delete") for (const r of [0, 1, 2, 3]) editRegion(world, r).volumes = [];
     expect(kinds(planFor(world, mortal))).toEqual(["remove-finalizer"]);
   });
 });
 
 describe("explain", () => {
   test("says what comes next, why, and what waits", () => {
-    expect(explain(planFor(revised, base))).toBe(
+    expect(explainPlan(planFor(revised, base))).toBe(
       [
         "Power: 8 of 8 votes, F = 2, 2 may still be taken. Epoch 0.",
         "Next:",
@@ -424,7 +428,7 @@ describe("explain", () => {
         "    RevisionOutdated: s-r0-0-g1 runs another revision than the spec's.",
         "Waits:",
         ...[1, 2, 3].flatMap((r) => [
-          "  Rollout, PermitTaken",
+          "  Rollout, LockAcquired",
           `    s-r${r}-0-g1 runs another revision than the spec's. One disruption at a time: "restart s-r0-0-g1 s-r0-0-g1 p0" comes first.`,
         ]),
         "Looks again in 1 s, or when something changes.",

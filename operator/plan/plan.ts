@@ -1,26 +1,26 @@
 /**
- * `plan(desired, snapshot, now)` is the operator's whole policy, as a pure and total function. One function per concern
- * decides; one place grants the permit.
+ * `plan(desired, snapshot, now)` is the operator's whole policy, as a pure and total function. Each concern has one
+ * sub-planner; only `planLock` grants the disruption lock.
  */
 import type { Action } from "./actions.ts";
 import { type GatewayRevisions, gatewayRevisions } from "./blue-green/gateways.ts";
 import { planBlueGreen } from "./blue-green/plan.ts";
 import { planGenesis, planIdentities, planKeys, planServices } from "./bootstrap.ts";
-import { planCanary, type Watch, watchOf } from "./canary.ts";
+import { planCanary, type SamplingRequest, samplingRequestOf } from "./canary.ts";
 import { planConvictions } from "./convictions.ts";
 import { type Decision, wait } from "./decisions.ts";
-import type { Desired } from "./desired.ts";
+import { deriveFacts, type Facts } from "./derived-facts.ts";
+import type { Desired } from "./desired-state.ts";
+import { type Claim, planLock } from "./disruption-lock.ts";
 import { planBudgets } from "./evictions.ts";
-import { type Facts, gather } from "./facts.ts";
 import { planDeletion, planFinalizer, planHibernation } from "./lifecycle.ts";
-import { planDismissals, planOthers, planParameters } from "./membership.ts";
-import { type Claim, spend } from "./permit.ts";
-import { planProtocol } from "./protocol.ts";
+import { planDismissals, planExternalMembers, planParameters } from "./membership.ts";
+import { planProtocol } from "./protocol-upgrade.ts";
 import { planPods, planReplacements, planRetirement } from "./repair.ts";
-import { planRollout } from "./rollout.ts";
+import { planRollout } from "./rolling-update.ts";
 import { planScale } from "./scale.ts";
 import type { Snapshot } from "./snapshot.ts";
-import { describe, type SwarmStatus } from "./status.ts";
+import { computeStatus, type SwarmStatus } from "./status.ts";
 
 export interface Plan {
   /** Actions in order; the first that fails ends the round. */
@@ -28,19 +28,19 @@ export interface Plan {
   /** Status to write before the actions, when it differs from the present one. */
   readonly status: SwarmStatus;
   /** ms after which to plan again, if nothing changes before. */
-  readonly requeueAfter: number;
+  readonly requeueAfterMs: number;
   /** Measurements to take until then; undefined for none. */
-  readonly watch: Watch | undefined;
+  readonly watch: SamplingRequest | undefined;
   /** Revisions that gateways are made from. */
   readonly gateways: GatewayRevisions;
-  /** Every decision with its reason, for `explain`. */
+  /** Every decision with its reason, for `explainPlan`. */
   readonly decisions: readonly Decision[];
 }
 
-type Concern = (facts: Facts) => readonly Decision[];
+type SubPlanner = (facts: Facts) => readonly Decision[];
 
-/** Concerns in order of urgency, in which claims are granted. */
-const running: readonly Concern[] = [
+/** Sub-planners in order of urgency, which is the order in which claims are granted. */
+const activePlanners: readonly SubPlanner[] = [
   planFinalizer,
   planPlacement,
   planServices,
@@ -56,35 +56,35 @@ const running: readonly Concern[] = [
   planDismissals,
   planParameters,
   planProtocol,
-  planOthers,
+  planExternalMembers,
   planRollout,
   planCanary,
   planRetirement,
 ];
 
 export function plan(desired: Desired, snapshot: Snapshot, now: number): Plan {
-  const facts = gather(desired, snapshot, now);
-  const decided = concernsOf(facts).flatMap((concern) => concern(facts));
-  const asleep = desired.hibernate || snapshot.swarm.deleting || desired.paused;
+  const facts = deriveFacts(desired, snapshot, now);
+  const decided = selectPlanners(facts).flatMap((concern) => concern(facts));
+  const inactive = desired.hibernate || snapshot.swarm.deleting || desired.paused;
   const claims = decided.filter((each): each is Claim => each.kind === "claim");
-  const spending = asleep ? { actions: [], waits: [] } : spend(facts, claims);
-  const decisions = [...decided, ...spending.waits];
+  const lockPlan = inactive ? { actions: [], waits: [] } : planLock(facts, claims);
+  const decisions = [...decided, ...lockPlan.waits];
   const free = decided.flatMap((each) => (each.kind === "act" ? [each.action] : []));
   return {
-    actions: [...free, ...spending.actions],
-    status: describe(facts, decisions, now),
-    requeueAfter: requeue(facts, decisions),
-    watch: watchOf(facts),
+    actions: [...free, ...lockPlan.actions],
+    status: computeStatus(facts, decisions, now),
+    requeueAfterMs: requeueDelayMs(facts, decisions),
+    watch: samplingRequestOf(facts),
     gateways: gatewayRevisions(facts),
     decisions,
   };
 }
 
-function concernsOf({ desired, snapshot }: Facts): readonly Concern[] {
+function selectPlanners({ desired, snapshot }: Facts): readonly SubPlanner[] {
   if (snapshot.swarm.deleting) return [planDeletion];
   if (desired.paused) return [];
   if (desired.hibernate) return [planFinalizer, planHibernation];
-  return running;
+  return activePlanners;
 }
 
 function planPlacement({ layout }: Facts): readonly Decision[] {
@@ -92,11 +92,11 @@ function planPlacement({ layout }: Facts): readonly Decision[] {
 }
 
 /** Plans again soon while something is under way, at the end of a countdown, and seldom otherwise. */
-function requeue(facts: Facts, decisions: readonly Decision[]): number {
+function requeueDelayMs(facts: Facts, decisions: readonly Decision[]): number {
   const { identities, desired, now } = facts;
   const ends = identities.flatMap(({ loss }) =>
     loss && !loss.due ? [Math.max(1_000, loss.since + desired.identityTimeout - now)] : [],
   );
   const pace = decisions.some(({ kind }) => kind !== "wait") ? 1_000 : decisions.length > 0 ? 10_000 : 60_000;
-  return Math.min(pace, watchOf(facts)?.every ?? pace, ...ends);
+  return Math.min(pace, samplingRequestOf(facts)?.every ?? pace, ...ends);
 }

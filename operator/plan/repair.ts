@@ -1,16 +1,16 @@
 /** Restarts pods that have ended, replaces lost identities on chain, and removes identities that no set names. */
 
-import type { Place } from "./actions.ts";
-import { revisionFor } from "./blue-green/revision-for.ts";
-import { lossSentence } from "./bootstrap.ts";
-import type { Chain } from "./chain.ts";
-import { reachable } from "./chain.ts";
+import type { PodLocation } from "./actions.ts";
+import { revisionFor } from "./blue-green/target-revision.ts";
+import { describeLoss } from "./bootstrap.ts";
+import type { Chain } from "./chain-state.ts";
+import { isNodeReachable } from "./chain-state.ts";
 import { act, type Decision, wait } from "./decisions.ts";
-import { type Facts, type Identity, isConvicted, isGivenUp, isKept, type Seat } from "./facts.ts";
-import { admit, caughtUp, chainBusy, membershipClaim } from "./membership.ts";
+import { type Facts, type Identity, isConvicted, isGivenUp, isKept, type Seat } from "./derived-facts.ts";
+import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from "./membership.ts";
 import { powerOf } from "./placement.ts";
 import type { Pod, Snapshot } from "./snapshot.ts";
-import { timeText } from "./time.ts";
+import { formatTime } from "./time.ts";
 
 /** Keeps one pod per identity; a new one is created only after the end of the old one was confirmed. */
 export function planPods(facts: Facts): readonly Decision[] {
@@ -36,10 +36,11 @@ function planPod(facts: Facts, identity: Identity): readonly Decision[] {
       wait(
         "Repair",
         "NotScheduled",
-        `The pod of ${name} has no node yet. If that lasts, see its events: its region needs a node with free room that can mount its volume.`,
+        `The pod of ${name} has no node yet. If that lasts, see its events: its region needs a node with free capacity that can mount its volume.`,
       ),
     ];
-  if (pod) return pod.deleting && !reachable(pod, facts.snapshot) ? [unconfirmed(pod, facts.snapshot)] : [];
+  if (pod)
+    return pod.deleting && !isNodeReachable(pod, facts.snapshot) ? [waitForTermination(pod, facts.snapshot)] : [];
   if (!volume || identity.loss?.why === "volume-gone" || seat?.memory === undefined) return [];
   const made = generation < seat.memory.generation || (generation === seat.memory.generation && seat.memory.made);
   if (!made) return [];
@@ -60,7 +61,7 @@ function planPod(facts: Facts, identity: Identity): readonly Decision[] {
   ];
 }
 
-const placeOf = ({ plan, member, id }: Seat): Place => ({
+const placeOf = ({ plan, member, id }: Seat): PodLocation => ({
   region: plan?.region ?? member?.region ?? id,
   zone: undefined,
   node: plan?.place.node,
@@ -73,10 +74,10 @@ const placeOf = ({ plan, member, id }: Seat): Place => ({
 export const hasEnded = ({ pod }: Identity) =>
   pod !== undefined && (pod.state === "ended" || (pod.state === "unscheduled" && pod.deleting));
 
-const unconfirmed = (pod: Pod, snapshot: Snapshot): Decision =>
+const waitForTermination = (pod: Pod, snapshot: Snapshot): Decision =>
   wait(
     "Repair",
-    "EndNotConfirmed",
+    "TerminationNotConfirmed",
     `Node ${pod.node} has not confirmed that ${pod.name} ended, so it is not started elsewhere. ${howToConfirm(pod, snapshot)}`,
   );
 
@@ -98,8 +99,8 @@ export function planReplacements(facts: Facts): readonly Decision[] {
       ? [
           wait(
             "Repair",
-            "IdentityMissed",
-            `${name}: ${loss.why.replace("-", " ")}. It is replaced by a new identity at ${timeText(loss.since + desired.identityTimeout)} unless it comes back.`,
+            "IdentityMissing",
+            `${name}: ${loss.why.replace("-", " ")}. It is replaced by a new identity at ${formatTime(loss.since + desired.identityTimeout)} unless it comes back.`,
           ),
         ]
       : [],
@@ -110,22 +111,24 @@ export function planReplacements(facts: Facts): readonly Decision[] {
     ...orphans.flatMap((seat): readonly Decision[] => {
       // A convicted seat gets its keys together with its power (`convictions.ts`).
       if (isConvicted(seat)) return [];
-      if (!seat.wanting)
-        return [wait("Repair", "OneAtATime", `${lossSentence(seat)} Another seat is being replaced first.`)];
-      return seat.candidate ? replace(facts, chain, seat, seat.candidate) : [];
+      if (!seat.needsIdentity)
+        return [wait("Repair", "ReplacementQueued", `${describeLoss(seat)} Another seat is being replaced first.`)];
+      return seat.candidate ? planReplacement(facts, chain, seat, seat.candidate) : [];
     }),
-    ...(orphans.length > 0 && chain.available < chain.quorum ? [cutOff(facts, chain) ?? disaster(chain)] : []),
+    ...(orphans.length > 0 && chain.available < chain.quorum
+      ? [waitForExternalAdmission(facts, chain) ?? reportQuorumLost(chain)]
+      : []),
   ];
 }
 
 /** Reason of a wait for another institution, which alone can have a new validator admitted. */
-export const admissionNeeded = "AdmissionNeeded";
+export const admissionRequired = "AdmissionRequired";
 
 /**
  * Says that the chain goes on without the seats here, none of which is left to ask it for successors. Undefined while
  * one may come back, or a successor is admitted already and catches up.
  */
-function cutOff({ seats }: Facts, { current, quorum }: Chain): Decision | undefined {
+function waitForExternalAdmission({ seats }: Facts, { current, quorum }: Chain): Decision | undefined {
   const mayAsk = seats.some(
     ({ member, holder, candidate }) =>
       (member && holder && !isGivenUp(holder)) || candidate?.report?.sets.kind === "verified",
@@ -133,12 +136,12 @@ function cutOff({ seats }: Facts, { current, quorum }: Chain): Decision | undefi
   if (mayAsk || powerOf(current.members.filter(({ managed }) => !managed)) < quorum) return undefined;
   return wait(
     "Repair",
-    admissionNeeded,
-    "No validator is left here that could ask the chain to admit a new one. Another institution has to hand in the admission: docs/operations/governance.md says how.",
+    admissionRequired,
+    "No validator is left here that could ask the chain to admit a new one. Another institution has to submit the admission: docs/operations/governance.md says how.",
   );
 }
 
-function disaster(chain: Chain): Decision {
+function reportQuorumLost(chain: Chain): Decision {
   return wait(
     "Repair",
     "QuorumLost",
@@ -146,8 +149,9 @@ function disaster(chain: Chain): Decision {
   );
 }
 
-function replace(facts: Facts, chain: Chain, seat: Seat, successor: Identity): readonly Decision[] {
-  const blocked = chainBusy(facts, chain, true) ?? admit(facts, chain, successor) ?? caughtUp(chain, successor);
+function planReplacement(facts: Facts, chain: Chain, seat: Seat, successor: Identity): readonly Decision[] {
+  const blocked =
+    waitIfChainBusy(facts, chain, true) ?? ensureAdmitted(facts, chain, successor) ?? waitForCatchUp(chain, successor);
   if (blocked) return [blocked];
   const { member } = seat;
   const { keys } = successor;
@@ -162,7 +166,7 @@ function replace(facts: Facts, chain: Chain, seat: Seat, successor: Identity): r
       power: member.power,
       body: { kind: "rotate-seat", seat: seat.id, currentKey: member.blsKey, keys },
       reason: "SuccessorCaughtUp",
-      message: `${lossSentence(seat)} ${successor.name} has caught up, and takes over its ${member.power} power.`,
+      message: `${describeLoss(seat)} ${successor.name} has caught up, and takes over its ${member.power} power.`,
     }),
   ];
 }
@@ -175,11 +179,11 @@ export function planRetirement(facts: Facts): readonly Decision[] {
       ? [
           wait(
             "Repair",
-            "NamedPerhaps",
+            "MembershipUnknown",
             `${identity.name} does not seem to be needed. It stays until a quorum reports that no validator set contains it.`,
           ),
         ]
-      : retire(facts, identity),
+      : retireIdentity(facts, identity),
   );
 }
 
@@ -193,7 +197,7 @@ export function mayBeNamed({ chain, seats }: Facts, { name, seat, volume, keys }
   return current?.member !== undefined && (current.holder === undefined || current.holder.name === name);
 }
 
-function retire({ snapshot }: Facts, identity: Identity): readonly Decision[] {
+function retireIdentity({ snapshot }: Facts, identity: Identity): readonly Decision[] {
   const { name, pod, volume } = identity;
   const message = `No validator set contains ${name}, and nothing waits for it.`;
   const reason = "IdentityRetired";
@@ -206,7 +210,7 @@ function retire({ snapshot }: Facts, identity: Identity): readonly Decision[] {
     return [act("Repair", { kind: "delete-pod", identity: name, uid: pod.uid, version: undefined, reason, message })];
   const release = act("Repair", { kind: "release-pod", identity: name, uid: pod.uid, reason, message });
   if (hasEnded(identity)) return [release];
-  if (reachable(pod, snapshot)) return [];
+  if (isNodeReachable(pod, snapshot)) return [];
   // No member counts its votes, and without its volume its name is never used again: it does no harm if the pod still
   // runs.
   return dropped.length > 0 ? dropped : [release];

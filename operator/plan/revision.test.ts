@@ -1,10 +1,10 @@
-/** Finds the spec that a pod of a revision is made from, and tells one trial from another. */
+/** Resolves the spec of a revision's pods, and distinguishes trials. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { edited } from "../api/testing/invalid-specs.ts";
+import { withEdits } from "../api/testing/invalid-specs.ts";
 import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { canaryOf, presentNames, revisionOf, revisionText, specOfRevision } from "./revision.ts";
+import { canaryOf, revisionAliases, revisionOf, revisionText, specOfRevision } from "./revision.ts";
 
 const text = readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8");
 const trial =
@@ -19,10 +19,10 @@ const madeFrom = (now: ValidatorSwarmSpec, revision: string, record?: string) =>
   if (!made) throw new Error(`nobody knows ${revision}`);
   return made;
 };
-const changed = (change: Readonly<Record<string, unknown>>) => edited(spec, change) as ValidatorSwarmSpec;
+const changed = (change: Readonly<Record<string, unknown>>) => withEdits(spec, change) as ValidatorSwarmSpec;
 
 describe("a pod is made from", () => {
-  test("the spec with overrides, closer logs and traces, while they are tried", () => {
+  test("the spec with overrides, verbose logs and traces, during the trial", () => {
     const { image, consensus, monitoring } = madeFrom(spec, canary.revision);
     expect([image, consensus.timeoutPolicy, consensus.minTimeout]).toEqual(["bundle-2", "learned", 50]);
     expect([monitoring.logLevel, monitoring.tracing.samplePercent]).toEqual(["debug", 100]);
@@ -61,7 +61,7 @@ describe("a pod of a former revision is made from", () => {
   });
 });
 
-test("an operator that writes revisions down otherwise than the one before knows them by what they say", () => {
+test("revisions recorded in another format are recognised by their content", () => {
   const { canary: _, ...plain } = spec;
   const rolled = {
     consensus: { ...plain.consensus, coverage: {} },
@@ -74,15 +74,15 @@ test("an operator that writes revisions down otherwise than the one before knows
   };
   const former = JSON.stringify(rolled);
   const other = JSON.stringify({ ...rolled, monitoring: { logLevel: "debug" } });
-  expect([...presentNames(plain, [former, other]).values()]).toEqual([revisionOf(plain)]);
+  expect([...revisionAliases(plain, [former, other]).values()]).toEqual([revisionOf(plain)]);
   const debug = { ...plain, monitoring: { ...plain.monitoring, logLevel: "debug" as const } };
-  expect([...presentNames(plain, [other, revisionText(debug)]).values()]).toEqual([revisionOf(debug)]);
+  expect([...revisionAliases(plain, [other, revisionText(debug)]).values()]).toEqual([revisionOf(debug)]);
 });
 
 test("after a rollback pods of a newer operator are known by what they share with the spec, and not restarted", () => {
   const { canary: _, ...plain } = spec;
   const newer = JSON.stringify({ ...JSON.parse(revisionText(plain)), colour: "blue" });
-  expect([...presentNames(plain, [newer]).values()]).toEqual([revisionOf(plain)]);
+  expect([...revisionAliases(plain, [newer]).values()]).toEqual([revisionOf(plain)]);
 });
 
 test("what was promoted is the revision of a spec that says so", () => {
@@ -91,7 +91,7 @@ test("what was promoted is the revision of a spec that says so", () => {
   expect(canaryOf(written)?.promotedRevision).toBe(canary.promotedRevision);
 });
 
-test("three revisions, and a look at one pod tells which", () => {
+test("there are three revisions, and each pod identifies its own", () => {
   expect(new Set([revisionOf(spec), canary.revision, canary.promotedRevision]).size).toBe(3);
 });
 

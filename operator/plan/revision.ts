@@ -4,11 +4,11 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
-import { type Change, entryKeys, isForNextPods, rowOf } from "../api/changes.ts";
-import { parseStored } from "../api/object.ts";
-import { millionths, quantityShape } from "../api/rules/quantities.ts";
+import { affectsOnlyNewPods, type Change, entryKeys, rowOf } from "../api/change-classes.ts";
+import { parseStored } from "../api/common.ts";
+import { quantityPattern, toMillionths } from "../api/rules/quantities.ts";
 import { spec as schema, type ValidatorSwarmSpec } from "../api/spec/spec.ts";
-import type { DesiredCanary } from "./desired.ts";
+import type { DesiredCanary } from "./desired-state.ts";
 
 /**
  * Digest of what every validator's process is started with, the fields that the API's parameter table calls `rolling`:
@@ -25,15 +25,17 @@ export function revisionText({ canary: _, ...spec }: ValidatorSwarmSpec): string
   const { tracing } = spec.monitoring;
   const { announce: __, ...exposure } = spec.exposure;
   const monitoring = { ...spec.monitoring, tracing: tracing.endpoint === undefined ? undefined : tracing };
-  return canonical(picked({ ...spec, exposure, monitoring }, "", isRolling) ?? {});
+  return canonical(pickFields({ ...spec, exposure, monitoring }, "", isRolling) ?? {});
 }
 
 /** Digest of the resources; equal amounts have equal digests, however they are written. */
-export const resourcesOf = ({ resources }: ValidatorSwarmSpec): string => digest(plain(resources, "resources") ?? {});
+export const resourcesOf = ({ resources }: ValidatorSwarmSpec): string =>
+  digest(normalize(resources, "resources") ?? {});
 
 /** Digests by region of the fields that only the start of a pod depends on. */
 export function placingsOf(spec: ValidatorSwarmSpec): Readonly<Record<string, string>> {
-  const of = (regions: ValidatorSwarmSpec["regions"]) => digest(picked({ ...spec, regions }, "", isForNextPods) ?? {});
+  const of = (regions: ValidatorSwarmSpec["regions"]) =>
+    digest(pickFields({ ...spec, regions }, "", affectsOnlyNewPods) ?? {});
   return Object.fromEntries(spec.regions.map((region) => [region.name, of([region])]));
 }
 
@@ -41,7 +43,7 @@ export function placingsOf(spec: ValidatorSwarmSpec): Readonly<Record<string, st
  * Maps recorded revisions to the names that this release gives them, where they differ because an earlier release wrote
  * the same spec in another form. Only names that are recorded themselves, or the spec's, are used.
  */
-export function presentNames(spec: ValidatorSwarmSpec, records: readonly string[]): ReadonlyMap<string, string> {
+export function revisionAliases(spec: ValidatorSwarmSpec, records: readonly string[]): ReadonlyMap<string, string> {
   const current = revisionOf(spec);
   const names = new Set([current, ...records.map(digestOf)]);
   return new Map(
@@ -63,8 +65,8 @@ export function canaryOf(spec: ValidatorSwarmSpec): DesiredCanary | undefined {
     trial: digest([seats, overrides, revisionOf(spec)]),
     terms: digest([durationSeconds, analysis]),
     seats,
-    revision: revisionOf(watched(spec, canary)),
-    promotedRevision: revisionOf(overridden(spec, canary)),
+    revision: revisionOf(withTrialOverrides(spec, canary)),
+    promotedRevision: revisionOf(withOverrides(spec, canary)),
     duration: durationSeconds * 1_000,
     analysis,
   };
@@ -81,17 +83,17 @@ export function specOfRevision(
   record: string | undefined,
 ): ValidatorSwarmSpec | undefined {
   const { canary, ...all } = spec;
-  const known = [spec, ...(canary ? [watched(spec, canary), overridden(spec, canary)] : [])];
+  const known = [spec, ...(canary ? [withTrialOverrides(spec, canary), withOverrides(spec, canary)] : [])];
   const found = known.find((each) => revisionOf(each) === revision);
   if (found || record === undefined || digestOf(record) !== revision) return found;
   // An upgraded operator may know more fields; the schema fills them in.
-  return parseStored(schema, withRolled(all, JSON.parse(record), "")).data;
+  return parseStored(schema, withRollingFields(all, JSON.parse(record), "")).data;
 }
 
 type Canary = NonNullable<ValidatorSwarmSpec["canary"]>;
 
 /** The spec with the overrides, as all seats have it after promotion. */
-function overridden(spec: ValidatorSwarmSpec, { overrides }: Canary): ValidatorSwarmSpec {
+function withOverrides(spec: ValidatorSwarmSpec, { overrides }: Canary): ValidatorSwarmSpec {
   const { image, timeoutPolicy, minTimeout } = overrides;
   return {
     ...spec,
@@ -105,9 +107,9 @@ function overridden(spec: ValidatorSwarmSpec, { overrides }: Canary): ValidatorS
 }
 
 /** Adds more detailed logs and traces, which end with the trial. */
-function watched(spec: ValidatorSwarmSpec, canary: Canary): ValidatorSwarmSpec {
+function withTrialOverrides(spec: ValidatorSwarmSpec, canary: Canary): ValidatorSwarmSpec {
   const { logLevel, tracingPercent } = canary.overrides;
-  const tried = overridden(spec, canary);
+  const tried = withOverrides(spec, canary);
   const tracing = { ...spec.monitoring.tracing, samplePercent: tracingPercent };
   return { ...tried, monitoring: { ...tried.monitoring, logLevel, tracing } };
 }
@@ -121,51 +123,57 @@ const isRolling = (row: Change) => row.class === "rolling";
  * The fields of a value whose rows are wanted; undefined when none is. Lists become records by their entries' keys, so
  * that order does not matter.
  */
-function picked(value: unknown, path: string, wanted: (row: Change) => boolean): unknown {
+function pickFields(value: unknown, path: string, wanted: (row: Change) => boolean): unknown {
   const row = path === "" ? undefined : rowOf(path);
-  if (row) return wanted(row) ? plain(value, path) : undefined;
+  if (row) return wanted(row) ? normalize(value, path) : undefined;
   const under = path === "" ? "" : `${path}.`;
   if (Array.isArray(value))
-    return filled(
-      value.filter(isRecord).map((each) => [String(each[entryKeys[path] ?? ""]), picked(each, `${path}[]`, wanted)]),
+    return compactRecord(
+      value
+        .filter(isRecord)
+        .map((each) => [String(each[entryKeys[path] ?? ""]), pickFields(each, `${path}[]`, wanted)]),
     );
   if (!isRecord(value)) return undefined;
-  return filled(Object.entries(value).map(([name, each]) => [name, picked(each, `${under}${name}`, wanted)]));
+  return compactRecord(
+    Object.entries(value).map(([name, each]) => [name, pickFields(each, `${under}${name}`, wanted)]),
+  );
 }
 
-/** Leaves out empty values, which the schema fills in, and writes equal quantities alike. */
-function plain(value: unknown, path: string): unknown {
+/** Omits empty values, which the schema fills in, and normalizes quantities. */
+function normalize(value: unknown, path: string): unknown {
   if (Array.isArray(value)) return value.length === 0 ? undefined : value;
-  if (isRecord(value)) return filled(Object.entries(value).map(([name, each]) => [name, plain(each, path)]));
-  return path === "resources" ? plainQuantity(value) : value;
+  if (isRecord(value)) return compactRecord(Object.entries(value).map(([name, each]) => [name, normalize(each, path)]));
+  return path === "resources" ? normalizeQuantity(value) : value;
 }
 
-function filled(entries: readonly (readonly [string, unknown])[]): unknown {
+function compactRecord(entries: readonly (readonly [string, unknown])[]): unknown {
   const there = entries.filter(([, value]) => value !== undefined);
   return there.length === 0 ? undefined : Object.fromEntries(there);
 }
 
-/** Writes `1`, `"1"` and `1000m` alike. */
-function plainQuantity(value: unknown): unknown {
-  const amount = typeof value === "string" || typeof value === "number" ? millionths(value) : undefined;
+/** Gives `1`, `"1"` and `1000m` the same form. */
+function normalizeQuantity(value: unknown): unknown {
+  const amount = typeof value === "string" || typeof value === "number" ? toMillionths(value) : undefined;
   if (amount === undefined) return value;
   const [whole, milli] = [1_000_000n, 1_000n];
   const text = amount % whole === 0n ? `${amount / whole}` : `${amount / milli}m`;
-  return amount % milli === 0n && quantityShape.test(text) ? text : value;
+  return amount % milli === 0n && quantityPattern.test(text) ? text : value;
 }
 
 /**
  * The present values, with the `rolling` fields as they were then. Entries of lists stay as they are now, because
  * members are dialled at their present addresses.
  */
-function withRolled(now: unknown, then: unknown, path: string): unknown {
+function withRollingFields(now: unknown, then: unknown, path: string): unknown {
   const row = path === "" ? undefined : rowOf(path);
   if (row) return isRolling(row) ? then : now;
   if (!isRecord(now)) return now;
   const before = isRecord(then) ? then : {};
   const under = path === "" ? "" : `${path}.`;
   const names = new Set([...Object.keys(now), ...Object.keys(before)]);
-  return Object.fromEntries([...names].map((name) => [name, withRolled(now[name], before[name], `${under}${name}`)]));
+  return Object.fromEntries(
+    [...names].map((name) => [name, withRollingFields(now[name], before[name], `${under}${name}`)]),
+  );
 }
 
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>

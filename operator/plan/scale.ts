@@ -2,15 +2,15 @@
  * Plans scale, weights, residency zones and required regions: the next set on the way to the layout, in steps of at
  * most F power.
  */
-import { type Chain, convictedIn } from "./chain.ts";
+import { type Chain, convictedIn } from "./chain-state.ts";
 import { type Decision, wait } from "./decisions.ts";
-import { type Desired, splitPower } from "./desired.ts";
-import { wayAround } from "./detour.ts";
-import { type Facts, type Identity, type Seat, unknownZones } from "./facts.ts";
-import { admit, caughtUp, chainBusy, membershipClaim } from "./membership.ts";
+import { type Facts, type Identity, type Seat, unknownZones } from "./derived-facts.ts";
+import { type Desired, splitPower } from "./desired-state.ts";
+import { suggestIntermediateSpec } from "./intermediate-spec.ts";
+import { ensureAdmitted, membershipClaim, waitForCatchUp, waitIfChainBusy } from "./membership.ts";
+import { type Change, diffPowers, movedPower, stepTowards } from "./membership-steps.ts";
 import { regionPower } from "./placement.ts";
 import type { SetMember } from "./snapshot.ts";
-import { type Change, differing, movedPower, stepTowards } from "./steps.ts";
 import type { MemberChange, TransactionBody } from "./transactions.ts";
 
 /** The next set on the way to the layout, or the reason why it waits. */
@@ -21,22 +21,22 @@ export function planScale(facts: Facts): readonly Decision[] {
   const joining = seats.flatMap((seat) =>
     seat.candidate && !seat.orphaned ? [{ seat, identity: seat.candidate }] : [],
   );
-  const busy = chainBusy(facts, chain);
-  const hurdles = joining.map(({ identity }) => ({
+  const busy = waitIfChainBusy(facts, chain);
+  const blockers = joining.map(({ identity }) => ({
     identity,
-    hurdle: admit(facts, chain, identity) ?? caughtUp(chain, identity),
+    hurdle: ensureAdmitted(facts, chain, identity) ?? waitForCatchUp(chain, identity),
   }));
-  const ready = new Map(hurdles.filter(({ hurdle }) => !hurdle).map(({ identity }) => [identity.seat, identity]));
+  const ready = new Map(blockers.filter(({ hurdle }) => !hurdle).map(({ identity }) => [identity.seat, identity]));
   const goal = goalOf(facts, chain, ready);
-  const changes = differing(chain.current.members, goal);
+  const changes = diffPowers(chain.current.members, goal);
   const regions = requiredNow(desired.requiredRegions, goal);
   const rules = sameRecord(regions, chain.current.requiredRegions) && haveZones(chain.current.members, goal);
   if (changes.length === 0 && joining.length === 0 && rules) return [];
   if (busy) return [busy];
   // Admissions come first: they move no power, and the learners catch up during the other steps.
-  const admissions = hurdles.flatMap(({ hurdle }) => (hurdle?.kind === "claim" ? [hurdle] : []));
+  const admissions = blockers.flatMap(({ hurdle }) => (hurdle?.kind === "claim" ? [hurdle] : []));
   if (admissions.length > 0) return admissions.slice(0, 1);
-  const waits = hurdles.flatMap(({ hurdle }) => (hurdle ? [hurdle] : []));
+  const waits = blockers.flatMap(({ hurdle }) => (hurdle ? [hurdle] : []));
   if (changes.length === 0 && rules) return waits;
   return [...waits, nextStep(facts, chain, goal, ready)];
 }
@@ -95,8 +95,8 @@ function nextStep(
   }
   return wait(
     "Membership",
-    "GuaranteeWouldLapse",
-    `The next change of the validator set waits: ${step.obstacle}. ${wayAround(members, desired)}`,
+    "GuaranteeAtRisk",
+    `The next change of the validator set waits: ${step.obstacle}. ${suggestIntermediateSpec(members, desired)}`,
   );
 }
 
@@ -115,7 +115,7 @@ function setMembers(
   ready: ReadonlyMap<string, Identity>,
 ): Decision {
   const { members } = chain.current;
-  const moved = differing(members, next);
+  const moved = diffPowers(members, next);
   const text = moved.map(({ id, from, to }) => `${id} ${from} to ${to}`).join(", ");
   const identities = moved.flatMap(({ id }) => {
     const seat: Seat | undefined = seats.find((each) => each.id === id);
@@ -167,7 +167,7 @@ function requiredNow(
 ): Record<string, number> {
   return Object.fromEntries(
     Object.entries(required)
-      .filter(([region, least]) => regionPower(members, region) >= least)
+      .filter(([region, minPower]) => regionPower(members, region) >= minPower)
       .toSorted(([a], [b]) => (a < b ? -1 : 1)),
   );
 }

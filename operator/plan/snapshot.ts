@@ -1,11 +1,11 @@
 /**
- * Everything that the planner reads, taken at one moment and never changed. A world (Kubernetes or one machine) builds
- * it from its objects and from the reports of validators' admin RPC. A validator's statement is a claim: it says
- * whether the observer has verified it, and the planner acts on verified claims alone.
+ * Everything that the planner reads, as an immutable snapshot. The observer builds it from API objects and from the
+ * reports of validators' admin RPC. A validator's statement is a claim: it records whether the observer has verified
+ * it, and the planner acts only on verified claims.
  */
-import type { Tally, Verdict } from "../analysis/judge.ts";
+import type { Tally, Verdict } from "../analysis/verdict.ts";
 import type { Window } from "../analysis/window.ts";
-import type { FailedRollout, GreenRollout } from "./blue-green/memory.ts";
+import type { FailedRollout, GreenRollout } from "./blue-green/rollout-state.ts";
 import type { Transaction } from "./transactions.ts";
 
 /** A validator's statement, and whether its proof was found valid. */
@@ -92,8 +92,8 @@ export interface Budget {
   readonly version: string;
   /** Seats that the swarm cannot do without, ascending. The budget covers either these seats or all others. */
   readonly held: readonly string[];
-  /** Fewest ready pods that an eviction must leave. */
-  readonly least: number;
+  /** Minimum ready pods that an eviction must leave. */
+  readonly minAvailable: number;
 }
 
 export interface Node {
@@ -136,7 +136,7 @@ export interface ValidatorSet {
   readonly learners: readonly SetLearner[];
   /** Governed parameters in force (docs/reference/parameters.md). */
   readonly parameters: Readonly<Record<string, number | string>>;
-  /** Least power that must sign from each region before a block settles. */
+  /** Minimum power that must sign from each region before a block settles. */
   readonly requiredRegions: Readonly<Record<string, number>>;
   /** Regions that settlement does not wait for now. */
   readonly degradedRegions: readonly string[];
@@ -203,8 +203,8 @@ export interface Shadow {
 }
 
 /**
- * A fork executed under a protocol version that is not in force. Forks of one version that end at one height began
- * alike, so their roots are equal where the rules are computed alike.
+ * A fork executed under a protocol version that is not in force. Forks of one version that end at one height started
+ * from the same state, so their roots are equal if the implementations agree.
  */
 export interface RehearsedFork {
   readonly version: number;
@@ -223,14 +223,14 @@ export interface TransactionOutcome {
   readonly reason: string;
 }
 
-/** The act that the permit is taken for. */
-export interface Claimed {
+/** The disruption for which the lock is acquired. */
+export interface Disruption {
   /** Identifies the disruption: the same act has the same id in every plan. */
   readonly id: string;
   readonly purpose: "restart" | "membership" | "parameters";
   /** Seats whose power is at stake. */
   readonly seats: readonly string[];
-  /** Identities that must not be deleted while the permit is held. */
+  /** Identities that must not be deleted while the lock is held. */
   readonly identities: readonly string[];
   /** Power that the act takes in addition to what is unavailable already. */
   readonly power: number;
@@ -240,8 +240,8 @@ export interface Claimed {
   readonly transaction: Transaction | undefined;
 }
 
-/** The disruption permit as it stands in the API; there is at most one. */
-export interface Permit extends Claimed {
+/** The disruption lock as stored in the API; there is at most one. */
+export interface DisruptionLock extends Disruption {
   /** resourceVersion of the object that holds it. */
   readonly version: string;
   /** ms since the Unix epoch. */
@@ -259,8 +259,8 @@ export interface GenesisRecord {
   readonly zones?: readonly string[] | undefined;
 }
 
-/** The part of the status that the planner reads back: its only memory. */
-export interface Memory {
+/** The part of the status that the planner reads back: its only persistent state. */
+export interface PlannerState {
   readonly seats: readonly SeatMemory[];
   /** Lost identities and those that are waited for, by name. */
   readonly lost: readonly LostIdentity[];
@@ -381,7 +381,7 @@ export interface Snapshot {
     readonly finalizer: boolean;
   };
   /** Undefined when no status was ever written. */
-  readonly memory: Memory | undefined;
+  readonly memory: PlannerState | undefined;
   readonly conditions: readonly Condition[];
   readonly pods: readonly Pod[];
   readonly volumes: readonly Volume[];
@@ -391,14 +391,14 @@ export interface Snapshot {
   /** Undefined when nodes may not be listed, as by an operator of one namespace. */
   readonly nodes: readonly Node[] | undefined;
   readonly genesis: GenesisRecord | undefined;
-  readonly permit: Permit | undefined;
-  /** resourceVersion of the object that would hold the permit; "" when there is none. */
-  readonly permitVersion: string;
+  readonly permit: DisruptionLock | undefined;
+  /** resourceVersion of the lock's object; "" when there is none. */
+  readonly lockVersion: string;
   readonly reports: readonly Report[];
   /** Measurements of the seats, while `Plan.watch` asks for them. */
   readonly analysis?: Samples;
   /** Checkpoints outside the volumes; absent when the spec has no destination for them. */
-  readonly checkpoints?: readonly StandingCheckpoint[] | undefined;
+  readonly checkpoints?: readonly CheckpointSummary[] | undefined;
   /** Absent when the spec asks for no gateways. */
   readonly gateways?: Gateways;
 }
@@ -413,11 +413,11 @@ export interface Gateways {
   readonly revision: string;
   /** Whether no gateway of another revision is left. */
   readonly replaced: boolean;
-  /** True if somebody scaled them to zero. */
+  /** True if they were scaled to zero. */
   readonly stopped?: boolean;
   /** Whether some are not ready, and the nodes of all these do not answer. */
   readonly nodeLost?: boolean;
-  /** Why a gateway is not ready, in its kubelet's words; "" when that is unknown. */
+  /** The kubelet's message on why a gateway is not ready; "" when unknown. */
   readonly message: string;
   /** A gateway of a release that is being proven; it takes no payments. */
   readonly green?: GreenGateway | undefined;
@@ -426,14 +426,14 @@ export interface Gateways {
 export interface GreenGateway {
   readonly revision: string;
   readonly ready: boolean;
-  /** Why it is not ready, in its kubelet's words; "" when that is unknown. */
+  /** The kubelet's message on why it is not ready; "" when unknown. */
   readonly message: string;
   /** The last end of its container; absent when it has never ended. */
   readonly lastEnd?: ContainerEnd | undefined;
 }
 
 /** Progress of a SwarmCheckpoint. */
-export interface StandingCheckpoint {
+export interface CheckpointSummary {
   readonly name: string;
   /** `saved`: written, and restored if the spec asks for that. `failed`: given up, or found invalid. */
   readonly state: "pending" | "saved" | "failed";

@@ -1,20 +1,22 @@
-/** Computes the status: every condition at every visit, each with a sentence to act on, and the planner's memory. */
+/**
+ * Computes the status: every condition in every reconcile, each with an actionable message, and the planner's state.
+ */
 
-import { goesBack } from "./blue-green/memory.ts";
-import { windowSentence } from "./blue-green/plan.ts";
-import { greenGenerations, nextRollout, type RolloutMemory } from "./blue-green/stages.ts";
+import { describeRollbackWindow } from "./blue-green/plan.ts";
+import { isRollingBack } from "./blue-green/rollout-state.ts";
+import { greenGenerations, nextRollout, type RolloutState } from "./blue-green/stages.ts";
 import { describeRollout, type RolloutStatus } from "./blue-green/status.ts";
 import { type CanaryStatus, describeCanary, nextTrial, outcomeReason, trialOf } from "./canary.ts";
-import type { Chain } from "./chain.ts";
-import { convictionSentence, seatConvicted } from "./convictions.ts";
+import type { Chain } from "./chain-state.ts";
+import { describeConviction, seatConvicted } from "./convictions.ts";
 import type { Decision, Topic } from "./decisions.ts";
+import { type Facts, isConvicted, type Seat, unknownZones } from "./derived-facts.ts";
+import { refusalOf } from "./disruption-lock.ts";
 import { evictionsOf } from "./evictions.ts";
-import { type Facts, isConvicted, type Seat, unknownZones } from "./facts.ts";
-import { refusalOf } from "./permit.ts";
 import { faultPower, regionPowers } from "./placement.ts";
-import { admissionNeeded } from "./repair.ts";
-import type { Condition, ConditionType, Memory, SeatMemory } from "./snapshot.ts";
-import { timeText } from "./time.ts";
+import { admissionRequired } from "./repair.ts";
+import type { Condition, ConditionType, PlannerState, SeatMemory } from "./snapshot.ts";
+import { formatTime } from "./time.ts";
 
 export interface SeatStatus {
   readonly seat: string;
@@ -45,17 +47,17 @@ export interface SwarmStatus {
     readonly budgetLeft: number;
   };
   readonly seats: readonly SeatStatus[];
-  /** The purpose of the permit; "" when it is free. */
+  /** What the disruption lock is held for; "" when it is free. */
   readonly disruption: string;
   /** Undefined when the spec asks for no canary. */
   readonly canary: CanaryStatus | undefined;
   /** Undefined before genesis. */
   readonly rollout: RolloutStatus | undefined;
   readonly conditions: readonly Condition[];
-  readonly memory: Memory;
+  readonly memory: PlannerState;
 }
 
-export function describe(facts: Facts, decisions: readonly Decision[], now: number): SwarmStatus {
+export function computeStatus(facts: Facts, decisions: readonly Decision[], now: number): SwarmStatus {
   const { chain, snapshot, seats } = facts;
   const members = chain?.current.members.filter(({ managed }) => managed) ?? [];
   const trial = nextTrial(facts);
@@ -71,15 +73,15 @@ export function describe(facts: Facts, decisions: readonly Decision[], now: numb
       fault: chain?.fault ?? 0,
       budgetLeft: chain ? Math.max(0, chain.available - chain.quorum) : 0,
     },
-    seats: [...here.map((seat) => seatStatus(facts, seat)), ...(chain ? seatsElsewhere(chain, here) : [])],
+    seats: [...here.map((seat) => seatStatus(facts, seat)), ...(chain ? externalSeats(chain, here) : [])],
     disruption: snapshot.permit?.id ?? "",
-    conditions: conditions(facts, decisions, rollouts, now),
+    conditions: computeConditions(facts, decisions, rollouts, now),
     canary: describeCanary(facts, trial, decisions),
     rollout: describeRollout(facts, rollouts, decisions),
     memory: {
-      ...remember(facts, decisions, greenGenerations(rollouts.rollout, facts.memory)),
+      ...nextPlannerState(facts, decisions, greenGenerations(rollouts.rollout, facts.memory)),
       ...(trial ? { canary: trial } : {}),
-      ...present(rollouts),
+      ...omitAbsent(rollouts),
     },
   };
 }
@@ -95,12 +97,12 @@ function seatStatus({ chain, desired }: Facts, { id, plan, member, holder, candi
     role: member ? "validator" : candidate ? "learner" : "none",
     voting: chain?.voting.get(id) ?? "no",
     replacedAt:
-      identity?.loss && !identity.loss.due ? timeText(identity.loss.since + desired.identityTimeout) : undefined,
+      identity?.loss && !identity.loss.due ? formatTime(identity.loss.since + desired.identityTimeout) : undefined,
   };
 }
 
 /** The seats of other institutions. One that the spec asks for here too is listed once: no name may repeat. */
-const seatsElsewhere = ({ current, voting }: Chain, here: readonly Seat[]): readonly SeatStatus[] =>
+const externalSeats = ({ current, voting }: Chain, here: readonly Seat[]): readonly SeatStatus[] =>
   current.members
     .filter(({ managed, id }) => !managed && here.every((seat) => seat.id !== id))
     .map(({ id, region, power }): SeatStatus => {
@@ -108,15 +110,15 @@ const seatsElsewhere = ({ current, voting }: Chain, here: readonly Seat[]): read
       return { ...held, seat: id, region, power, role: "validator", voting: voting.get(id) ?? "unknown" };
     });
 
-/** Leaves out absent values, so that equal memories are equal as JSON and in the API. */
-const present = ({ revision, rollout, failedRollout }: RolloutMemory): RolloutMemory => ({
+/** Omits absent values, so that equal states are equal as JSON and in the API. */
+const omitAbsent = ({ revision, rollout, failedRollout }: RolloutState): RolloutState => ({
   ...(revision === undefined ? {} : { revision }),
   ...(rollout ? { rollout } : {}),
   ...(failedRollout ? { failedRollout } : {}),
 });
 
-/** The memory for the next plan. */
-function remember(facts: Facts, decisions: readonly Decision[], greens: readonly SeatMemory[]): Memory {
+/** The planner's state for the next plan. */
+function nextPlannerState(facts: Facts, decisions: readonly Decision[], greens: readonly SeatMemory[]): PlannerState {
   const { memory, chain, identities } = facts;
   const seats = new Map([...memory.seats, ...greens].map((seat): [string, SeatMemory] => [seat.seat, seat]));
   for (const decision of decisions) if (decision.kind === "remember") seats.set(decision.seat.seat, decision.seat);
@@ -134,7 +136,7 @@ function remember(facts: Facts, decisions: readonly Decision[], greens: readonly
  * The last refusal, with the time when it was first seen. The same refusal seen again is not a new one; one after a
  * later submission is.
  */
-function latestRefusal(facts: Facts): Memory["refused"] {
+function latestRefusal(facts: Facts): PlannerState["refused"] {
   const { memory, snapshot } = facts;
   const seen = refusalOf(facts);
   const known = memory.refused;
@@ -143,37 +145,37 @@ function latestRefusal(facts: Facts): Memory["refused"] {
   return seen && (known?.id !== seen.id || known.epoch !== seen.epoch || known.at < submittedAt) ? seen : known;
 }
 
-interface Finding {
+interface ConditionValue {
   readonly status: Condition["status"];
   readonly reason: string;
   readonly message: string;
 }
-const yes = (reason: string, message: string): Finding => ({ status: "True", reason, message });
-const no = (reason: string, message: string): Finding => ({ status: "False", reason, message });
-const unknown = (reason: string, message: string): Finding => ({ status: "Unknown", reason, message });
+const yes = (reason: string, message: string): ConditionValue => ({ status: "True", reason, message });
+const no = (reason: string, message: string): ConditionValue => ({ status: "False", reason, message });
+const unknown = (reason: string, message: string): ConditionValue => ({ status: "Unknown", reason, message });
 
-function conditions(
+function computeConditions(
   facts: Facts,
   decisions: readonly Decision[],
-  rollouts: RolloutMemory,
+  rollouts: RolloutState,
   now: number,
 ): readonly Condition[] {
   const { snapshot } = facts;
-  const findings: Readonly<Record<ConditionType, Finding>> = {
-    Ready: ready(facts, decisions),
-    Progressing: progressing(facts, decisions),
-    GenesisMatches: genesis(facts),
-    Degraded: degraded(facts),
-    PlacementSatisfied: placement(facts),
-    QuorumAvailable: quorum(facts, decisions),
-    RolloutHealthy: rollout(facts, decisions, rollouts),
-    EvictionAllowed: evictions(facts),
-    GatewaysAvailable: gateways(facts),
+  const findings: Readonly<Record<ConditionType, ConditionValue>> = {
+    Ready: readyCondition(facts, decisions),
+    Progressing: progressingCondition(facts, decisions),
+    GenesisMatches: genesisCondition(facts),
+    Degraded: degradedCondition(facts),
+    PlacementSatisfied: placementCondition(facts),
+    QuorumAvailable: quorumCondition(facts, decisions),
+    RolloutHealthy: rolloutCondition(facts, decisions, rollouts),
+    EvictionAllowed: evictionCondition(facts),
+    GatewaysAvailable: gatewaysCondition(facts),
     CheckpointFresh: unknown("NotScheduled", "The spec asks for no checkpoints outside the validators' volumes."),
   };
-  return (Object.entries(findings) as [ConditionType, Finding][]).map(([type, finding]) => {
+  return (Object.entries(findings) as [ConditionType, ConditionValue][]).map(([type, finding]) => {
     const old = snapshot.conditions.find((each) => each.type === type);
-    const time = timeText(now);
+    const time = formatTime(now);
     return {
       type,
       ...finding,
@@ -188,7 +190,7 @@ const firstWait = (decisions: readonly Decision[], ...topics: readonly Topic[]) 
     | Extract<Decision, { kind: "wait" }>
     | undefined;
 
-function ready(facts: Facts, decisions: readonly Decision[]): Finding {
+function readyCondition(facts: Facts, decisions: readonly Decision[]): ConditionValue {
   const { chain, desired, layout, snapshot, seats } = facts;
   if (snapshot.swarm.deleting) return no("Deleting", "The swarm is being deleted.");
   if (desired.hibernate)
@@ -196,18 +198,18 @@ function ready(facts: Facts, decisions: readonly Decision[]): Finding {
   if (layout.kind === "refused" && !chain) return no(layout.reason, layout.message);
   if (!chain)
     return no("Starting", firstWait(decisions, "Bootstrap")?.message ?? "Volumes and pods are being created.");
-  const stopped = quorum(facts, decisions);
+  const stopped = quorumCondition(facts, decisions);
   if (stopped.status !== "True") return { ...stopped, status: "False" };
-  const convicted = conviction(facts);
+  const convicted = convictionCondition(facts);
   if (convicted) return { ...convicted, status: "False" };
   const open = seats.filter(({ id, plan, member }) => plan && (!member || chain.voting.get(id) !== "yes"));
   if (open.length > 0) return no("SeatsMissing", `Not voting yet: ${open.map(({ id }) => id).join(", ")}.`);
-  const served = gateways(facts);
+  const served = gatewaysCondition(facts);
   if (served.status !== "True") return served;
-  return yes("AllSeatsVote", `${chain.available} of ${chain.total} power votes in epoch ${chain.epoch}.`);
+  return yes("AllSeatsVoting", `${chain.available} of ${chain.total} power votes in epoch ${chain.epoch}.`);
 }
 
-function progressing(facts: Facts, decisions: readonly Decision[]): Finding {
+function progressingCondition(facts: Facts, decisions: readonly Decision[]): ConditionValue {
   const { desired, snapshot } = facts;
   if (desired.paused && !snapshot.swarm.deleting)
     return no("Paused", "The operator changes nothing, because spec.paused is true.");
@@ -226,38 +228,41 @@ function progressing(facts: Facts, decisions: readonly Decision[]): Finding {
     "Deletion",
   );
   if (waiting) return yes(waiting.reason, waiting.message);
-  const open = [ready(facts, decisions), placement(facts), genesis(facts)].find(({ status }) => status === "False");
-  return open ? no(open.reason, open.message) : no("Settled", "The swarm matches the spec.");
+  const open = [readyCondition(facts, decisions), placementCondition(facts), genesisCondition(facts)].find(
+    ({ status }) => status === "False",
+  );
+  return open ? no(open.reason, open.message) : no("Reconciled", "The swarm matches the spec.");
 }
 
-function genesis({ snapshot, desired }: Facts): Finding {
+function genesisCondition({ snapshot, desired }: Facts): ConditionValue {
   if (!snapshot.genesis) return unknown("NoChain", "The chain has not started.");
   const { differs = [] } = snapshot.genesis;
   if (differs.length === 0) return yes("AsSpecified", "The chain started from spec.genesis.");
   const more = differs.length > 5 ? ` and ${differs.length - 5} more` : "";
   return no(
-    "GenesisDiffers",
+    "GenesisMismatch",
     `Volumes of a former swarm ${desired.name} were kept, and its chain continues. It started from other values than spec.genesis has: ${differs.slice(0, 5).join(", ")}${more}. To continue it, set the spec to the values in ConfigMap ${desired.name}-genesis. To start a new chain, set storage.retainPolicy to Delete, delete the swarm and apply it again.`,
   );
 }
 
 /** Says that a seat here has lost its power; undefined when none has. */
-function conviction({ seats }: Facts): Finding | undefined {
+function convictionCondition({ seats }: Facts): ConditionValue | undefined {
   const convicted = seats.filter(isConvicted);
   const [seat] = [...convicted.filter(({ orphaned }) => !orphaned), ...convicted];
   if (!seat) return undefined;
   const replaced = `The chain took the power of ${seat.id} for equivocation. It comes back with the seat's new identity.`;
-  return yes(seatConvicted, seat.orphaned ? replaced : convictionSentence(seat));
+  return yes(seatConvicted, seat.orphaned ? replaced : describeConviction(seat));
 }
 
-function degraded(facts: Facts): Finding {
+function degradedCondition(facts: Facts): ConditionValue {
   const { chain, seats, desired } = facts;
   if (!chain || desired.hibernate) return no("NotRunning", "No seat is expected to vote.");
   const down = seats.filter(
     ({ member, holder }) =>
       member && (chain.voting.get(member.id) === "no" || (holder?.loss && holder.loss.why !== "replaced")),
   );
-  if (down.length === 0) return conviction(facts) ?? no("AllSeatsHeard", "Every seat votes, or is about to.");
+  if (down.length === 0)
+    return convictionCondition(facts) ?? no("AllSeatsHealthy", "Every seat votes, or is about to.");
   const power = down.reduce((sum, { member }) => sum + (member?.power ?? 0), 0);
   return yes(
     "SeatsDown",
@@ -265,7 +270,7 @@ function degraded(facts: Facts): Finding {
   );
 }
 
-function placement(facts: Facts): Finding {
+function placementCondition(facts: Facts): ConditionValue {
   const { layout, chain, desired, snapshot } = facts;
   if (layout.kind === "refused") return no(layout.reason, layout.message);
   const unknown = unknownZones(facts);
@@ -286,17 +291,17 @@ function placement(facts: Facts): Finding {
   return yes("Placed", layout.message);
 }
 
-function quorum({ chain, desired, snapshot }: Facts, decisions: readonly Decision[]): Finding {
+function quorumCondition({ chain, desired, snapshot }: Facts, decisions: readonly Decision[]): ConditionValue {
   if (desired.hibernate)
     return no("Hibernating", "The swarm hibernates. Set spec.hibernate to false to start it again.");
   if (!chain) return no("NoChain", "The chain has not started.");
-  if (chain.available >= chain.quorum) return yes("QuorumVotes", quorumNumbers(chain));
-  // Nobody here sees the chain any more, which goes on elsewhere.
-  const cutOff = decisions.find((each) => each.kind === "wait" && each.reason === admissionNeeded);
+  if (chain.available >= chain.quorum) return yes("QuorumVoting", quorumNumbers(chain));
+  // No local validator sees the chain any more, but it continues elsewhere.
+  const cutOff = decisions.find((each) => each.kind === "wait" && each.reason === admissionRequired);
   if (cutOff?.kind === "wait") return unknown(cutOff.reason, cutOff.message);
   const waiting = snapshot.reports.filter(({ role }) => role === "waiting").length;
   if (!chain.trusted && chain.reporting === 0 && waiting > 0)
-    return unknown("GenesisWanted", `${waiting} validators are still receiving their genesis document.`);
+    return unknown("GenesisRequested", `${waiting} validators are still receiving their genesis document.`);
   if (!chain.trusted)
     return unknown(
       "TooFewReports",
@@ -309,43 +314,43 @@ function quorum({ chain, desired, snapshot }: Facts, decisions: readonly Decisio
 }
 
 /** Whether a drain could evict a seat now. */
-function evictions(facts: Facts): Finding {
+function evictionCondition(facts: Facts): ConditionValue {
   const { chain, desired } = facts;
   if (!chain || desired.hibernate) return yes("NotRunning", "No seat is expected to vote.");
   const { now, held, obstacle } = evictionsOf(facts, chain);
-  if (now === 0) return no("SeatsNeeded", obstacle);
+  if (now === 0) return no("InsufficientSeats", obstacle);
   const stay = [...held.values()].join(" ");
-  return yes("SeatsToSpare", `${now} ${now === 1 ? "seat" : "seats"} may be evicted now. ${stay}`.trimEnd());
+  return yes("SufficientSeats", `${now} ${now === 1 ? "seat" : "seats"} may be evicted now. ${stay}`.trimEnd());
 }
 
 /** Whether gateways take payments: banks have no other way in. */
-function gateways({ snapshot, desired }: Facts): Finding {
+function gatewaysCondition({ snapshot, desired }: Facts): ConditionValue {
   const { wanted = 0, ready = 0, message = "" } = snapshot.gateways ?? {};
-  if (wanted === 0) return yes("NoneAsked", "The spec asks for no gateway.");
-  if (ready > 0) return yes("GatewaysServe", `${ready} of ${wanted} gateways take payments.`);
+  if (wanted === 0) return yes("NoGatewaysRequested", "The spec asks for no gateway.");
+  if (ready > 0) return yes("GatewaysServing", `${ready} of ${wanted} gateways take payments.`);
   if (desired.hibernate)
     return no("Hibernating", "The swarm hibernates. Set spec.hibernate to false to start it again.");
   if (!snapshot.genesis) return no("Starting", "Gateways start after the chain.");
-  return no("NoGatewayServes", `None of ${wanted} gateways takes payments. ${message}`.trimEnd());
+  return no("NoGatewayAvailable", `None of ${wanted} gateways takes payments. ${message}`.trimEnd());
 }
 
 const quorumNumbers = (chain: Chain) =>
   `${chain.available} of ${chain.total} power is seen voting; a quorum needs ${chain.quorum}.`;
 
-function rollout(facts: Facts, decisions: readonly Decision[], next: RolloutMemory): Finding {
+function rolloutCondition(facts: Facts, decisions: readonly Decision[], next: RolloutState): ConditionValue {
   const halted = decisions.find(
     (each) =>
-      each.kind === "wait" && each.topic === "Rollout" && !["PermitTaken", "MaintenanceWindow"].includes(each.reason),
+      each.kind === "wait" && each.topic === "Rollout" && !["LockAcquired", "MaintenanceWindow"].includes(each.reason),
   );
   if (halted?.kind === "wait") return no(halted.reason, halted.message);
   const { rollout: green, failedRollout } = next;
-  if (green?.failure && goesBack(green)) return no(green.failure.reason, green.failure.message);
+  if (green?.failure && isRollingBack(green)) return no(green.failure.reason, green.failure.message);
   if (failedRollout)
     return no(
       failedRollout.reason,
       `${failedRollout.message} Every seat runs the former revision. It is not tried again until the spec changes.`,
     );
-  if (green?.stage === "Promoted") return yes(green.stage, windowSentence(facts, green));
+  if (green?.stage === "Promoted") return yes(green.stage, describeRollbackWindow(facts, green));
   if (green) return yes(green.stage, firstWait(decisions, "BlueGreen")?.message ?? "The green fleet is being started.");
   const outcome = trialOf(facts)?.outcome;
   if (outcome && outcome.kind !== "Promote")

@@ -1,6 +1,6 @@
 /**
- * Transactions that the planner asks of the chain. The world turns each into a governance transaction and signs it as
- * the delegate.
+ * Transactions that the planner requests. The executor turns each into a governance transaction and signs it as the
+ * delegate.
  */
 import type { PublicKeys } from "./snapshot.ts";
 
@@ -40,9 +40,8 @@ export type TransactionBody =
   | { readonly kind: "activate-protocol"; readonly version: number; readonly height: number };
 
 /**
- * A transaction is valid in the epoch it names and ends that epoch, so that submitting it again changes nothing. For
- * this, a world writes the epoch into a seat's action; under the governance set's authority it checks the epoch before
- * it signs.
+ * A transaction is valid in the epoch it names and ends that epoch, so resubmitting it is idempotent. The executor
+ * writes the epoch into a seat's action; under the governance set's authority it checks the epoch before signing.
  */
 export interface Transaction {
   /** Identifies the request: `<epoch> <kind> <what>`. Equal ids ask for the same thing. */

@@ -41,8 +41,8 @@ function keysOf(identity: string): PublicKeys {
   return { blsKey: hex(bls.publicKey), peerKey: hex(peer), proofOfPossession: hex(bls.provePossession(peer)) };
 }
 
-const silent: Pick<Validators, "govern" | "noteOrder" | "trouble"> = {
-  trouble: () => "",
+const stubs: Pick<Validators, "govern" | "noteOrder" | "lastError"> = {
+  lastError: () => "",
   govern: async () => ({ governance: undefined, transaction: undefined }),
   noteOrder: async () => ({ kind: "done" }),
 };
@@ -111,7 +111,7 @@ export function createModelValidators(wake: (swarm: ObjectKey) => void): ModelVa
         };
       });
     },
-    ...silent,
+    ...stubs,
     async provideGenesis(key, identity, document) {
       const swarm = swarmAt(key);
       swarm.started.add(identity);
@@ -123,7 +123,7 @@ export function createModelValidators(wake: (swarm: ObjectKey) => void): ModelVa
       const swarm = swarmAt(key);
       submitted.push(transaction);
       if (!swarm.set || transaction.epoch !== swarm.set.epoch) return { kind: "refused", reason: "of another epoch" };
-      swarm.set = after(swarm.set, transaction);
+      swarm.set = applyTransaction(swarm.set, transaction);
       swarm.height += 100;
       queueMicrotask(() => wake(key));
       return { kind: "done" };
@@ -158,7 +158,7 @@ function genesisSet({ members, parameters, requiredRegions = {}, protocolVersion
   };
 }
 
-function after(set: ValidatorSet, { body }: Transaction): ValidatorSet {
+function applyTransaction(set: ValidatorSet, { body }: Transaction): ValidatorSet {
   const next = { ...set, epoch: set.epoch + 1 };
   switch (body.kind) {
     case "set-members":

@@ -14,7 +14,7 @@ const idLength = 4;
 
 /** Returns the verifier key of signed notes: name, id and public key. */
 export const verifierKey = (origin: string, publicKey: Uint8Array): string =>
-  `${origin}+${keyId(origin, publicKey).toString("hex")}+${typed(publicKey).toString("base64")}`;
+  `${origin}+${keyId(origin, publicKey).toString("hex")}+${withKeyType(publicKey).toString("base64")}`;
 
 /** Returns undefined when the text is no verifier key for Ed25519. */
 export function parseVerifier(text: string): { readonly origin: string; readonly publicKey: Uint8Array } | undefined {
@@ -23,9 +23,9 @@ export function parseVerifier(text: string): { readonly origin: string; readonly
   return text === `${verifierKey(origin, publicKey)}\n` ? { origin, publicKey } : undefined;
 }
 
-const typed = (publicKey: Uint8Array) => Buffer.concat([Buffer.of(ed25519Type), publicKey]);
+const withKeyType = (publicKey: Uint8Array) => Buffer.concat([Buffer.of(ed25519Type), publicKey]);
 const keyId = (origin: string, publicKey: Uint8Array): Buffer =>
-  hash("sha256", Buffer.concat([Buffer.from(`${origin}\n`), typed(publicKey)]), "buffer").subarray(0, idLength);
+  hash("sha256", Buffer.concat([Buffer.from(`${origin}\n`), withKeyType(publicKey)]), "buffer").subarray(0, idLength);
 
 const textOf = ({ origin, size, root }: TrailCheckpoint) =>
   `${origin}\n${size}\n${Buffer.from(root).toString("base64")}\n`;
@@ -45,7 +45,7 @@ export function signCheckpoint(checkpoint: TrailCheckpoint, { publicKey, sign }:
 }
 
 /** Returns the number of entries that a checkpoint names, without checking who signed it; NaN if it is none. */
-export const sizeIn = (checkpoint: Uint8Array): number =>
+export const parseCheckpointSize = (checkpoint: Uint8Array): number =>
   Number(Buffer.from(checkpoint).toString("latin1").split("\n")[1]);
 
 /** Returns undefined when the note is no checkpoint, or not signed with this key. */
@@ -58,6 +58,8 @@ export function openCheckpoint(note: string, publicKey: Uint8Array, verify: Veri
   const known = signed.subarray(0, idLength).equals(keyId(origin, publicKey));
   const text = textOf(checkpoint);
   // Only the canonical text is accepted, because Base64 decoding ignores some changed bits.
-  const whole = note === `${text}\n\u2014 ${origin} ${signed.toString("base64")}\n`;
-  return known && whole && verify(publicKey, Buffer.from(text), signed.subarray(idLength)) ? checkpoint : undefined;
+  const isCanonical = note === `${text}\n\u2014 ${origin} ${signed.toString("base64")}\n`;
+  return known && isCanonical && verify(publicKey, Buffer.from(text), signed.subarray(idLength))
+    ? checkpoint
+    : undefined;
 }

@@ -19,25 +19,26 @@ export interface AuditorKey {
 export interface AuditorSigner extends AuditorKey {
   readonly sign: (message: Uint8Array) => Promise<Uint8Array>;
 }
-export type VerifyWord = (key: AuditorKey, message: Uint8Array, signature: Uint8Array) => boolean;
+export type VerifyCosignature = (key: AuditorKey, message: Uint8Array, signature: Uint8Array) => boolean;
 
 const keyName = "auditor";
-const typed = ({ algorithm, publicKey }: AuditorKey) => Buffer.concat([Buffer.of(algorithms[algorithm]), publicKey]);
+const withKeyType = ({ algorithm, publicKey }: AuditorKey) =>
+  Buffer.concat([Buffer.of(algorithms[algorithm]), publicKey]);
 const keyId = (key: AuditorKey) =>
-  hash("sha256", Buffer.concat([Buffer.from(`${keyName}\n`), typed(key)]), "buffer").subarray(0, 4);
+  hash("sha256", Buffer.concat([Buffer.from(`${keyName}\n`), withKeyType(key)]), "buffer").subarray(0, 4);
 
 /** Returns the auditor's public keys as text, one per line. */
-export const auditorText = (keys: readonly AuditorKey[]): string =>
-  keys.map((key) => `${keyName}+${keyId(key).toString("hex")}+${typed(key).toString("base64")}\n`).join("");
+export const formatAuditorKeys = (keys: readonly AuditorKey[]): string =>
+  keys.map((key) => `${keyName}+${keyId(key).toString("hex")}+${withKeyType(key).toString("base64")}\n`).join("");
 
 /** Returns undefined unless there is exactly one key of each type. */
-export function parseAuditor(text: string): readonly AuditorKey[] | undefined {
+export function parseAuditorKeys(text: string): readonly AuditorKey[] | undefined {
   const keys = text.split("\n").flatMap((line) => {
     const bytes = Buffer.from(line.split("+").slice(2).join("+"), "base64");
     const algorithm = names.find((name) => algorithms[name] === bytes[0]);
     return algorithm ? [{ algorithm, publicKey: bytes.subarray(1) }] : [];
   });
-  const isWhole = names.every((name, i) => keys[i]?.algorithm === name) && text === auditorText(keys);
+  const isWhole = names.every((name, i) => keys[i]?.algorithm === name) && text === formatAuditorKeys(keys);
   return isWhole ? keys : undefined;
 }
 
@@ -80,7 +81,7 @@ export function openCosigned(
   origin: string,
   document: Uint8Array,
   keys: readonly AuditorKey[],
-  verify: VerifyWord,
+  verify: VerifyCosignature,
 ): number | undefined {
   const text = `${checkpointOf(origin, document)}\n`;
   const lines = note.startsWith(text) ? note.slice(text.length).trimEnd().split("\n") : [];

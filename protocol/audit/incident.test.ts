@@ -1,18 +1,18 @@
 /** Two of four members lose power while a payment is under way, and return; the others' trails show it. */
 import { beforeAll, expect, test } from "vitest";
-import { anchorOf } from "../../validator/driver/testing/anchor.ts";
-import { accept, allSettled } from "../../validator/driver/testing/settling.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
+import { allSettled, submitUntilAccepted } from "../../validator/driver/testing/swarm-helpers.ts";
+import { anchorOf } from "../../validator/driver/testing/trust-anchor.ts";
 import { digestOf, testBlock } from "../../validator/storage/testing.ts";
-import { filesOf } from "../../validator/testing/recorded.ts";
-import { encodeGossip } from "../codec/peer.ts";
-import { createChainShown } from "./chain.ts";
-import { createIncidents, type IncidentOptions } from "./incident.ts";
-import { draftOf } from "./incident-document.ts";
-import { readAll, readTogether } from "./reader.ts";
-import { batchRecord, check, type Files } from "./testing/trails.ts";
-import { recordsIn } from "./verify.ts";
-import { createValuation } from "./worth.ts";
+import { readTrailFiles } from "../../validator/testing/recorded-trails.ts";
+import { encodeGossip } from "../codec/gossip.ts";
+import { createChainReader } from "./chain-reader.ts";
+import { createIncidentAnalyzer, type IncidentOptions } from "./incident.ts";
+import { renderIncidentDraft } from "./incident-html.ts";
+import { mergeTrails, readAll } from "./reader.ts";
+import { batchRecord, type Files, verifyFiles } from "./testing/trails.ts";
+import { createValuation } from "./valuation.ts";
+import { iterateRecords } from "./verify.ts";
 
 const away = 20_000;
 let swarm: Swarm;
@@ -20,16 +20,16 @@ const trails: Files[] = [];
 
 /** Reads the trails of the members that are there, up to a time. */
 function report(options: Partial<IncidentOptions> = {}, end = Number.POSITIVE_INFINITY) {
-  const incidents = createIncidents({ from: 0, until: Number.MAX_SAFE_INTEGER, late: 5_000, ...options });
-  const shown = createChainShown(anchorOf(swarm), incidents.settle);
+  const incidents = createIncidentAnalyzer({ from: 0, until: Number.MAX_SAFE_INTEGER, late: 5_000, ...options });
+  const shown = createChainReader(anchorOf(swarm), incidents.addFinalBlocks);
   const reading = trails.map((contents, i) => {
     const files = { read: (path: string) => contents.get(path) };
-    return { origin: `seat-${i}`, records: recordsIn(files, check(contents)) };
+    return { origin: `seat-${i}`, records: iterateRecords(files, verifyFiles(contents)) };
   });
-  readAll(readTogether(reading), ({ origin, record }) => {
+  readAll(mergeTrails(reading), ({ origin, record }) => {
     if (record.time > end) return;
-    shown.heed(record);
-    incidents.heed(origin, record);
+    shown.addRecord(record);
+    incidents.addRecord(origin, record);
   });
   shown.end();
   return incidents.report();
@@ -38,7 +38,7 @@ function report(options: Partial<IncidentOptions> = {}, end = Number.POSITIVE_IN
 beforeAll(async () => {
   swarm = createSwarm({ seed: 94, protocolVersion: 5, trails: true, parameters: { idleInterval: 500 } });
   await swarm.startAll();
-  await accept(swarm, 0, "before");
+  await submitUntilAccepted(swarm, 0, "before");
   await swarm.until(allSettled(swarm, 10), 20_000);
   for (const node of [2, 3]) swarm.crash(node);
   const during = swarm.message({ id: "during", payments: 3, amount: 125 });
@@ -55,11 +55,11 @@ beforeAll(async () => {
   await swarm.until(() => swarm.driver(0).services.status().finalizedHeight > finalizedHeight + 20, 60_000);
   for (const node of [0, 1, 2]) {
     await swarm.nodes[node]!.store!.trail!.publish();
-    trails.push(await filesOf(swarm, node));
+    trails.push(await readTrailFiles(swarm, node));
   }
 });
 
-test("the payment that waited is named, with how long, and who was away", () => {
+test("reports the delayed payment, its delay and the absent members", () => {
   const incident = report()!;
   const uetrs = [swarm.uetr("other", 0, 1), ...[0, 1, 2].map((i) => swarm.uetr("during", i))].map((uetr) =>
     Buffer.from(uetr).toString("hex"),
@@ -69,11 +69,11 @@ test("the payment that waited is named, with how long, and who was away", () => 
   expect([...new Set(incident.silent.map(({ seat }) => seat))].sort()).toEqual(["seat-2", "seat-3"]);
   expect(incident.longest).toBeGreaterThanOrEqual(away - 1_000);
   expect(incident.until - incident.from).toBe(incident.longest);
-  const page = draftOf(incident, "0.03 EUR", swarm.chain.chainId, []);
+  const page = renderIncidentDraft(incident, "0.03 EUR", swarm.chain.chainId, []);
   for (const text of [...uetrs, "all became final, once", "0.03 EUR"]) expect(page).toContain(text);
 });
 
-test("while it lasts, the payments that wait are named, and none that was final before", () => {
+test("an ongoing incident lists pending payments, and none that was final before", () => {
   const { from, late } = report()!;
   const lasting = report({}, from + away / 2)!;
   expect([...lasting.open].sort()).toEqual([...late].sort());
@@ -81,7 +81,7 @@ test("while it lasts, the payments that wait are named, and none that was final 
   expect(report({}, from + 1_000)).toBeUndefined();
 });
 
-test("a payment that two validators took waited once, and its value comes from the block that settled it", async () => {
+test("a payment accepted by two validators counts once, and its value comes from the block that settled it", async () => {
   const { late: slow, batches } = report()!;
   expect([slow.length, [...batches.values()].flat().length]).toEqual([4, 4]);
   const valuation = createValuation(batches);
@@ -91,28 +91,34 @@ test("a payment that two validators took waited once, and its value comes from t
     if (!path.startsWith("/volume/log/")) continue;
     const file = await disk.open(path, { create: false });
     const bytes = await file.read(0, await file.size());
-    // Heard twice, since several volumes have each block.
-    for (let times = 0; times < 2; times++) valuation.heed(bytes);
+    // Read twice, since several volumes have each block.
+    for (let times = 0; times < 2; times++) valuation.scan(bytes);
   }
-  expect([valuation.unproven, valuation.worth]).toEqual([0, [{ currency: 978, payments: 4, amount: 875n }]]);
+  expect([valuation.unproven, valuation.totals]).toEqual([0, [{ currency: 978, payments: 4, amount: 875n }]]);
 });
 
-test("of several incidents the last one is reported, with a time all from then on", () => {
+test("reports the last of several incidents, or all since a given time", () => {
   const hour = 3_600_000;
   const [one, two] = ["01".repeat(16), "02".repeat(16)];
   const reportOf = (from: number, until = Number.MAX_SAFE_INTEGER) => {
-    const incidents = createIncidents({ from, until, late: 5_000 });
+    const incidents = createIncidentAnalyzer({ from, until, late: 5_000 });
     for (const [at, uetr] of [
       [1, one],
       [2, two],
     ] as const) {
       const batch = digestOf(uetr);
-      incidents.heed("seat-0", batchRecord(at * hour, batch, uetr));
+      incidents.addRecord("seat-0", batchRecord(at * hour, batch, uetr));
       const block = testBlock(at, [batch], at * hour + 10_000);
       const proposal = { block, signature: new Uint8Array(64), finalization: undefined };
       const content = encodeGossip({ kind: "proposal", proposal });
-      incidents.heed("seat-0", { kind: "message", direction: "sent", time: block.header.time, party: "", content });
-      incidents.settle([{ hash: block.hash, header: block.header, set: swarm.genesisConfig }]);
+      incidents.addRecord("seat-0", {
+        kind: "message",
+        direction: "sent",
+        time: block.header.time,
+        party: "",
+        content,
+      });
+      incidents.addFinalBlocks([{ hash: block.hash, header: block.header, set: swarm.genesisConfig }]);
     }
     return incidents.report();
   };
@@ -122,7 +128,7 @@ test("of several incidents the last one is reported, with a time all from then o
   expect(reportOf(1)).toMatchObject({ late: [one, two], earlier: 0 });
 });
 
-test("a time in which nothing waited is no incident", () => {
+test("a period without delayed payments is not an incident", () => {
   const { from } = report()!;
   expect(report({ until: from - 1 })).toBeUndefined();
   expect(report({ late: 10 * away })).toBeUndefined();

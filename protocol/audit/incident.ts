@@ -2,12 +2,12 @@
  * The part of an incident report that the chain can prove: payments that became final late, members that were silent,
  * regions that settlement did not wait for, and what validators and people did in that time.
  */
-import { decodeGossip } from "../codec/peer.ts";
+import { decodeGossip } from "../codec/gossip.ts";
 import type { Block } from "../consensus/types.ts";
-import { type FinalBlock, mostHeaders } from "./chain.ts";
-import { factsOf } from "./facts.ts";
-import { createRecent } from "./recent.ts";
-import { type Act, type AuditRecord, actOf } from "./record.ts";
+import { type FinalBlock, maxHeaders } from "./chain-reader.ts";
+import { createRecentMap } from "./recent-map.ts";
+import { type AuditAction, type AuditRecord, parseAction } from "./record.ts";
+import { extractSearchFields } from "./search-fields.ts";
 
 /** A period, in ms since the Unix epoch. */
 export interface Span {
@@ -18,19 +18,24 @@ export interface Span {
 export interface Incident extends Span {
   /** End of the incident before, which is not included; 0 if there is none. */
   readonly earlier: number;
-  /** UETRs (hexadecimal) of late payments; `from` is when the first was taken, `until` when the last was final. */
+  /** UETRs (hexadecimal) of late payments; `from` is when the first was accepted, `until` when the last was final. */
   readonly late: readonly string[];
   /** The same UETRs by the digest of the batch that settled each; of an open payment, the first batch that has it. */
   readonly batches: ReadonlyMap<string, readonly string[]>;
   /** Longest wait of a payment, ms. */
   readonly longest: number;
-  /** UETRs of payments that were taken but are in no final block of these trails. */
+  /** UETRs of payments that were accepted but are in no final block of these trails. */
   readonly open: readonly string[];
-  /** Members from which no vote was heard while others were. */
+  /** Members from which no vote arrived while others were voting. */
   readonly silent: readonly (Span & { readonly seat: string })[];
   /** Regions that settlement did not wait for; `until` is 0 while that lasts. */
   readonly degraded: readonly (Span & { readonly region: string })[];
-  readonly acts: readonly { readonly time: number; readonly seat: string; readonly party: string; readonly act: Act }[];
+  readonly acts: readonly {
+    readonly time: number;
+    readonly seat: string;
+    readonly party: string;
+    readonly act: AuditAction;
+  }[];
 }
 
 export interface IncidentOptions extends Span {
@@ -40,44 +45,44 @@ export interface IncidentOptions extends Span {
   readonly late: number;
 }
 
-export interface Incidents {
+export interface IncidentAnalyzer {
   /** Reads a record of the trail of `seat`. Trails have to be read together, in order of time. */
-  heed(seat: string, record: AuditRecord): void;
+  addRecord(seat: string, record: AuditRecord): void;
   /** Reads the next blocks that these trails prove. */
-  settle(blocks: readonly FinalBlock[]): void;
+  addFinalBlocks(blocks: readonly FinalBlock[]): void;
   /** Returns undefined when no payment was late. Call this once, at the end. */
   report(): Incident | undefined;
 }
 
-/** Seconds in which others were heard but not a member, before that member counts as silent. */
-const longestPause = 5;
+/** A member counts as silent after this many seconds in which only other members voted. */
+const maxSilenceSeconds = 5;
 /** Acts from this long before the first late payment are included as possible causes, ms. */
-const before = 600_000;
+const lookbackMs = 600_000;
 /** Time in which no payment waits, after which the next one belongs to another incident, ms. */
-const quiet = 600_000;
+const quietPeriodMs = 600_000;
 /** Acts of the trail itself, and everyday ones, which are left out. */
 const routine = /^(trail-|handover$|epoch$|more(-messages)?$)/;
 
-export function createIncidents(options: IncidentOptions): Incidents {
-  const waits = createWaits(options);
-  const pauses = createPauses();
-  const bodies = createRecent<Block["body"]>(2 * mostHeaders);
+export function createIncidentAnalyzer(options: IncidentOptions): IncidentAnalyzer {
+  const waits = createDelayTracker(options);
+  const silences = createSilenceTracker();
+  const bodies = createRecentMap<Block["body"]>(2 * maxHeaders);
   const degraded: Incident["degraded"][number][] = [];
   let acts: Incident["acts"][number][] = [];
-  /** Times of the newest block at the last two calls of `settle`. */
+  /** Times of the newest block at the last two calls of `addFinalBlocks`. */
   let reached: readonly [number, number] = [0, 0];
   /** Time of the last message: until then the payments wait that are in no final block. */
   let now = 0;
 
   return {
-    heed(seat, record) {
+    addRecord(seat, record) {
       const { kind, direction, party, time } = record;
       if (kind === "act") {
-        const act = actOf(record);
+        const act = parseAction(record);
         if (act && !routine.test(act.act)) acts.push({ time, seat, party, act });
         return;
       }
-      if (kind === "batch") return waits.take(record);
+      if (kind === "batch") return waits.addBatch(record);
       now = Math.max(now, time);
       const decoded = decodeGossip(record.content);
       if (decoded.kind !== "ok") return;
@@ -87,16 +92,16 @@ export function createIncidents(options: IncidentOptions): Incidents {
         if (!bodies.get(hash)) bodies.set(hash, body);
       }
       if (message.kind !== "vote" && message.kind !== "region-vote") return;
-      pauses.hear(direction === "sent" ? seat : party, Math.floor(time / 1_000));
+      silences.recordVote(direction === "sent" ? seat : party, Math.floor(time / 1_000));
     },
-    settle(blocks) {
+    addFinalBlocks(blocks) {
       const [since, last] = reached;
-      // Payments that were taken before then did not wait.
-      if (waits.isNone()) acts = acts.filter(({ time }) => time >= since - before);
+      // Payments accepted before then were not delayed.
+      if (waits.isEmpty()) acts = acts.filter(({ time }) => time >= since - lookbackMs);
       for (const { hash, header } of blocks) {
         const { batches, coverage } = bodies.get(hash) ?? { batches: [], coverage: [] };
         for (const { digest } of batches) waits.settle(digest, header.time);
-        for (const change of coverage) heedChange(degraded, change, header.time);
+        for (const change of coverage) applyCoverageChange(degraded, change, header.time);
       }
       reached = [last, Math.max(last, blocks.at(-1)?.header.time ?? 0)];
       waits.turn();
@@ -114,20 +119,20 @@ export function createIncidents(options: IncidentOptions): Incidents {
         ...span,
         earlier,
         late: slow.map(({ uetr }) => uetr),
-        batches: groupedByBatch(slow),
+        batches: groupByBatch(slow),
         longest: slow.reduce((longest, { time, end }) => Math.max(longest, end - time), 0),
         open: waited.flatMap(({ uetr, end }) => (end === undefined ? [uetr] : [])),
-        silent: pauses.within(span),
+        silent: silences.within(span),
         degraded: degraded.filter(({ from, until }) => from <= span.until && (until === 0 || until >= span.from)),
         acts: acts
-          .filter(({ time }) => time >= span.from - before && time <= span.until)
+          .filter(({ time }) => time >= span.from - lookbackMs && time <= span.until)
           .sort((a, b) => a.time - b.time),
       };
     },
   };
 }
 
-function heedChange(
+function applyCoverageChange(
   degraded: Incident["degraded"][number][],
   { kind, region }: Block["body"]["coverage"][number],
   time: number,
@@ -137,17 +142,17 @@ function heedChange(
   else if (open >= 0) degraded[open] = { ...degraded[open]!, until: time };
 }
 
-/** A batch that validators took. */
-interface Taken {
+/** A batch that validators accepted. */
+interface AcceptedBatch {
   readonly record: AuditRecord;
-  /** When the first of them took it. */
+  /** When the first of them accepted it. */
   time: number;
   /** When it was final; undefined while it is open. */
   end: number | undefined;
 }
 
 interface Wait {
-  /** When a validator first took the payment. */
+  /** When a validator first accepted the payment. */
   readonly time: number;
   /** When it was final; undefined while it is open. */
   readonly end: number | undefined;
@@ -155,27 +160,32 @@ interface Wait {
   readonly batch: string;
 }
 
-/** Most batches whose end is remembered: by its validator's clock, a batch may have been taken after its block. */
-const mostEnds = 65_536;
+/** Maximum number of finalization times kept: by its validator's clock, a batch may be accepted after its block. */
+const maxEndTimes = 65_536;
 
 /**
  * Finds the payments that wait, and forgets the others. One payment may be in several batches, because its gateway sends
  * it to another validator when the first does not answer: it waits from the first on, until any of them is final.
  */
-function createWaits({ from, until, late }: IncidentOptions) {
+function createDelayTracker({ from, until, late }: IncidentOptions) {
   /** By payment. */
   const waits = new Map<string, Wait>();
-  /** Batches by digest, taken between two calls of `turn` each, the oldest first. Those in the middle are judged. */
-  let turns = [new Map<string, Taken>(), new Map<string, Taken>(), new Map<string, Taken>()] as const;
-  /** Batches that were not final when they were judged. */
-  const open = new Map<string, Taken>();
-  const ends = createRecent<number>(mostEnds);
+  /** Batches by digest, one generation per call of `turn`, oldest first. The middle generation is evaluated. */
+  let generations = [
+    new Map<string, AcceptedBatch>(),
+    new Map<string, AcceptedBatch>(),
+    new Map<string, AcceptedBatch>(),
+  ] as const;
+  /** Batches that were not final when they were evaluated. */
+  const open = new Map<string, AcceptedBatch>();
+  const ends = createRecentMap<number>(maxEndTimes);
 
-  const find = (batch: string) => [open, ...turns].find((each) => each.has(batch))?.get(batch);
-  const mayWait = ({ time, end }: Taken) => time >= from && time <= until && (end === undefined || end - time >= late);
+  const find = (batch: string) => [open, ...generations].find((each) => each.has(batch))?.get(batch);
+  const mayWait = ({ time, end }: AcceptedBatch) =>
+    time >= from && time <= until && (end === undefined || end - time >= late);
 
-  function add(batch: string, { record, time, end }: Taken, isLate: boolean): void {
-    for (const uetr of factsOf(record).payments ?? []) {
+  function add(batch: string, { record, time, end }: AcceptedBatch, isLate: boolean): void {
+    for (const uetr of extractSearchFields(record).payments ?? []) {
       const known = waits.get(uetr);
       if (!known && !isLate) continue;
       const isFirst = !known || (end ?? Number.POSITIVE_INFINITY) < (known.end ?? Number.POSITIVE_INFINITY);
@@ -184,21 +194,21 @@ function createWaits({ from, until, late }: IncidentOptions) {
   }
 
   function turn(): void {
-    const [, judged, newest] = turns;
+    const [, evaluated, newest] = generations;
     const known = waits.size;
-    for (const [batch, taken] of judged) if (mayWait(taken)) add(batch, taken, true);
-    // Other validators may have taken new ones a little earlier or later.
-    const others = waits.size > known ? turns : [judged];
-    if (waits.size > 0) for (const each of others) for (const [batch, taken] of each) add(batch, taken, false);
-    for (const [batch, taken] of judged) if (taken.end === undefined) open.set(batch, taken);
-    turns = [judged, newest, new Map()];
+    for (const [batch, accepted] of evaluated) if (mayWait(accepted)) add(batch, accepted, true);
+    // Other validators may have accepted the new payments slightly earlier or later.
+    const others = waits.size > known ? generations : [evaluated];
+    if (waits.size > 0) for (const each of others) for (const [batch, accepted] of each) add(batch, accepted, false);
+    for (const [batch, accepted] of evaluated) if (accepted.end === undefined) open.set(batch, accepted);
+    generations = [evaluated, newest, new Map()];
   }
 
   return {
     turn,
-    isNone: () => waits.size === 0,
-    take(record: AuditRecord): void {
-      const { batches: [batch] = [] } = factsOf(record);
+    isEmpty: () => waits.size === 0,
+    addBatch(record: AuditRecord): void {
+      const { batches: [batch] = [] } = extractSearchFields(record);
       if (batch === undefined) return;
       const { time } = record;
       const known = find(batch);
@@ -206,43 +216,43 @@ function createWaits({ from, until, late }: IncidentOptions) {
       const copy = { ...record, content: Uint8Array.from(record.content) };
       // Two validators that take the same messages make the same batch.
       if (known) known.time = Math.min(known.time, time);
-      else turns[2].set(batch, { record: copy, time, end: ends.get(batch) });
+      else generations[2].set(batch, { record: copy, time, end: ends.get(batch) });
     },
     settle(batch: string, time: number): void {
       if (ends.get(batch) === undefined) ends.set(batch, time);
-      const taken = find(batch);
-      if (!taken || taken.end !== undefined) return;
-      taken.end = time;
-      if (open.delete(batch)) add(batch, taken, false);
+      const accepted = find(batch);
+      if (!accepted || accepted.end !== undefined) return;
+      accepted.end = time;
+      if (open.delete(batch)) add(batch, accepted, false);
     },
     /** Returns those that were late. Those that are open wait until the time `now`. */
-    end(now: number): Late {
+    end(now: number): LatePayments {
       turn();
       turn();
       const waited = [...waits].flatMap(([uetr, wait]) =>
         (wait.end ?? now) - wait.time >= late ? [{ uetr, ...wait }] : [],
       );
-      return from > 0 ? { waited, earlier: 0 } : lastOf(waited);
+      return from > 0 ? { waited, earlier: 0 } : selectLastIncident(waited);
     },
   };
 }
 
-interface Late extends Pick<Incident, "earlier"> {
+interface LatePayments extends Pick<Incident, "earlier"> {
   readonly waited: readonly (Wait & { readonly uetr: string })[];
 }
 
 /** Returns the payments of the last incident. */
-function lastOf(waits: Late["waited"]): Late {
+function selectLastIncident(waits: LatePayments["waited"]): LatePayments {
   const sorted = [...waits].sort((a, b) => a.time - b.time);
   let [first, earlier, until] = [0, 0, 0];
   for (const [i, { time, end = Number.POSITIVE_INFINITY }] of sorted.entries()) {
-    if (time > until + quiet) [first, earlier] = [i, until];
+    if (time > until + quietPeriodMs) [first, earlier] = [i, until];
     until = Math.max(until, end);
   }
   return { waited: sorted.slice(first), earlier };
 }
 
-function groupedByBatch(
+function groupByBatch(
   payments: readonly { readonly uetr: string; readonly batch: string }[],
 ): ReadonlyMap<string, readonly string[]> {
   const batches = new Map<string, string[]>();
@@ -254,25 +264,25 @@ function groupedByBatch(
   return batches;
 }
 
-/** Finds the times in which a member was not heard while others were. */
-function createPauses() {
-  /** The last second in which each member was heard, and in how many anybody was until then. */
-  const heard = new Map<string, { readonly second: number; readonly count: number }>();
+/** Finds the periods in which a member was silent while others voted. */
+function createSilenceTracker() {
+  /** Per member: the second of its last vote, and the number of seconds with any vote until then. */
+  const lastSeen = new Map<string, { readonly second: number; readonly count: number }>();
   const pauses: Incident["silent"][number][] = [];
   let [now, count] = [0, 0];
 
   return {
-    hear(seat: string, second: number): void {
+    recordVote(seat: string, second: number): void {
       if (second > now) [now, count] = [second, count + 1];
-      const last = heard.get(seat);
+      const last = lastSeen.get(seat);
       if (last && second <= last.second) return;
-      if (last && second - last.second > longestPause && count - last.count > longestPause)
+      if (last && second - last.second > maxSilenceSeconds && count - last.count > maxSilenceSeconds)
         pauses.push({ seat, from: last.second * 1_000, until: second * 1_000 });
-      heard.set(seat, { second, count });
+      lastSeen.set(seat, { second, count });
     },
     within({ from, until }: Span): Incident["silent"] {
-      const lasting = [...heard].flatMap(([seat, last]) =>
-        count - last.count < longestPause ? [] : [{ seat, from: last.second * 1_000, until }],
+      const lasting = [...lastSeen].flatMap(([seat, last]) =>
+        count - last.count < maxSilenceSeconds ? [] : [{ seat, from: last.second * 1_000, until }],
       );
       return [...pauses, ...lasting]
         .filter((pause) => pause.from <= until && pause.until >= from)

@@ -1,7 +1,7 @@
-/** Reads records from a trail's entries, and notes what the trail says about itself. */
-import { type AuditRecord, actOf, decodeRecord, entryKind } from "./record.ts";
+/** Reads records from a trail's entries, and tracks the trail's own metadata records. */
+import { type AuditRecord, decodeRecord, entryKind, parseAction } from "./record.ts";
 import { tileWidth } from "./tree.ts";
-import type { Damage } from "./verify.ts";
+import type { TrailViolation } from "./verify.ts";
 
 /** Entries whose files are missing. */
 export interface Gap {
@@ -15,7 +15,7 @@ export interface Gap {
 }
 
 /** A complete record. */
-export interface Read {
+export interface TrailRecord {
   readonly record: AuditRecord;
   /** Number of its first entry. */
   readonly entry: number;
@@ -24,7 +24,7 @@ export interface Read {
 }
 
 /** A record with the origin of its trail. */
-export interface ReadFrom extends Read {
+export interface RecordWithOrigin extends TrailRecord {
   readonly origin: string;
 }
 
@@ -38,12 +38,12 @@ export function readAll<Value, End>(reading: Iterator<Value, End>, visit: (value
 }
 
 /**
- * Yields the records of several trails in order of time, so that whoever compares trails has to remember only the last
- * ones. Returns how the trails ended.
+ * Yields the records of several trails in time order, so that a caller comparing them needs to keep only recent ones.
+ * Returns how the trails ended.
  */
-export function* readTogether<End>(
-  trails: readonly { readonly origin: string; readonly records: Iterator<Read, End> }[],
-): Generator<ReadFrom, readonly End[]> {
+export function* mergeTrails<End>(
+  trails: readonly { readonly origin: string; readonly records: Iterator<TrailRecord, End> }[],
+): Generator<RecordWithOrigin, readonly End[]> {
   const next = trails.map(({ records }) => records.next());
   for (;;) {
     let first = -1;
@@ -62,13 +62,13 @@ export function* readTogether<End>(
 
 interface Reader {
   /** Reads entries, of which `first` is the number of the first. */
-  read(entries: readonly Uint8Array[], first: number): Generator<Read, void>;
+  read(entries: readonly Uint8Array[], first: number): Generator<TrailRecord, void>;
   /** Steps over a missing bundle. */
   skip(first: number): void;
   /** Returns what was stepped over, and whether the trail records so far that it was dropped. */
   gaps(): readonly Gap[];
   /** Returns the damage if a record names another key than the trail's files. */
-  contradiction(): Damage | undefined;
+  contradiction(): TrailViolation | undefined;
   /** Returns the entries that name a trail's first key, by its name. The log may repeat one of an earlier trail. */
   firstKeys(): ReadonlyMap<string, number>;
 }
@@ -82,14 +82,14 @@ export function createReader(verifier: string): Reader {
   let time = 0;
   let dropped = 0;
   const gaps: Omit<Gap, "recorded">[] = [];
-  let contradiction: Damage | undefined;
+  let contradiction: TrailViolation | undefined;
   const firstKeys = new Map<string, number>();
 
-  function heed(record: AuditRecord): void {
+  function trackMetadata(record: AuditRecord): void {
     ({ time } = record);
     const gap = gaps.at(-1);
     if (gap?.until === 0) gaps.splice(-1, 1, { ...gap, until: time });
-    const act = record.kind === "act" && record.party === "" ? actOf(record) : undefined;
+    const act = record.kind === "act" && record.party === "" ? parseAction(record) : undefined;
     if (act?.act === "trail-dropped") dropped = Math.max(dropped, tileWidth * Number(act["below"]));
     if (act?.["firstKey"] !== undefined) firstKeys.set(String(act["firstKey"]), start);
     if (act?.["verifier"] === undefined || act["verifier"] === verifier) return;
@@ -122,7 +122,7 @@ export function createReader(verifier: string): Reader {
         if (!record) continue;
         const read = { record, entry: start, isAfterGap };
         isAfterGap = false;
-        heed(record);
+        trackMetadata(record);
         yield read;
       }
     },

@@ -1,5 +1,5 @@
-/** Records that a validator keeps: who said what to whom, and when. A long record takes several entries. */
-import { maxEntryLength } from "./bundle.ts";
+/** A validator's audit records: content, sender and time. A long record spans several entries. */
+import { maxEntryLength } from "./entry-bundle.ts";
 
 export const recordKinds = ["message", "act", "batch"] as const;
 
@@ -23,11 +23,11 @@ const directions = ["taken", "sent", "done"] as const;
 /** First byte of an entry: a whole record; the first, a middle or the last part of a long one; or a bundle's seal. */
 export const entryKind = { whole: 0, first: 1, middle: 2, last: 3, seal: 4 } as const;
 const headLength = 10;
-const mostParty = 255;
+const maxPartyBytes = 255;
 
 /** Returns the record's entries: one, unless the record is long. */
 export function encodeRecord({ kind, direction, time, party, content }: AuditRecord): readonly Uint8Array[] {
-  const name = Buffer.from(party).subarray(0, mostParty);
+  const name = Buffer.from(party).subarray(0, maxPartyBytes);
   const bytes = Buffer.allocUnsafe(headLength + name.length + content.length);
   bytes[0] = entryKind.whole;
   bytes[1] = recordKinds.indexOf(kind);
@@ -71,18 +71,21 @@ export const isProposal = ({ kind, content }: Pick<AuditRecord, "kind" | "conten
   kind === "message" && content[0] === 0x0a;
 
 /** An action: `act` names it, the other fields describe it. */
-export interface Act {
+export interface AuditAction {
   readonly act: string;
   readonly [fact: string]: string | number | boolean;
 }
 
-/** Names who did an act: the caller, or for an order to the operator who gave it, and how the operator knows that. */
-export function doerOf(party: string, { by, source }: Act): string {
+/**
+ * Describes who performed an action: the caller or, for a request to the operator, its author and how the operator
+ * identified them.
+ */
+export function describeActor(party: string, { by, source }: AuditAction): string {
   if (source === undefined) return party;
   return `${by === "" ? "somebody" : by} (${source}), as ${party} says`;
 }
 
-export const actRecord = (time: number, party: string, act: Act): AuditRecord => ({
+export const createActionRecord = (time: number, party: string, act: AuditAction): AuditRecord => ({
   kind: "act",
   direction: party === "" ? "done" : "taken",
   time,
@@ -90,11 +93,11 @@ export const actRecord = (time: number, party: string, act: Act): AuditRecord =>
   content: Buffer.from(JSON.stringify(act)),
 });
 
-/** Returns undefined when the content is no act. */
-export function actOf({ content }: Pick<AuditRecord, "content">): Act | undefined {
+/** Returns undefined when the content is not an action. */
+export function parseAction({ content }: Pick<AuditRecord, "content">): AuditAction | undefined {
   try {
     const value: unknown = JSON.parse(Buffer.from(content).toString());
-    return typeof value === "object" && value !== null && "act" in value ? (value as Act) : undefined;
+    return typeof value === "object" && value !== null && "act" in value ? (value as AuditAction) : undefined;
   } catch {
     return undefined;
   }

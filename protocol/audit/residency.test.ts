@@ -2,33 +2,33 @@ import { expect, test } from "vitest";
 import { createSwarm } from "../../validator/driver/testing/swarm.ts";
 import { digestOf, testBlock, testCertificate } from "../../validator/storage/testing.ts";
 import { sealBlock } from "../codec/block.ts";
-import { encodeGossip, type Gossip } from "../codec/peer.ts";
+import { encodeGossip, type Gossip } from "../codec/gossip.ts";
 import { seatIndex } from "../consensus/types.ts";
-import { type FinalBlock, mostHeaders } from "./chain.ts";
-import { createResidency, type ZonedBatch } from "./residency.ts";
+import { type FinalBlock, maxHeaders } from "./chain-reader.ts";
+import { createResidencyAnalyzer, type ZonedBatch } from "./residency.ts";
 import { batchRecord } from "./testing/trails.ts";
 
 const blocks = 3_000;
-/** Interval of blocks that the zone signs; the others have its signatures by them. */
+/** Interval of blocks that the zone signs; these signatures also cover the blocks in between. */
 const signedBlocks = 200;
-/** Interval of blocks when nobody pays, at most. */
+/** Maximum block interval of an idle chain. */
 const blockMs = 60_000;
 
 const uetrOf = (payment: number) => payment.toString(16).padStart(32, "0");
 
-test.each([50, mostHeaders])("of %i blocks proven at once, each payment of a zone is shown, in order", (atOnce) => {
+test.each([50, maxHeaders])("of %i blocks proven at once, each payment of a zone is shown, in order", (atOnce) => {
   const { genesisConfig: set } = createSwarm({ seed: 1, zones: [["EU"], ["EU"], ["EU"], []] });
   const anchor = { config: set, verifyCertificate: () => true };
-  const residency = createResidency(() => true);
+  const residency = createResidencyAnalyzer(() => true);
   const shown: ZonedBatch[] = [];
   let proven: FinalBlock[] = [];
   let most = 0;
   for (let at = 1; at <= blocks; at++) {
     const time = at * blockMs;
     const heed = (message: Gossip) =>
-      residency.heed({ kind: "message", direction: "taken", time, party: "", content: encodeGossip(message) });
+      residency.addRecord({ kind: "message", direction: "taken", time, party: "", content: encodeGossip(message) });
     const batch = digestOf(`batch ${at}`);
-    residency.heed(batchRecord(time, batch, uetrOf(at)));
+    residency.addRecord(batchRecord(time, batch, uetrOf(at)));
     const { header, body } = testBlock(at, [batch]);
     const batches = body.batches.map((reference) => ({ ...reference, zone: "EU" }));
     const block = sealBlock(header, { ...body, batches }, undefined);
@@ -36,7 +36,7 @@ test.each([50, mostHeaders])("of %i blocks proven at once, each payment of a zon
     heed({ kind: "proposal", proposal });
     proven.push({ hash: block.hash, header: block.header, set });
     if (at % atOnce === 0) {
-      shown.push(...residency.settle(proven, anchor));
+      shown.push(...residency.addFinalBlocks(proven, anchor));
       proven = [];
     }
     if (at % signedBlocks === 0) {
@@ -47,7 +47,7 @@ test.each([50, mostHeaders])("of %i blocks proven at once, each payment of a zon
   }
   // However long the chain is.
   expect(most).toBeLessThan(1_000 + 3 * atOnce);
-  shown.push(...residency.settle(proven, anchor), ...residency.end());
+  shown.push(...residency.addFinalBlocks(proven, anchor), ...residency.end());
   expect(shown.map(({ height }) => height)).toEqual(Array.from({ length: blocks }, (_, i) => i + 1));
   for (const { height, payments, signed } of shown) {
     expect(payments).toEqual([uetrOf(height)]);

@@ -3,14 +3,14 @@
  * finalizations. A member signs a block only when it holds the payload, and private payloads are sent only to members
  * of the zone.
  */
-import { decodeGossip } from "../codec/peer.ts";
+import { decodeGossip } from "../codec/gossip.ts";
 import { coversZone } from "../consensus/coverage.ts";
 import type { BatchReference, Certificate, SeatIndex } from "../consensus/types.ts";
 import { finalizes, type TrustAnchor } from "../ledger/handover.ts";
-import { type FinalBlock, mostHeaders } from "./chain.ts";
-import { factsOf } from "./facts.ts";
-import { createRecent } from "./recent.ts";
+import { type FinalBlock, maxHeaders } from "./chain-reader.ts";
+import { createRecentMap } from "./recent-map.ts";
 import type { AuditRecord } from "./record.ts";
+import { extractSearchFields } from "./search-fields.ts";
 
 /** A signing member, as in the epoch's validator set. */
 export interface Holder {
@@ -26,20 +26,20 @@ export interface ZonedBatch {
   readonly height: number;
   /** Time of the block, ms since the Unix epoch. */
   readonly time: number;
-  /** UETRs, hexadecimal; undefined without the trail of the validator that took them. */
+  /** UETRs, hexadecimal; undefined without the trail of the validator that accepted them. */
   readonly payments: readonly string[] | undefined;
   readonly count: number;
   /** Signing members; empty when no finalization in these trails proves that the zone signed. */
   readonly signed: readonly Holder[];
 }
 
-export interface Residency {
-  heed(record: AuditRecord): void;
+export interface ResidencyAnalyzer {
+  addRecord(record: AuditRecord): void;
   /**
    * Reads the next blocks that these trails prove. Returns the wanted batches, by height, of earlier blocks: a zone may
    * have signed a later one than the one with its payments. Verifies no other signatures.
    */
-  settle(blocks: readonly FinalBlock[], anchor: TrustAnchor): readonly ZonedBatch[];
+  addFinalBlocks(blocks: readonly FinalBlock[], anchor: TrustAnchor): readonly ZonedBatch[];
   /** Returns the rest. Call this once, after the last record. */
   end(): readonly ZonedBatch[];
   /** Number of final blocks and of batches in memory. */
@@ -47,43 +47,49 @@ export interface Residency {
 }
 
 /** Number of later blocks searched for the zone's signatures: settlement waits for them. */
-const mostLater = 256;
+const maxLookaheadBlocks = 256;
 /** Newest blocks whose finalizations are in memory: more than are read until the zone's signatures are looked for. */
-const mostFinalizations = 6 * mostHeaders;
-/** Time after which no block with a batch is shown, ms: three times `mostHeaders`, with an idle block a minute. */
-const longestWait = 5 * 86_400_000;
+const maxFinalizations = 6 * maxHeaders;
+/** Age after which a batch's block can no longer be reported: three times `maxHeaders`, at one idle block a minute. */
+const maxBatchAgeMs = 5 * 86_400_000;
 
-interface Settled extends FinalBlock {
+interface BlockWithBatches extends FinalBlock {
   readonly batches: readonly BatchReference[];
 }
 
-export function createResidency(isWanted: (batch: Pick<ZonedBatch, "zone" | "payments">) => boolean): Residency {
-  const bodies = createRecent<readonly BatchReference[]>(2 * mostHeaders);
+export function createResidencyAnalyzer(
+  isWanted: (batch: Pick<ZonedBatch, "zone" | "payments">) => boolean,
+): ResidencyAnalyzer {
+  const bodies = createRecentMap<readonly BatchReference[]>(2 * maxHeaders);
   const finalizations = createFinalizations();
   /** Records of batches by digest, the oldest first, until their blocks are shown. */
-  const taken = new Map<string, AuditRecord>();
+  const batchRecords = new Map<string, AuditRecord>();
   /** By chain, the blocks that are not shown yet. */
-  const waiting = new Map<TrustAnchor, readonly Settled[]>();
+  const waiting = new Map<TrustAnchor, readonly BlockWithBatches[]>();
 
-  function take(record: AuditRecord): void {
-    const { batches: [batch] = [] } = factsOf(record);
+  function addBatch(record: AuditRecord): void {
+    const { batches: [batch] = [] } = extractSearchFields(record);
     // Copied, since a slice would keep the whole file in memory.
-    if (batch !== undefined) taken.set(batch, { ...record, content: Uint8Array.from(record.content) });
-    for (const [other, { time }] of taken) {
-      if (time >= record.time - longestWait) break;
-      taken.delete(other);
+    if (batch !== undefined) batchRecords.set(batch, { ...record, content: Uint8Array.from(record.content) });
+    for (const [other, { time }] of batchRecords) {
+      if (time >= record.time - maxBatchAgeMs) break;
+      batchRecords.delete(other);
     }
   }
 
-  function show(anchor: TrustAnchor, blocks: readonly Settled[], most: number): readonly ZonedBatch[] {
-    return blocks.slice(0, most).flatMap(({ header: { height, time }, set, batches }, i) =>
+  function reportBatches(
+    anchor: TrustAnchor,
+    blocks: readonly BlockWithBatches[],
+    limit: number,
+  ): readonly ZonedBatch[] {
+    return blocks.slice(0, limit).flatMap(({ header: { height, time }, set, batches }, i) =>
       batches.flatMap(({ digest, zone, payments: count }) => {
-        const record = taken.get(digest);
-        taken.delete(digest);
+        const record = batchRecords.get(digest);
+        batchRecords.delete(digest);
         if (zone === "") return [];
-        const found = { zone, height, time, payments: record && factsOf(record).payments, count };
+        const found = { zone, height, time, payments: record && extractSearchFields(record).payments, count };
         if (!isWanted(found)) return [];
-        const signers = finalizations.covering(anchor, blocks.slice(i, i + mostLater), zone);
+        const signers = finalizations.findCoveringSigners(anchor, blocks.slice(i, i + maxLookaheadBlocks), zone);
         const signed = signers.flatMap((seat) => {
           const member = set.members[seat];
           return member ? [{ seat: member.id, region: member.region, inZone: member.zones.includes(zone) }] : [];
@@ -94,37 +100,37 @@ export function createResidency(isWanted: (batch: Pick<ZonedBatch, "zone" | "pay
   }
 
   return {
-    heed(record) {
-      if (record.kind === "batch") return take(record);
+    addRecord(record) {
+      if (record.kind === "batch") return addBatch(record);
       const decoded = record.kind === "message" ? decodeGossip(record.content) : undefined;
       if (decoded?.kind !== "ok") return;
       const message = decoded.value;
-      if (message.kind === "certificate") finalizations.heed(message.certificate);
+      if (message.kind === "certificate") finalizations.add(message.certificate);
       if (message.kind !== "proposal") return;
       const { block, finalization } = message.proposal;
-      finalizations.heed(finalization);
+      finalizations.add(finalization);
       if (!bodies.get(block.hash)) bodies.set(block.hash, block.body.batches);
     },
-    settle(blocks, anchor) {
+    addFinalBlocks(blocks, anchor) {
       // Of the blocks that come now, finalizations may still follow.
       const known = waiting.get(anchor) ?? [];
-      const most = Math.max(0, known.length - mostLater);
+      const limit = Math.max(0, known.length - maxLookaheadBlocks);
       const settled = blocks.map((block) => ({ ...block, batches: bodies.get(block.hash) ?? [] }));
-      waiting.set(anchor, [...known.slice(most), ...settled]);
-      return show(anchor, known, most);
+      waiting.set(anchor, [...known.slice(limit), ...settled]);
+      return reportBatches(anchor, known, limit);
     },
-    end: () => [...waiting].flatMap(([anchor, blocks]) => show(anchor, blocks, blocks.length)),
+    end: () => [...waiting].flatMap(([anchor, blocks]) => reportBatches(anchor, blocks, blocks.length)),
     get held() {
-      return [...waiting.values()].reduce((sum, { length }) => sum + length, taken.size);
+      return [...waiting.values()].reduce((sum, { length }) => sum + length, batchRecords.size);
     },
   };
 }
 
 /** Remembers the newest blocks' finalizations. */
 function createFinalizations() {
-  const certificates = createRecent<readonly Certificate[]>(mostFinalizations);
+  const certificates = createRecentMap<readonly Certificate[]>(maxFinalizations);
   return {
-    heed(certificate: Certificate | undefined): void {
+    add(certificate: Certificate | undefined): void {
       if (certificate?.kind !== "finalize") return;
       const known = certificates.get(certificate.block) ?? [];
       // Late votes extend a certificate, so one block can have several with different signers.
@@ -132,7 +138,7 @@ function createFinalizations() {
       certificates.set(certificate.block, [...known, certificate]);
     },
     /** Returns who signed the first finalization with the zone's signatures, of the first block or a later one. */
-    covering(anchor: TrustAnchor, blocks: readonly FinalBlock[], zone: string): readonly SeatIndex[] {
+    findCoveringSigners(anchor: TrustAnchor, blocks: readonly FinalBlock[], zone: string): readonly SeatIndex[] {
       const epoch = blocks[0]?.header.epoch;
       for (const { hash, header, set } of blocks) {
         if (header.epoch !== epoch) return [];

@@ -15,12 +15,12 @@ function hmac(key: Uint8Array, data: string | Uint8Array): Uint8Array {
 }
 
 /** Returns the name under which a trail's first record commits to its first key: SHA-256, hexadecimal. */
-export const nameOfKey = (firstKey: Uint8Array): string => hash("sha256", firstKey);
+export const keyFingerprint = (firstKey: Uint8Array): string => hash("sha256", firstKey);
 
 /** Returns the key of the next bundle. */
 export const nextKey = (key: Uint8Array): Uint8Array => hmac(key, step);
 
 /** Returns the last entry of a bundle. `hashes` are the leaf hashes of the entries before it. */
-export function sealOf(key: Uint8Array, hashes: Uint8Array): Uint8Array {
+export function computeSeal(key: Uint8Array, hashes: Uint8Array): Uint8Array {
   return Buffer.concat([Buffer.of(entryKind.seal), hmac(key, hashes)]);
 }

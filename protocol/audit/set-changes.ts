@@ -1,24 +1,24 @@
-/** Tells how the validator set changed, from the handovers that prove it. */
+/** Derives validator set changes from the handovers that prove them. */
 import type { Member } from "../consensus/types.ts";
-import { setOf } from "../ledger/handover.ts";
+import { parseHandoverSet } from "../ledger/handover.ts";
 import type { TrustAnchor } from "../ledger/proof.ts";
-import { decodeHandover } from "../ledger/proof-bytes.ts";
-import type { Day } from "./day-shape.ts";
+import { decodeHandover } from "../ledger/proof-codec.ts";
+import type { Day } from "./daily-snapshot-schema.ts";
 
 const dayMs = 86_400_000;
 
 /** Returns the changes of the day that begins at `from`, ms since the Unix epoch. `handovers` are verified. */
-export function changesOn(
+export function listSetChangesOnDay(
   from: number,
   { config }: TrustAnchor,
   handovers: readonly { readonly bytes: Uint8Array }[],
 ): NonNullable<Day["changes"]> {
   const later = handovers.flatMap(({ bytes }): SetInTime[] => {
     const handover = decodeHandover(bytes);
-    const set = handover && setOf(handover);
+    const set = handover && parseHandoverSet(handover);
     return set ? [{ epoch: set.epoch, time: handover.header.time, members: set.members }] : [];
   });
-  return setChanges([{ epoch: 0, time: 0, members: config.members }, ...later], from, from + dayMs);
+  return listSetChanges([{ epoch: 0, time: 0, members: config.members }, ...later], from, from + dayMs);
 }
 
 interface SetInTime {
@@ -32,7 +32,7 @@ interface SetInTime {
  * Returns the changes within a period, ms since the Unix epoch. `sets` begin with the one of genesis; an epoch may be
  * missing, whose changes then count with the next.
  */
-export function setChanges(sets: readonly SetInTime[], from: number, until: number): NonNullable<Day["changes"]> {
+export function listSetChanges(sets: readonly SetInTime[], from: number, until: number): NonNullable<Day["changes"]> {
   return sets.flatMap(({ epoch, time, members }, i) => {
     const before = new Map(sets[i - 1]?.members.map((member) => [member.id, textOf(member)]));
     if (i === 0 || time < from || time >= until) return [];

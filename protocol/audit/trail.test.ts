@@ -1,12 +1,12 @@
 import { hash } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { decodeBundle, encodeBundle, leafHashes } from "./bundle.ts";
 import { signCheckpoint, verifierKey } from "./checkpoint.ts";
-import { actRecord, encodeRecord } from "./record.ts";
-import { check, type Files, note, origin, signer, trailOf } from "./testing/trails.ts";
+import { decodeEntryBundle, encodeEntryBundle, leafHashes } from "./entry-bundle.ts";
+import { createActionRecord, encodeRecord } from "./record.ts";
+import { buildTrail, type Files, origin, sampleRecord, signer, verifyFiles } from "./testing/trails.ts";
 import { bundlePath, rootOf, tilePath } from "./tree.ts";
-import { recordsBetween, recordsIn } from "./verify.ts";
+import { iterateRecords, iterateRecordsBetween } from "./verify.ts";
 
 /** RFC 6962 §2.1, written as in the RFC. */
 function merkleTreeHash(entries: readonly Uint8Array[]): Buffer {
@@ -22,7 +22,7 @@ test("the root is that of RFC 6962 at every size", () => {
   const entries = Array.from({ length: 70 }, (_, i) => Buffer.from(`entry ${i}`));
   for (let size = 0; size <= entries.length; size++) {
     const some = entries.slice(0, size);
-    expect(merkleTreeHash(some).equals(rootOf(leafHashes(encodeBundle(some)))), `${size} entries`).toBe(true);
+    expect(merkleTreeHash(some).equals(rootOf(leafHashes(encodeEntryBundle(some)))), `${size} entries`).toBe(true);
   }
 });
 
@@ -32,7 +32,7 @@ test("paths are those of tlog-tiles", () => {
   expect(tilePath(0, 1_000, 7)).toBe("tile/0/x001/000.p/7");
 });
 
-test("what was noted is read again, however it came and however long it is", () => {
+test("appended records are read back, whatever their batching and length", () => {
   const lengths = fc.array(
     fc.oneof({ weight: 40, arbitrary: fc.nat(400) }, { weight: 1, arbitrary: fc.nat(200_000) }),
     {
@@ -41,24 +41,24 @@ test("what was noted is read again, however it came and however long it is", () 
   );
   fc.assert(
     fc.property(lengths, fc.array(fc.integer({ min: 1, max: 300 }), { maxLength: 5 }), (sizes, cuts) => {
-      const records = sizes.map((size, i) => note(i, size));
-      const { files } = trailOf(records, cuts);
-      const read = check(files);
+      const records = sizes.map((size, i) => sampleRecord(i, size));
+      const { files } = buildTrail(records, cuts);
+      const read = verifyFiles(files);
       expect(read.damage).toBeUndefined();
       expect(read.records.slice(1)).toEqual(records);
-      expect([...files].sort()).toEqual([...trailOf(records).files].sort());
+      expect([...files].sort()).toEqual([...buildTrail(records).files].sort());
     }),
     { numRuns: 30 },
   );
 });
 
-describe("what is done to a trail is found", () => {
-  const records = Array.from({ length: 700 }, (_, i) => note(i));
-  const { files: whole } = trailOf(records);
+describe("tampering is detected", () => {
+  const records = Array.from({ length: 700 }, (_, i) => sampleRecord(i));
+  const { files: whole } = buildTrail(records);
   const touched = (change: (files: Files) => void) => {
     const files = new Map(whole);
     change(files);
-    return check(files);
+    return verifyFiles(files);
   };
 
   test("any byte of any file", () => {
@@ -77,7 +77,7 @@ describe("what is done to a trail is found", () => {
     );
   });
 
-  test("any file that is gone, cut or another's", () => {
+  test("any file that is missing, truncated or swapped", () => {
     for (const path of whole.keys()) {
       expect(touched((files) => files.delete(path)).damage, path).toBeDefined();
       expect(touched((files) => files.set(path, files.get(path)!.subarray(0, -1))).damage, path).toBeDefined();
@@ -89,17 +89,17 @@ describe("what is done to a trail is found", () => {
   /** The third bundle (records 512 to 701) is open, the second is full. */
   const rewritten = (change: (entries: Uint8Array[]) => void) =>
     touched((files) => {
-      const entries = [...decodeBundle(files.get("tile/entries/001")!).entries];
+      const entries = [...decodeEntryBundle(files.get("tile/entries/001")!).entries];
       change(entries);
-      files.set("tile/entries/001", encodeBundle(entries));
+      files.set("tile/entries/001", encodeEntryBundle(entries));
     });
 
-  test("by the number of the record, and what was done", () => {
-    const changed = rewritten((entries) => entries.splice(7, 1, encodeRecord(note(9_999))[0]!));
+  test("with the record number and the kind of change", () => {
+    const changed = rewritten((entries) => entries.splice(7, 1, encodeRecord(sampleRecord(9_999))[0]!));
     expect(changed.damage).toMatchObject({ kind: "changed", entry: 263, last: 263 });
     expect(rewritten((entries) => entries.splice(7, 1)).damage).toMatchObject({ kind: "left-out", entry: 263 });
     expect(rewritten((entries) => entries.splice(7)).damage).toMatchObject({ kind: "cut", entry: 263 });
-    expect(rewritten((entries) => entries.splice(7, 0, encodeRecord(note(9_999))[0]!)).damage).toMatchObject({
+    expect(rewritten((entries) => entries.splice(7, 0, encodeRecord(sampleRecord(9_999))[0]!)).damage).toMatchObject({
       kind: "added",
       entry: 263,
     });
@@ -109,8 +109,8 @@ describe("what is done to a trail is found", () => {
     expect(swapped.records).toHaveLength(1 + records.length - 255);
   });
 
-  test("a head or a checkpoint of before", () => {
-    const { files: before } = trailOf(records.slice(0, 400));
+  test("a stale head or checkpoint", () => {
+    const { files: before } = buildTrail(records.slice(0, 400));
     const back = (...paths: string[]) =>
       touched((files) => {
         for (const path of paths) files.set(path, before.get(path)!);
@@ -122,33 +122,33 @@ describe("what is done to a trail is found", () => {
     expect(back("head", "checkpoint", ...open)).toMatchObject({ damage: undefined, signed: 402, size: 512 });
   });
 
-  test("by whoever has the machine, its keys and all the time: the first key alone tells", () => {
-    const forged = trailOf(records.with(3, note(9_999))).files;
+  test("a rewrite with full access to the host and its keys, which only the first key reveals", () => {
+    const forged = buildTrail(records.with(3, sampleRecord(9_999))).files;
     const other = new Map(forged);
     // The attacker does not have the first key and makes seals with another one.
     for (const path of ["tile/entries/000", "tile/0/000"]) {
-      const entries = [...decodeBundle(forged.get("tile/entries/000")!).entries];
+      const entries = [...decodeEntryBundle(forged.get("tile/entries/000")!).entries];
       entries[255] = Buffer.concat([Buffer.of(4), Buffer.alloc(32, 7)]);
-      other.set(path, path === "tile/0/000" ? leafHashes(encodeBundle(entries)) : encodeBundle(entries));
+      other.set(path, path === "tile/0/000" ? leafHashes(encodeEntryBundle(entries)) : encodeEntryBundle(entries));
     }
     const roots = Buffer.concat([0, 1].map((i) => rootOf(other.get(`tile/0/00${i}`)!)));
     const open = rootOf(other.get("tile/0/002.p/191")!);
     other.set("tile/1/000.p/2", roots);
     const root = rootOf(Buffer.concat([roots, open]));
     other.set("checkpoint", Buffer.from(signCheckpoint({ origin, size: 703, root }, signer)));
-    expect(check(other, "anybody").damage).toBeUndefined();
-    expect(check(other).damage).toMatchObject({ kind: "changed", entry: 0, last: 255 });
+    expect(verifyFiles(other, "anybody").damage).toBeUndefined();
+    expect(verifyFiles(other).damage).toMatchObject({ kind: "changed", entry: 0, last: 255 });
   });
 });
 
-describe("of a trail whose oldest bundles were dropped, an archive may have any", () => {
+describe("an archive may hold any of a trail's dropped bundles", () => {
   const verifier = verifierKey(origin, signer.publicKey);
-  const dropped = actRecord(1_700_000_009_000, "", { act: "trail-dropped", below: 5, verifier });
+  const dropped = createActionRecord(1_700_000_009_000, "", { act: "trail-dropped", below: 5, verifier });
   // One record begins in the first bundle and ends in the second.
-  const records = Array.from({ length: 1_700 }, (_, i) => note(i, i === 252 ? 200_000 : 20));
-  const { files: whole } = trailOf([...records, dropped]);
-  const { size } = check(whole);
-  const read = (files: Files) => [...recordsIn({ read: (path) => files.get(path) }, { from: 0, size })];
+  const records = Array.from({ length: 1_700 }, (_, i) => sampleRecord(i, i === 252 ? 200_000 : 20));
+  const { files: whole } = buildTrail([...records, dropped]);
+  const { size } = verifyFiles(whole);
+  const read = (files: Files) => [...iterateRecords({ read: (path) => files.get(path) }, { from: 0, size })];
   const all = read(whole);
   const without = (bundles: readonly number[]) => {
     const files = new Map(whole);
@@ -162,7 +162,7 @@ describe("of a trail whose oldest bundles were dropped, an archive may have any"
       fc.property(gone, (bundles) => {
         const isGone = (entry: number) => bundles.includes(Math.floor(entry / 256));
         const expected = all.filter(({ entry }) => !isGone(entry) && !(entry === 253 && isGone(256)));
-        const { damage, gaps, records: found, sealed } = check(without(bundles));
+        const { damage, gaps, records: found, sealed } = verifyFiles(without(bundles));
         expect({ damage, sealed }).toEqual({ damage: undefined, sealed: 1_536 });
         expect(found).toEqual(expected.map(({ record }) => record));
         const missing = gaps.flatMap(({ entry, last }) => [entry, last]);
@@ -184,8 +184,8 @@ describe("of a trail whose oldest bundles were dropped, an archive may have any"
     fc.assert(
       fc.property(gone, fc.nat(1_699), fc.nat(1_699), (bundles, one, other) => {
         const files = without(bundles);
-        const [since, until] = [note(Math.min(one, other)).time, note(Math.max(one, other)).time];
-        const found = [...recordsBetween({ read: (path) => files.get(path) }, size, since, until)];
+        const [since, until] = [sampleRecord(Math.min(one, other)).time, sampleRecord(Math.max(one, other)).time];
+        const found = [...iterateRecordsBetween({ read: (path) => files.get(path) }, size, since, until)];
         const later = found.filter(({ record }) => record.time >= since);
         const asked = read(files).filter(({ record }) => record.time >= since && record.time <= until);
         expect(later.map(({ entry }) => entry)).toEqual(asked.map(({ entry }) => entry));
@@ -195,16 +195,18 @@ describe("of a trail whose oldest bundles were dropped, an archive may have any"
   });
 
   test("records that it did not drop are reported, and those after them are verified", () => {
-    const { damage, records: found } = check(without([2, 5]));
+    const { damage, records: found } = verifyFiles(without([2, 5]));
     expect(damage).toMatchObject({ kind: "cut", entry: 1_280, last: 1_535 });
     expect(found.at(-1)).toEqual(dropped);
   });
 });
 
 test("a record that was changed with its hash is looked for among those that are not sealed yet", () => {
-  const { files } = trailOf(Array.from({ length: 700 }, (_, i) => note(i)));
+  const { files } = buildTrail(Array.from({ length: 700 }, (_, i) => sampleRecord(i)));
   const [bundle, tile] = ["tile/entries/002.p/191", "tile/0/002.p/191"];
-  const forged = encodeBundle([...decodeBundle(files.get(bundle)!).entries].with(7, encodeRecord(note(9_999))[0]!));
+  const forged = encodeEntryBundle(
+    [...decodeEntryBundle(files.get(bundle)!).entries].with(7, encodeRecord(sampleRecord(9_999))[0]!),
+  );
   files.set(bundle, forged).set(tile, leafHashes(forged));
-  expect(check(files).damage).toMatchObject({ kind: "changed", entry: 512, last: 702 });
+  expect(verifyFiles(files).damage).toMatchObject({ kind: "changed", entry: 512, last: 702 });
 });

@@ -1,8 +1,8 @@
 /** An audit trail in progress: takes entries and returns files. Nothing here touches a disk. */
 import { hash } from "node:crypto";
-import { countEntries, encodeBundle, leafHashes } from "./bundle.ts";
 import { type NoteSigner, signCheckpoint } from "./checkpoint.ts";
-import { keyLength, nextKey, sealOf } from "./seal.ts";
+import { countEntries, encodeEntryBundle, leafHashes } from "./entry-bundle.ts";
+import { computeSeal, keyLength, nextKey } from "./seal.ts";
 import { bundlePath, hashLength, leafHash, rootOf, rootOfTiles, tilePath, tileWidth } from "./tree.ts";
 
 export interface Trail {
@@ -30,7 +30,7 @@ export const newTrail = (firstKey: Uint8Array): Trail => ({ bundles: 0, key: fir
 export const sizeOf = ({ bundles, width }: Trail) => bundles * tileWidth + width;
 
 /** Appends a bundle of entries; returns the new trail, and the files that are now full and will never change. */
-export function append(trail: Trail, bundle: Uint8Array): { trail: Trail; files: readonly TrailFile[] } {
+export function appendEntries(trail: Trail, bundle: Uint8Array): { trail: Trail; files: readonly TrailFile[] } {
   const files: TrailFile[] = [];
   let next = trail;
   for (let rest = bundle; ; ) {
@@ -44,8 +44,8 @@ export function append(trail: Trail, bundle: Uint8Array): { trail: Trail; files:
 
 function closeBundle({ bundles, key, tiles, open }: Trail, files: TrailFile[]): Trail {
   const hashes = leafHashes(Buffer.concat(open));
-  const seal = sealOf(key, hashes);
-  files.push({ path: bundlePath(bundles), bytes: Buffer.concat([...open, encodeBundle([seal])]) });
+  const seal = computeSeal(key, hashes);
+  files.push({ path: bundlePath(bundles), bytes: Buffer.concat([...open, encodeEntryBundle([seal])]) });
   const above = [...tiles];
   let full: Uint8Array = Buffer.concat([hashes, leafHash(seal)]);
   for (let level = 0, index = bundles; ; level++, index = Math.floor(index / tileWidth)) {
@@ -59,7 +59,7 @@ function closeBundle({ bundles, key, tiles, open }: Trail, files: TrailFile[]): 
 }
 
 /** Returns what readers need besides the full files: the open tiles, the open bundle, and a signed checkpoint. */
-export function publish(
+export function publishTrail(
   trail: Trail,
   origin: string,
   signer: NoteSigner,

@@ -2,11 +2,12 @@
  * Verifies a trail from its files alone, and finds the first record that was changed. The tiles of hashes identify the
  * exact record, the seals prove it to anyone with the first key, and the signed checkpoint fixes size and root.
  */
-import { decodeBundle, leafHashes } from "./bundle.ts";
+
 import { openCheckpoint, parseVerifier, type TrailCheckpoint, type Verify } from "./checkpoint.ts";
-import { createReader, type Gap, type Read, readAll } from "./reader.ts";
+import { decodeEntryBundle, leafHashes } from "./entry-bundle.ts";
+import { createReader, type Gap, readAll, type TrailRecord } from "./reader.ts";
 import { type AuditRecord, timeOf } from "./record.ts";
-import { nameOfKey, nextKey, sealOf } from "./seal.ts";
+import { computeSeal, keyFingerprint, nextKey } from "./seal.ts";
 import { decodeHead, type Head } from "./trail.ts";
 import { bundlePath, hashLength, rootOf, rootOfTiles, tilePath, tileWidth } from "./tree.ts";
 
@@ -16,18 +17,18 @@ export interface TrailFiles {
 }
 
 /** The first difference from what was written. */
-export interface Damage {
+export interface TrailViolation {
   readonly kind: "changed" | "left-out" | "reordered" | "added" | "cut";
   /** Number of the entry; seals and parts of long records count too. */
   readonly entry: number;
-  /** Last entry of the range in which something was changed, if the exact one cannot be told any more. */
+  /** Last entry of the changed range, if the exact entry can no longer be identified. */
   readonly last: number;
   readonly file: string;
   /** A sentence. */
   readonly message: string;
 }
 
-export interface Verdict {
+export interface TrailVerdict {
   readonly origin: string;
   /** Number of entries so far, with those that are missing. */
   readonly size: number;
@@ -39,9 +40,9 @@ export interface Verdict {
   readonly signed: number;
   /** Entries below this have verified seals; undefined without the first key. */
   readonly sealed: number | undefined;
-  /** Entry that names the first key: whoever vouches for it vouches for the key. Undefined if there is none. */
+  /** Entry that commits to the first key: anchoring this entry also anchors the key. Undefined if there is none. */
   readonly keyNamed: number | undefined;
-  readonly damage: Damage | undefined;
+  readonly damage: TrailViolation | undefined;
 }
 
 export interface VerifyOptions {
@@ -54,12 +55,12 @@ export interface VerifyOptions {
   readonly until?: number;
 }
 
-type Visit = (record: AuditRecord, entry: number) => void;
+type RecordVisitor = (record: AuditRecord, entry: number) => void;
 
 const equal = (a: Uint8Array | undefined, b: Uint8Array): boolean => a !== undefined && Buffer.compare(a, b) === 0;
 
-/** The trail's description of itself, read before any record. */
-interface Frame {
+/** The trail's metadata, read before any record. */
+interface TrailMetadata {
   readonly origin: string;
   readonly verifier: string;
   readonly checkpoint: TrailCheckpoint | undefined;
@@ -71,13 +72,13 @@ interface Frame {
 }
 
 /** Calls `visit` with every record whose bundle is not damaged. */
-export function verifyTrail({ visit, ...options }: VerifyOptions & { readonly visit?: Visit }): Verdict {
+export function verifyTrail({ visit, ...options }: VerifyOptions & { readonly visit?: RecordVisitor }): TrailVerdict {
   return readAll(verifyRecords(options), ({ record, entry }) => visit?.(record, entry));
 }
 
-/** Like `verifyTrail`, for readers of several trails at once: reads as far as they ask. */
-export function* verifyRecords(options: VerifyOptions): Generator<Read, Verdict> {
-  const frame = readFrame(options);
+/** Like `verifyTrail`, but lazy, for reading several trails at once. */
+export function* verifyRecords(options: VerifyOptions): Generator<TrailRecord, TrailVerdict> {
+  const frame = readTrailMetadata(options);
   const none = { size: 0, from: 0, gaps: [], signed: 0, sealed: undefined, keyNamed: undefined };
   if ("damage" in frame) return { ...none, ...frame };
   const reading = yield* readBundles(options, frame);
@@ -89,16 +90,16 @@ export function* verifyRecords(options: VerifyOptions): Generator<Read, Verdict>
   return { origin: frame.origin, size, from, gaps, signed, sealed: options.firstKey && sealed, keyNamed, damage };
 }
 
-export function readFrame({
+export function readTrailMetadata({
   files,
   firstKey,
   verifySignature,
-}: VerifyOptions): Frame | { origin: string; damage: Damage } {
+}: VerifyOptions): TrailMetadata | { origin: string; damage: TrailViolation } {
   const text = (path: string) => Buffer.from(files.read(path) ?? []).toString();
   const verifier = parseVerifier(text("verifier"));
   const origin = verifier?.origin ?? "";
   const damaged = (file: string, message: string) => {
-    const damage: Damage = { kind: "changed", entry: 0, last: 0, file, message };
+    const damage: TrailViolation = { kind: "changed", entry: 0, last: 0, file, message };
     return { origin, damage };
   };
   if (!verifier) return damaged("verifier", "the file that names the trail's key is not what was written");
@@ -109,7 +110,7 @@ export function readFrame({
   const open = files.read("first.key");
   if (head ? !open && !files.read("first-key.sealed") : open)
     return damaged(head ? "first.key" : "head", "the file is gone");
-  if (head && firstKey && !equal(head.trail.key, keyOf(firstKey, head.trail.bundles)))
+  if (head && firstKey && !equal(head.trail.key, deriveBundleKey(firstKey, head.trail.bundles)))
     return damaged("head", "the first key does not lead to the key in it: one of the two is not this trail's");
   const note = text("checkpoint");
   const checkpoint = openCheckpoint(note, verifier.publicKey, verifySignature);
@@ -130,13 +131,13 @@ export function readFrame({
   return { origin, verifier: text("verifier").trim(), checkpoint, head, roots: Buffer.concat(roots), tile: last };
 }
 
-function keyOf(firstKey: Uint8Array, bundle: number): Uint8Array {
+function deriveBundleKey(firstKey: Uint8Array, bundle: number): Uint8Array {
   let key = firstKey;
   for (let i = 0; i < bundle; i++) key = nextKey(key);
   return key;
 }
 
-interface Reading {
+interface ScanResult {
   readonly size: number;
   readonly gaps: readonly Gap[];
   /** Entries below this have verified seals; 0 without the first key. */
@@ -144,17 +145,17 @@ interface Reading {
   readonly keyNamed: number | undefined;
   /** Hashes of the open bundle, as far as the checkpoint covers it. */
   readonly open: Uint8Array;
-  readonly damage: Damage | undefined;
+  readonly damage: TrailViolation | undefined;
 }
 
-/** Most that a validator's clock is set back, ms. */
-const mostSetBack = 600_000;
+/** Maximum backward step of a validator's clock. */
+const maxClockRewindMs = 600_000;
 
 /** Reads bundle after bundle, and steps over damaged and missing ones: each can be checked without the others. */
 function* readBundles(
   { files, firstKey, since = 0, until = Number.POSITIVE_INFINITY }: VerifyOptions,
-  { checkpoint, verifier }: Frame,
-): Generator<Read, Reading> {
+  { checkpoint, verifier }: TrailMetadata,
+): Generator<TrailRecord, ScanResult> {
   const published = checkpoint?.size ?? 0;
   const full = Math.floor(published / tileWidth);
   const width = published % tileWidth;
@@ -162,11 +163,11 @@ function* readBundles(
   let key = firstKey;
   let open: Uint8Array = new Uint8Array(0);
   /** The first damage, and the first entry of its bundle. */
-  let damaged: { readonly first: number; readonly damage: Damage } | undefined;
+  let damaged: { readonly first: number; readonly damage: TrailViolation } | undefined;
   /** Roots of 256 bundles. */
   let roots: Uint8Array | undefined;
   // The one before the first is checked too, since the search relied on its times.
-  const wanted = since > 0 ? bundleSince(files, full, since - mostSetBack) - 1 : 0;
+  const wanted = since > 0 ? findBundleSince(files, full, since - maxClockRewindMs) - 1 : 0;
   let isPast = false;
   let index = 0;
   // Bundles that became full after the last checkpoint are read too.
@@ -186,7 +187,7 @@ function* readBundles(
       // The last entry is the seal.
       const last = read.entries.at(-2);
       // A later record may say why files are missing.
-      isPast = last !== undefined && timeOf(last) > until + mostSetBack && !leftUnsaid(reader.gaps());
+      isPast = last !== undefined && timeOf(last) > until + maxClockRewindMs && !findUnrecordedGap(reader.gaps());
     } else reader.skip(first);
   }
   const sealed = index * tileWidth;
@@ -202,9 +203,9 @@ function* readBundles(
     size: damaged?.damage.entry ?? Math.max(sealed, published),
     gaps,
     sealed: firstKey ? (damaged?.first ?? sealed) : 0,
-    keyNamed: firstKey && reader.firstKeys().get(nameOfKey(firstKey)),
+    keyNamed: firstKey && reader.firstKeys().get(keyFingerprint(firstKey)),
     open,
-    damage: reader.contradiction() ?? damaged?.damage ?? leftUnsaid(gaps),
+    damage: reader.contradiction() ?? damaged?.damage ?? findUnrecordedGap(gaps),
   };
 }
 
@@ -213,21 +214,23 @@ function* readBundles(
  * next start completes them.
  */
 const isWritten = (bundle: Uint8Array | undefined, tile: Uint8Array | undefined): boolean =>
-  bundle !== undefined && tile?.length === tileWidth * hashLength && decodeBundle(bundle).entries.length === tileWidth;
+  bundle !== undefined &&
+  tile?.length === tileWidth * hashLength &&
+  decodeEntryBundle(bundle).entries.length === tileWidth;
 
 /** Reports missing entries that the trail does not record as dropped. */
-function leftUnsaid(gaps: readonly Gap[]): Damage | undefined {
+function findUnrecordedGap(gaps: readonly Gap[]): TrailViolation | undefined {
   const gap = gaps.find(({ recorded }) => !recorded);
   if (!gap) return undefined;
   const { entry, last } = gap;
-  const message = `the files with records ${entry} to ${last} are gone, and the trail does not say that it let them go`;
+  const message = `the files with records ${entry} to ${last} are gone, and the trail has no record of dropping them`;
   return { kind: "cut", entry, last, file: bundlePath(entry / tileWidth), message };
 }
 
-interface Checked {
+interface CheckedBundle {
   readonly entries: readonly Uint8Array[];
   readonly hashes: Uint8Array;
-  readonly damage?: Damage;
+  readonly damage?: TrailViolation;
 }
 
 interface Bundle {
@@ -241,22 +244,28 @@ interface Bundle {
   readonly root: Uint8Array | undefined;
 }
 
-function checkBundle({ files, index, bytes, width, key, root }: Bundle): Checked {
+function checkBundle({ files, index, bytes, width, key, root }: Bundle): CheckedBundle {
   const file = bundlePath(index, width);
   const tile = tilePath(0, index, width);
   const first = index * tileWidth;
   const last = first + width - 1;
-  const damage = (kind: Damage["kind"], message: string, entry = first, until = last, where = file): Checked => ({
+  const damage = (
+    kind: TrailViolation["kind"],
+    message: string,
+    entry = first,
+    until = last,
+    where = file,
+  ): CheckedBundle => ({
     entries: [],
     hashes: new Uint8Array(0),
     damage: { kind, entry, last: until, file: where, message },
   });
   if (!bytes) return damage("cut", `the file with records ${first} to ${last} is gone`);
-  const { entries, rest } = decodeBundle(bytes);
+  const { entries, rest } = decodeEntryBundle(bytes);
   const hashes = leafHashes(bytes);
   const expected = files.read(tile);
   const whole = entries.length === width && rest.length === 0;
-  const sealed = whole && key && equal(entries.at(-1), sealOf(key, hashes.subarray(0, (width - 1) * hashLength)));
+  const sealed = whole && key && equal(entries.at(-1), computeSeal(key, hashes.subarray(0, (width - 1) * hashLength)));
   const rooted = whole && root && equal(root, rootOf(hashes));
   if (whole && equal(expected, hashes)) {
     if (key && !sealed)
@@ -280,11 +289,11 @@ function checkBundle({ files, index, bytes, width, key, root }: Bundle): Checked
       last,
       tile,
     );
-  const [kind, at] = difference(hashes, expected);
-  return damage(kind, sentences[kind], first + at, first + at);
+  const [kind, at] = diffHashes(hashes, expected);
+  return damage(kind, violationMessages[kind], first + at, first + at);
 }
 
-const sentences: Readonly<Record<Damage["kind"], string>> = {
+const violationMessages: Readonly<Record<TrailViolation["kind"], string>> = {
   changed: "it is not what was written",
   "left-out": "it was taken out; what follows has moved up",
   reordered: "another record stands in its place, which belongs elsewhere",
@@ -293,7 +302,7 @@ const sentences: Readonly<Record<Damage["kind"], string>> = {
 };
 
 /** Returns how a list of hashes was changed, and the first position. */
-function difference(found: Uint8Array, expected: Uint8Array): readonly [Damage["kind"], number] {
+function diffHashes(found: Uint8Array, expected: Uint8Array): readonly [TrailViolation["kind"], number] {
   const list = (hashes: Uint8Array) =>
     Array.from({ length: hashes.length / hashLength }, (_, i) =>
       Buffer.from(hashes.subarray(i * hashLength, (i + 1) * hashLength)).toString("latin1"),
@@ -310,11 +319,11 @@ function difference(found: Uint8Array, expected: Uint8Array): readonly [Damage["
 
 /** Checks the higher tiles, the signed root, and the head from which the trail continues. */
 function checkRoot(
-  { checkpoint, head, roots, tile }: Frame,
-  { size, sealed, open }: Reading,
+  { checkpoint, head, roots, tile }: TrailMetadata,
+  { size, sealed, open }: ScanResult,
   files: TrailFiles,
-): Damage | undefined {
-  const damage = (kind: Damage["kind"], file: string, message: string): Damage => {
+): TrailViolation | undefined {
+  const damage = (kind: TrailViolation["kind"], file: string, message: string): TrailViolation => {
     const last = Math.max(0, size - 1);
     return { kind, entry: kind === "cut" ? size : Math.min(sealed, last), last, file, message };
   };
@@ -348,7 +357,7 @@ function checkRoot(
  * Returns the first of `full` bundles with a record of this time or later, in ms since the Unix epoch, or a missing one
  * before it.
  */
-function bundleSince(files: TrailFiles, full: number, time: number): number {
+function findBundleSince(files: TrailFiles, full: number, time: number): number {
   let [low, high] = [0, full];
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
@@ -356,7 +365,7 @@ function bundleSince(files: TrailFiles, full: number, time: number): number {
     let next = middle;
     let bytes = files.read(bundlePath(next));
     while (!bytes && next + 1 < high) bytes = files.read(bundlePath(++next));
-    const isEarlier = bytes && decodeBundle(bytes).entries.every((entry) => timeOf(entry) < time);
+    const isEarlier = bytes && decodeEntryBundle(bytes).entries.every((entry) => timeOf(entry) < time);
     if (isEarlier) low = next + 1;
     else high = middle;
   }
@@ -364,12 +373,15 @@ function bundleSince(files: TrailFiles, full: number, time: number): number {
 }
 
 /** Reads records again, up to the end that `verifyTrail` found, without checking them twice. */
-export function* recordsIn(files: TrailFiles, { from, size }: Pick<Verdict, "from" | "size">): Generator<Read, void> {
+export function* iterateRecords(
+  files: TrailFiles,
+  { from, size }: Pick<TrailVerdict, "from" | "size">,
+): Generator<TrailRecord, void> {
   const reader = createReader("");
   for (let first = from; first < size; first += tileWidth) {
     const index = first / tileWidth;
     const bytes = files.read(bundlePath(index)) ?? files.read(bundlePath(index, size - first));
-    const { entries } = decodeBundle(bytes ?? new Uint8Array(0));
+    const { entries } = decodeEntryBundle(bytes ?? new Uint8Array(0));
     yield* reader.read(entries.slice(0, size - first), first);
   }
 }
@@ -378,14 +390,19 @@ export function* recordsIn(files: TrailFiles, { from, size }: Pick<Verdict, "fro
  * Reads the records between two times, ms since the Unix epoch, of a trail with `size` entries. Up to a bundle of
  * earlier ones come first. Checks nothing.
  */
-export function* recordsBetween(files: TrailFiles, size: number, since: number, until: number): Generator<Read, void> {
-  const from = tileWidth * bundleSince(files, Math.floor(size / tileWidth), since);
-  for (const read of recordsIn(files, { from, size })) {
+export function* iterateRecordsBetween(
+  files: TrailFiles,
+  size: number,
+  since: number,
+  until: number,
+): Generator<TrailRecord, void> {
+  const from = tileWidth * findBundleSince(files, Math.floor(size / tileWidth), since);
+  for (const read of iterateRecords(files, { from, size })) {
     if (read.record.time > until) return;
     yield read;
   }
 }
 
-export function readRecords(files: TrailFiles, range: Pick<Verdict, "from" | "size">, visit: Visit): void {
-  for (const { record, entry } of recordsIn(files, range)) visit(record, entry);
+export function readRecords(files: TrailFiles, range: Pick<TrailVerdict, "from" | "size">, visit: RecordVisitor): void {
+  for (const { record, entry } of iterateRecords(files, range)) visit(record, entry);
 }

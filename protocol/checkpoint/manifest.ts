@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
 import { canonicalJson, parseCanonicalJson } from "../ledger/genesis.ts";
-import { type Failure, failed } from "./result.ts";
+import { type Failure, failed } from "./errors.ts";
 
 const format = "validator-swarm-checkpoint";
 /**
@@ -13,24 +13,24 @@ const format = "validator-swarm-checkpoint";
  * only they name.
  */
 const version = 1;
-/** Most bytes of a manifest. A state of a million accounts and a billion executed keys has some 60,000 chunks. */
-export const largestManifest = 32 << 20;
-/** Most bytes of a chunk: a part of the state or of the keys, a batch, or a genesis document. */
-export const largestChunk = 8 << 20;
-/** Most bytes of the ledger's state, which a reader holds in memory at once. */
-const largestState = 1 << 30;
+/** Maximum size of a manifest. A state of a million accounts and a billion executed keys has some 60,000 chunks. */
+export const maxManifestBytes = 32 << 20;
+/** Maximum size of a chunk: a part of the state or of the keys, a batch, or a genesis document. */
+export const maxChunkBytes = 8 << 20;
+/** Maximum size of the ledger's state, which a reader holds in memory at once. */
+const maxStateBytes = 1 << 30;
 
 const hexOf = (bytes: number) => z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`));
-const someHex = (most: number) =>
+const hexUpTo = (maxBytes: number) =>
   z
     .string()
-    .max(2 * most)
+    .max(2 * maxBytes)
     .regex(/^([0-9a-f]{2})+$/);
 const count = z.int().min(0);
-const chunk = z.object({ digest: hexOf(32), size: z.int().min(0).max(largestChunk) });
-const chunks = (most: number) => z.array(chunk).max(most);
+const chunk = z.object({ digest: hexOf(32), size: z.int().min(0).max(maxChunkBytes) });
+const chunks = (maxCount: number) => z.array(chunk).max(maxCount);
 
-const shape = z.object({
+const manifestSchema = z.object({
   format: z.literal(format),
   version: z.literal(version),
   chainId: hexOf(32),
@@ -41,7 +41,7 @@ const shape = z.object({
   time: count,
   /** Header of that block, and the certificate that finalizes it. */
   header: hexOf(392),
-  certificate: someHex(4_096),
+  certificate: hexUpTo(4_096),
   /** Body of that block. */
   body: chunk,
   /** Canonical JSON whose hash is the chain's id. */
@@ -57,12 +57,12 @@ const shape = z.object({
       .array(z.object({ header: hexOf(392), body: chunk, batches: chunks(1_024) }))
       .min(1)
       .max(2_048),
-    certificate: someHex(4_096),
+    certificate: hexUpTo(4_096),
   }),
 });
 
-/** The content of a manifest, which is not trusted until `check.ts` has checked it. */
-export type Manifest = z.infer<typeof shape>;
+/** The content of a manifest, which is untrusted until `verify.ts` has checked it. */
+export type Manifest = z.infer<typeof manifestSchema>;
 export type Chunk = z.infer<typeof chunk>;
 
 export type ManifestRead = { readonly kind: "manifest"; readonly manifest: Manifest } | Failure;
@@ -73,20 +73,20 @@ export function encodeManifest(fields: Omit<Manifest, "format" | "version">): Ui
 }
 
 export function decodeManifest(bytes: Uint8Array): ManifestRead {
-  if (bytes.length >= largestManifest) return failed("Corrupted", "the manifest is larger than any manifest");
+  if (bytes.length >= maxManifestBytes) return failed("Corrupted", "the manifest is larger than any manifest");
   const value = parseCanonicalJson(bytes);
   if (value === undefined) return failed("Corrupted", "the manifest is not canonical JSON");
   const named = z.object({ format: z.literal(format), version: z.int() }).safeParse(value);
   if (!named.success) return failed("Corrupted", "the manifest does not say that it is one");
   if (named.data.version !== version)
     return failed("UnknownVersion", `the manifest is of version ${named.data.version}; this release reads ${version}`);
-  const parsed = shape.safeParse(value);
+  const parsed = manifestSchema.safeParse(value);
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
     return failed("Corrupted", `the manifest: ${issue?.path.join(".")}: ${issue?.message}`);
   }
   const stateBytes = parsed.data.state.reduce((sum, { size }) => sum + size, 0);
-  if (stateBytes > largestState) return failed("Corrupted", "the manifest names more state than a ledger has");
+  if (stateBytes > maxStateBytes) return failed("Corrupted", "the manifest names more state than a ledger has");
   return { kind: "manifest", manifest: parsed.data };
 }
 
@@ -97,10 +97,10 @@ const padded = (height: number) => String(height).padStart(16, "0");
 /** Returns the manifest's key. Keys sort by height, so that the newest of a chain is the last. */
 export const manifestKey = ({ chainId, height, stateRoot }: Pick<Manifest, "chainId" | "height" | "stateRoot">) =>
   `manifests/${chainId}/${padded(height)}-${stateRoot.slice(0, 16)}.json`;
-export const manifestsOf = (chainId: string) => `manifests/${chainId}/`;
-export const everyManifest = "manifests/";
+export const chainManifestPrefix = (chainId: string) => `manifests/${chainId}/`;
+export const manifestPrefix = "manifests/";
 export const chunkKey = (digest: string) => `chunks/${digest.slice(0, 2)}/${digest}`;
-export const everyChunk = "chunks/";
+export const chunkPrefix = "chunks/";
 /** Returns the key of the record that the manifest with this digest was restored and replayed. */
 export const verificationKey = (chainId: string, manifestDigest: string) =>
   `verified/${chainId}/${manifestDigest}.json`;

@@ -1,8 +1,9 @@
 /** Batches of payment messages, addressed by content (docs/reference/formats.md). */
 import { utf8ToBytes } from "@noble/hashes/utils.js";
-import { atOnce } from "../../lib/async/cooperative-scheduler.ts";
+import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { type Digest, digest } from "../consensus/types.ts";
-import { bytesEqual, concat, plain, toHex, viewOf } from "./bytes.ts";
+import { asUint8Array, bytesEqual, concat, toHex, viewOf } from "./bytes.ts";
+import { type Decoded, decoded, refused } from "./decode-result.ts";
 import { merkleRoot } from "./merkle.ts";
 import {
   checkMessage,
@@ -15,13 +16,12 @@ import {
   type Sha256,
   strideOf,
 } from "./payment-message.ts";
-import { type Decoded, decoded, refused } from "./result.ts";
 
 export const batchHeaderLength = 16;
 export const maxBatchBytes = 512 * 1024;
-/** Equal to the most payments in one message: 8,000 records alone take 512,000 bytes. */
+/** Equal to the maximum for one message: 8,000 records alone take 512,000 bytes. */
 export const maxBatchPayments = maxMessagePayments;
-/** Most bytes of a batch's private payloads. With the batch they fit a frame of the network (`network/limits.ts`). */
+/** Maximum size of a batch's private payloads. With the batch they fit one network frame (`network/limits.ts`). */
 export const maxBatchPrivateBytes = 7 * 1024 * 1024;
 const magic = utf8ToBytes("VSB1");
 
@@ -62,7 +62,7 @@ export function buildBatch(
 
 /** Checks a batch from a peer: every layout, root and count, but no signatures. */
 export function checkBatch(bytes: Uint8Array, hash: Sha256 = pureSha256): Decoded<Batch> {
-  return atOnce(checkBatchInSteps(bytes, hash));
+  return runToCompletion(checkBatchInSteps(bytes, hash));
 }
 
 /** Like `checkBatch`, but yields after each message. */
@@ -72,7 +72,7 @@ export function checkBatchInSteps(bytes: Uint8Array, hash: Sha256): Generator<vo
 
 /** Reads a batch that was checked before it was stored here. */
 export function parseBatch(bytes: Uint8Array): Decoded<Batch> {
-  return atOnce(parseBatchInSteps(bytes, pureSha256));
+  return runToCompletion(parseBatchInSteps(bytes, pureSha256));
 }
 
 /** Like `parseBatch`, but yields after each message. */
@@ -85,7 +85,7 @@ function* readBatch(
   read: (message: Uint8Array) => Decoded<PaymentMessage>,
   hash: Sha256,
 ): Generator<void, Decoded<Batch>> {
-  const bytes = plain(source);
+  const bytes = asUint8Array(source);
   if (bytes.length > maxBatchBytes) return refused("batch: too large", "too-large");
   if (bytes.length < batchHeaderLength) return refused("batch: too short");
   const view = viewOf(bytes);

@@ -11,13 +11,13 @@ import type {
   Header,
 } from "../consensus/types.ts";
 import { digest, epoch, height, seatIndex, view, zeroDigest } from "../consensus/types.ts";
-import { bytesEqual, isZero, type Reader, reader, toHex, type Writer, writer } from "./bytes.ts";
+import { bytesEqual, createReader, createWriter, isZero, type Reader, toHex, type Writer } from "./bytes.ts";
 import { readRegionCertificate, writeCertificate } from "./certificate.ts";
-import { type Decoded, decoded, refused } from "./result.ts";
+import { type Decoded, decoded, refused } from "./decode-result.ts";
 
 export const headerLength = 392;
 const revealLength = 96;
-/** Most bytes of a body, which keeps a block far below a gossip message's limit. */
+/** Maximum body size in bytes, which keeps a block far below the gossip message limit. */
 export const maxBodyLength = 192 * 1024;
 const version = 1;
 const headerMagic = utf8ToBytes("VSH1");
@@ -25,14 +25,14 @@ const bodyMagic = utf8ToBytes("VSD1");
 const utf8 = new TextDecoder();
 const maxBatches = 1_024;
 const maxGovernance = 64;
-/** Most bytes of one governance transaction. */
+/** Maximum size of one governance transaction. */
 export const maxGovernanceBytes = 64 * 1024;
 const maxCoverage = 16;
-/** Most bytes of a zone's or region's name. */
-export const maxName = 64;
+/** Maximum length of a zone or region name. */
+export const maxNameBytes = 64;
 
 export function encodeHeader(header: Header): Uint8Array {
-  const out = writer(headerLength);
+  const out = createWriter(headerLength);
   out.bytes(headerMagic);
   out.u16(version);
   out.u16((header.closing ? 1 : 0) | (header.reveal ? 2 : 0) | (header.trail ? 4 : 0));
@@ -56,7 +56,7 @@ export function encodeHeader(header: Header): Uint8Array {
 }
 
 export function decodeHeader(bytes: Uint8Array): Decoded<Header> {
-  const input = reader(bytes);
+  const input = createReader(bytes);
   if (!readMagic(input, headerMagic)) return refused("header: magic or version");
   const flags = input.u16();
   const fields = {
@@ -76,17 +76,17 @@ export function decodeHeader(bytes: Uint8Array): Decoded<Header> {
   const reveal = input.bytes(revealLength);
   const trail = { trail: input.u64(), size: input.u64(), root: input.digest() };
   input.zeros(headerLength - 336);
-  if (input.failed || input.left > 0) return refused("header: not its layout");
+  if (input.failed || input.remaining > 0) return refused("header: not its layout");
   const [hasReveal, hasTrail] = [(flags & 2) !== 0, (flags & 4) !== 0];
   const isTrailZero = trail.trail === 0 && trail.size === 0 && trail.root === zeroDigest;
-  // Every other field has only one spelling.
+  // Every other field has only one encoding.
   if (flags > 7 || (!hasReveal && !isZero(reveal)) || (!hasTrail && !isTrailZero))
     return refused("header: another spelling", "not-canonical");
   return decoded({ ...fields, reveal: hasReveal ? reveal.slice() : undefined, ...(hasTrail ? { trail } : {}) });
 }
 
 export function encodeBody(body: Body): Uint8Array {
-  const out = writer(32 + 64 * body.batches.length);
+  const out = createWriter(32 + 64 * body.batches.length);
   out.bytes(bodyMagic);
   out.u16(version);
   out.u16(0);
@@ -114,23 +114,23 @@ export function encodeBody(body: Body): Uint8Array {
 
 export function decodeBody(bytes: Uint8Array): Decoded<Body> {
   if (bytes.length > maxBodyLength) return refused("body: too large", "too-large");
-  const input = reader(bytes);
+  const input = createReader(bytes);
   if (!readMagic(input, bodyMagic)) return refused("body: magic or version");
   input.zeros(2);
   const [batches, governance, coverage] = [input.u32(), input.u32(), input.u32()];
   if (batches > maxBatches || governance > maxGovernance || coverage > maxCoverage)
     return refused("body: too many entries", "too-large");
   const body: Body = {
-    batches: times(batches, () => readBatch(input)),
-    governance: times(governance, () => readGovernance(input)),
-    coverage: times(coverage, () => readCoverage(input)),
+    batches: readList(batches, () => readBatch(input)),
+    governance: readList(governance, () => readGovernance(input)),
+    coverage: readList(coverage, () => readCoverage(input)),
   };
-  if (input.failed || input.left > 0 || body.coverage.length !== coverage) return refused("body: not its layout");
+  if (input.failed || input.remaining > 0 || body.coverage.length !== coverage) return refused("body: not its layout");
   return bytesEqual(encodeBody(body), bytes) ? decoded(body) : refused("body: another spelling", "not-canonical");
 }
 
 /** Reads up to `count` entries, and stops at the first undefined one. */
-function times<T>(count: number, read: () => T | undefined): readonly T[] {
+function readList<T>(count: number, read: () => T | undefined): readonly T[] {
   const values: T[] = [];
   for (let i = 0; i < count; i++) {
     const value = read();
@@ -168,7 +168,7 @@ function writeName(out: Writer, name: string): void {
 
 function readName(input: Reader): string {
   const length = input.u16();
-  return length > maxName ? "" : utf8.decode(input.bytes(length));
+  return length > maxNameBytes ? "" : utf8.decode(input.bytes(length));
 }
 
 function readMagic(input: Reader, magic: Uint8Array): boolean {

@@ -1,7 +1,7 @@
 /** Each line breaks one bound or rule, and names the reason for the refusal. */
 import { create, toBinary } from "@bufbuild/protobuf";
 import { describe, expect, test } from "vitest";
-import { atOnce } from "../../lib/async/cooperative-scheduler.ts";
+import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { digest, seatIndex, zeroDigest } from "../consensus/types.ts";
 import { BroadcastSchema } from "../proto/validator/v1/peer_pb.js";
 import { buildBatch, checkBatch, maxBatchBytes, maxBatchPrivateBytes } from "./batch.ts";
@@ -14,33 +14,38 @@ import {
   encodeHeader,
   maxBodyLength,
 } from "./block.ts";
-import { concat, reader, viewOf, writeU64 } from "./bytes.ts";
+import { buildBundle } from "./bundle.ts";
+import { concat, createReader, viewOf, writeU64 } from "./bytes.ts";
 import { decodeCertificate, encodeCertificate } from "./certificate.ts";
+import { type Decoded, decoded } from "./decode-result.ts";
+import { decodeGossip, encodeGossip, maxGossipLength } from "./gossip.ts";
 import {
   buildMessage,
   checkMessage,
   creditTransfer,
+  entryLength,
+  maxBundleEntries,
   maxMessagePayments,
-  maxSheetRows,
   type PaymentMessage,
   readRecord,
   recordLength,
-  rowLength,
 } from "./payment-message.ts";
-import { decodeGossip, encodeGossip, maxGossipLength } from "./peer.ts";
-import { decodePrivatePayload, encodePrivatePayload, matchesMessage, maxPrivateContent } from "./private-payload.ts";
-import { type Decoded, decoded } from "./result.ts";
-import { buildSheet } from "./sheet.ts";
 import {
-  counting,
+  decodePrivatePayload,
+  encodePrivatePayload,
+  matchesMessage,
+  maxPrivateContentBytes,
+} from "./private-payload.ts";
+import {
   sampleBatch,
   sampleBlock,
   sampleBody,
+  sampleBundle,
   sampleCertificate,
   samplePayments,
   samplePrivate,
   sampleRecords,
-  sampleSheet,
+  sequentialBytes,
 } from "./testing/samples.ts";
 
 /** Returns a copy with other bytes at an offset. */
@@ -95,7 +100,7 @@ describe("bodies", () => {
     expect(decodeBody(encodeBody(body)).kind).toBe("refused");
   });
 
-  test("a body under another's header", () => {
+  test("a body under another block's header", () => {
     const { header } = encodeBlock(sampleBlock);
     const body = encodeBody({ batches: [], governance: [], coverage: [] });
     expect(reasonOf(decodeBlock({ header, body }))).toBe("malformed: block: the header commits to another body");
@@ -128,30 +133,36 @@ describe("payment messages", () => {
     ["expiry above 2^53 − 1", patched(bytes, 87, 1), "malformed: message: expiry out of bounds"],
     ["no payment", patched(bytes, 88, 0), "too-large: message: count of payments out of bounds"],
     ["8001 payments", patched(bytes, 88, 0x41, 0x1f), "too-large: message: count of payments out of bounds"],
-    ["a payment more than there is", patched(bytes, 88, 4), "malformed: message: length is not its count's"],
-    ["a changed record", patched(bytes, 300, 0x99), "malformed: message: recordsRoot is not its records'"],
+    ["a payment more than there is", patched(bytes, 88, 4), "malformed: message: length does not match the count"],
+    ["a changed record", patched(bytes, 300, 0x99), "malformed: message: recordsRoot does not match the records"],
     ["no record at all", bytes.subarray(0, 224), "malformed: message: too short"],
   ])("%s", (_, damaged, reason) => expect(reasonOf(checkMessage(damaged))).toBe(reason));
 
-  const sheet = sampleSheet.bytes;
+  const bundle = sampleBundle.bytes;
   const rewritten = (at: number) => {
-    const rows = patched(sampleSheet.records, at, 1);
-    return buildSheet(
-      { chainId: zeroDigest, zone: 0, delegate: counting(0, 32), signedAt: 0, privateRoot: counting(0, 32) },
+    const rows = patched(sampleBundle.records, at, 1);
+    return buildBundle(
+      {
+        chainId: zeroDigest,
+        zone: 0,
+        delegate: sequentialBytes(0, 32),
+        signedAt: 0,
+        privateRoot: sequentialBytes(0, 32),
+      },
       rows,
-      () => counting(0, 64),
+      () => sequentialBytes(0, 64),
     );
   };
-  const headless = "not-canonical: message: a sheet's header names an institution or flags";
+  const headless = "not-canonical: message: a bundle's header names an institution or flags";
   test.each<[string, Uint8Array, string]>([
-    ["an institution", patched(sheet, 8, 0), headless],
-    ["all or none", patched(sheet, 14, 1), headless],
-    ["4001 rows", patched(sheet, 88, 0xa1, 0x0f), "too-large: message: count of payments out of bounds"],
-    ["a row more than there is", patched(sheet, 88, 4), "malformed: message: length is not its count's"],
-    ["a changed row", patched(sheet, 300, 0x99), "malformed: message: recordsRoot is not its records'"],
-    ["bytes behind a row's institution", rewritten(228), "not-canonical: message: reserved bits set in a row"],
-    ["bytes at a row's end", rewritten(383), "not-canonical: message: reserved bits set in a row"],
-  ])("a sheet with %s", (_, damaged, reason) => expect(reasonOf(checkMessage(damaged))).toBe(reason));
+    ["an institution", patched(bundle, 8, 0), headless],
+    ["all or none", patched(bundle, 14, 1), headless],
+    ["4001 rows", patched(bundle, 88, 0xa1, 0x0f), "too-large: message: count of payments out of bounds"],
+    ["a row more than there is", patched(bundle, 88, 4), "malformed: message: length does not match the count"],
+    ["a changed row", patched(bundle, 300, 0x99), "malformed: message: recordsRoot does not match the records"],
+    ["bytes behind a row's institution", rewritten(228), "not-canonical: message: reserved bits set in an entry"],
+    ["bytes at a row's end", rewritten(383), "not-canonical: message: reserved bits set in an entry"],
+  ])("a bundle with %s", (_, damaged, reason) => expect(reasonOf(checkMessage(damaged))).toBe(reason));
 
   test("records read back as they were written", () => {
     expect(sampleRecords.map((_, i) => readRecord(samplePayments.records, i))).toEqual(sampleRecords);
@@ -177,12 +188,12 @@ describe("batches", () => {
     [
       "a message that claims what follows it",
       patched(bytes, 16 + 88, 5),
-      "malformed: message: recordsRoot is not its records'",
+      "malformed: message: recordsRoot does not match the records",
     ],
     [
       "a message that claims more than there is",
       patched(bytes, 16 + 88, 99),
-      "malformed: message: length is not its count's",
+      "malformed: message: length does not match the count",
     ],
     ["its last message cut", bytes.subarray(0, second + 100), "malformed: batch: more than its messages"],
     ["no message", patched(bytes.subarray(0, 16), 8, 0, 0, 0, 0, 0), "malformed: batch: counts do not add up"],
@@ -198,13 +209,13 @@ describe("batches", () => {
   const fields = {
     chainId: zeroDigest,
     zone: 0,
-    delegate: counting(0, 32),
+    delegate: sequentialBytes(0, 32),
     signedAt: 0,
     privateRoot: new Uint8Array(32),
   };
   const largest = {
     message: large(maxMessagePayments),
-    sheet: buildSheet(fields, new Uint8Array(maxSheetRows * rowLength), () => new Uint8Array(64)),
+    bundle: buildBundle(fields, new Uint8Array(maxBundleEntries * entryLength), () => new Uint8Array(64)),
   };
   test.each(Object.entries(largest))("the largest %s is a batch of its own", (_, bytes) => {
     const message = checkMessage(bytes);
@@ -227,7 +238,7 @@ function large(payments: number): Uint8Array {
     institution: 1,
     zone: 0,
     atomic: false,
-    messageKey: counting(0, 32),
+    messageKey: sequentialBytes(0, 32),
     chainId: zeroDigest,
     expiry: 1,
     privateRoot: new Uint8Array(32),
@@ -236,7 +247,7 @@ function large(payments: number): Uint8Array {
 }
 
 describe("private payloads", () => {
-  const matches = (...given: Parameters<typeof matchesMessage>) => atOnce(matchesMessage(...given));
+  const matches = (...given: Parameters<typeof matchesMessage>) => runToCompletion(matchesMessage(...given));
 
   test("match the message that commits to them, and no other salt, content, order or number", () => {
     const [first, second, third] = samplePrivate;
@@ -245,8 +256,8 @@ describe("private payloads", () => {
     expect(matches(samplePayments, [first, third, second])).toBe(false);
     expect(matches(samplePayments, [first, second])).toBe(false);
     expect(matches(samplePayments, [...samplePrivate, third])).toBe(false);
-    expect(matches(samplePayments, [first, second, { ...third, salt: counting(9, 16) }])).toBe(false);
-    expect(matches(samplePayments, [first, second, { ...third, content: counting(9, 3) }])).toBe(false);
+    expect(matches(samplePayments, [first, second, { ...third, salt: sequentialBytes(9, 16) }])).toBe(false);
+    expect(matches(samplePayments, [first, second, { ...third, content: sequentialBytes(9, 3) }])).toBe(false);
   });
 
   test("a byte moved from a content to its salt is another payload", () => {
@@ -255,7 +266,7 @@ describe("private payloads", () => {
   });
 
   test("bounds", () => {
-    const item = { salt: counting(0, 16), content: new Uint8Array(maxPrivateContent + 1) };
+    const item = { salt: sequentialBytes(0, 16), content: new Uint8Array(maxPrivateContentBytes + 1) };
     expect(reasonOf(decodePrivatePayload(encodePrivatePayload([item])))).toBe(
       "too-large: private payload: an item is too large",
     );
@@ -279,7 +290,7 @@ describe("gossip", () => {
     view: 1n,
     block: new Uint8Array(32),
     signer: 0,
-    signature: counting(0, 96),
+    signature: sequentialBytes(0, 96),
   };
   const wireVote = (change: object) =>
     toBinary(
@@ -293,7 +304,7 @@ describe("gossip", () => {
     expect(reasonOf(decodeGossip(wireVote({ block: new Uint8Array(31) })))).toBe("malformed: vote: not its layout");
     expect(reasonOf(decodeGossip(wireVote({ signature: new Uint8Array(97) })))).toBe("malformed: vote: not its layout");
     expect(reasonOf(decodeGossip(wireVote({ view: 2n ** 53n })))).toBe("malformed: vote: number out of bounds");
-    expect(reasonOf(decodeGossip(wireVote({ kind: 2, block: counting(1, 32) })))).toBe(
+    expect(reasonOf(decodeGossip(wireVote({ kind: 2, block: sequentialBytes(1, 32) })))).toBe(
       "not-canonical: vote: a nullify names no block",
     );
   });
@@ -320,7 +331,7 @@ describe("gossip", () => {
     expect(reasonOf(decodeGossip(new Uint8Array(0)))).toBe("malformed: gossip: empty");
   });
 
-  test("a kind and fields of a later release are passed over", () => {
+  test("unknown kinds and fields of a later release are ignored", () => {
     // Field 63 with 2 bytes, which no release knows.
     const unknown = [0xfa, 0x03, 2, 1, 2];
     expect(reasonOf(decodeGossip(Uint8Array.from(unknown)))).toBe("unknown: gossip: a kind not known here");
@@ -330,7 +341,7 @@ describe("gossip", () => {
 });
 
 describe("reading", () => {
-  test("what a value keeps is its own memory, also out of a Buffer that is used again", () => {
+  test("decoded values own their memory, even when the source Buffer is reused", () => {
     const certificate = sampleCertificate("finalize");
     const bytes = Buffer.from(encodeCertificate(certificate));
     const { header, body } = encodeBlock(sampleBlock);
@@ -341,7 +352,7 @@ describe("reading", () => {
   });
 
   test("after the first read beyond the end everything is zero and failed", () => {
-    const input = reader(counting(1, 5));
+    const input = createReader(sequentialBytes(1, 5));
     expect(input.u32()).toBe(0x04030201);
     expect(input.u16()).toBe(0);
     expect(input.failed).toBe(true);
@@ -355,7 +366,7 @@ describe("reading", () => {
       const bytes = new Uint8Array(8);
       writeU64(viewOf(bytes), 0, value);
       expect(Buffer.from(bytes).readBigUInt64LE()).toBe(BigInt(value));
-      expect(reader(bytes).u64()).toBe(value);
+      expect(createReader(bytes).u64()).toBe(value);
     }
   });
 });

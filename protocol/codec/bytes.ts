@@ -15,7 +15,7 @@ export interface Writer {
   finish(): Uint8Array;
 }
 
-export function writer(capacity = 256): Writer {
+export function createWriter(capacity = 256): Writer {
   return new FieldWriter(capacity);
 }
 
@@ -80,7 +80,7 @@ class FieldWriter implements Writer {
  */
 export interface Reader {
   readonly failed: boolean;
-  readonly left: number;
+  readonly remaining: number;
   u8(): number;
   u16(): number;
   u32(): number;
@@ -91,7 +91,7 @@ export interface Reader {
   zeros(count: number): void;
 }
 
-export function reader(source: Uint8Array): Reader {
+export function createReader(source: Uint8Array): Reader {
   return new FieldReader(source);
 }
 
@@ -102,20 +102,20 @@ class FieldReader implements Reader {
   #failed = false;
 
   constructor(source: Uint8Array) {
-    this.#bytes = plain(source);
+    this.#bytes = asUint8Array(source);
     this.#view = viewOf(source);
   }
 
   get failed(): boolean {
     return this.#failed;
   }
-  get left(): number {
+  get remaining(): number {
     return this.#bytes.length - this.#at;
   }
 
   /** Returns where the next `count` bytes start, or -1 when fewer are left. */
   #take(count: number): number {
-    if (this.#failed || count > this.left) {
+    if (this.#failed || count > this.remaining) {
       this.#failed = true;
       return -1;
     }
@@ -161,7 +161,7 @@ export function isZero(bytes: Uint8Array): boolean {
 }
 
 /** Returns the same memory as a plain Uint8Array. `slice` of a Buffer returns a view where a copy is meant. */
-export function plain(bytes: Uint8Array): Uint8Array {
+export function asUint8Array(bytes: Uint8Array): Uint8Array {
   return bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
@@ -190,13 +190,14 @@ export function copyWords(from: DataView, start: number, to: DataView, at: numbe
 }
 
 export function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && hasAt(a, 0, b, b.length);
+  return a.length === b.length && matchesAt(a, 0, b, b.length);
 }
 
 /**
- * Returns whether the first bytes of `part`, `length` of them, stand at this place. Makes no view, for many records.
+ * Returns whether `bytes` has the first `length` bytes of `part` at this offset. Allocates no view, as it runs per
+ * record.
  */
-export function hasAt(bytes: Uint8Array, at: number, part: Uint8Array, length: number): boolean {
+export function matchesAt(bytes: Uint8Array, at: number, part: Uint8Array, length: number): boolean {
   for (let i = 0; i < length; i++) if (bytes[at + i] !== part[i]) return false;
   return true;
 }

@@ -5,11 +5,20 @@ import { type Batch, checkBatch, parseBatch } from "./batch.ts";
 import { blockHash, decodeBlock, decodeBody, decodeHeader, encodeBlock, encodeBody, encodeHeader } from "./block.ts";
 import { concat } from "./bytes.ts";
 import { decodeCertificate, encodeCertificate } from "./certificate.ts";
+import type { Decoded } from "./decode-result.ts";
+import { decodeGossip, encodeGossip } from "./gossip.ts";
 import { checkMessage, messageHash } from "./payment-message.ts";
-import { decodeGossip, encodeGossip } from "./peer.ts";
 import { decodePrivatePayload, encodePrivatePayload } from "./private-payload.ts";
-import type { Decoded } from "./result.ts";
-import { batches, blocks, bodies, certificates, gossip, headers, messages, privatePayloads } from "./testing/values.ts";
+import {
+  batches,
+  blocks,
+  bodies,
+  certificates,
+  gossip,
+  headers,
+  messages,
+  privatePayloads,
+} from "./testing/arbitraries.ts";
 
 /** Yields the bytes with one bit flipped in each byte, without the last byte, and with a byte added at either end. */
 function* damages(bytes: Uint8Array): Generator<readonly [string, Uint8Array]> {
@@ -69,7 +78,7 @@ describe("round trips", () => {
 });
 
 describe("every byte counts", () => {
-  test("of a header: its hash is of all of it", () => {
+  test("of a header: its hash covers all of it", () => {
     fc.assert(
       fc.property(headers, (header) => everyByteCounts(encodeHeader(header), decodeHeader, blockHash)),
       few,
@@ -90,7 +99,7 @@ describe("every byte counts", () => {
     fc.assert(property, few);
   });
 
-  test("of a certificate: what it reads as is written the same way", () => {
+  test("of a certificate: what decodes re-encodes to the same bytes", () => {
     fc.assert(
       fc.property(certificates, (certificate) =>
         everyByteCounts(encodeCertificate(certificate), decodeCertificate, (value) => value),
@@ -99,7 +108,7 @@ describe("every byte counts", () => {
     );
   });
 
-  test("of a message: its records are refused under another root, and its hash is of all the rest", () => {
+  test("of a message: its records are refused under another root, and its hash covers the rest", () => {
     fc.assert(
       fc.property(messages, ({ bytes }) =>
         everyByteCounts(bytes, checkMessage, (value) => hex(messageHash(value.bytes))),
@@ -108,14 +117,14 @@ describe("every byte counts", () => {
     );
   });
 
-  test("of a batch: its digest is of all of it", () => {
+  test("of a batch: its digest covers all of it", () => {
     fc.assert(
       fc.property(batches, ({ bytes }) => everyByteCounts(bytes, checkBatch, (value) => value.digest)),
       few,
     );
   });
 
-  test("of a private payload: what it reads as is written the same way", () => {
+  test("of a private payload: what decodes re-encodes to the same bytes", () => {
     fc.assert(
       fc.property(privatePayloads, (items) =>
         everyByteCounts(encodePrivatePayload(items), decodePrivatePayload, (value) => hex(encodePrivatePayload(value))),

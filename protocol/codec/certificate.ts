@@ -12,8 +12,8 @@ import type {
   VoteKind,
 } from "../consensus/types.ts";
 import { epoch, seatIndex, view, zeroDigest } from "../consensus/types.ts";
-import { bytesEqual, concat, type Reader, reader, type Writer, writer, writeU64 } from "./bytes.ts";
-import { type Decoded, decoded, refused } from "./result.ts";
+import { bytesEqual, concat, createReader, createWriter, type Reader, type Writer, writeU64 } from "./bytes.ts";
+import { type Decoded, decoded, refused } from "./decode-result.ts";
 
 const viewKinds: readonly VoteKind[] = ["notarize", "nullify", "finalize"];
 const regionKinds: readonly RegionBallot["kind"][] = ["suspect", "sight"];
@@ -23,13 +23,13 @@ const kinds = [...viewKinds, ...regionKinds];
 export const signatureLength = 96;
 /** Bytes of a signature by a peer key. */
 export const peerSignatureLength = 64;
-/** Votes that the peer keys may sign, by their code where it also says so: in certificates and evidence. */
+/** Codes of votes signed with peer keys, as used in certificates and evidence. */
 export const peerCodes = new Map<number, VoteKind>([
   [6, "notarize"],
   [7, "nullify"],
 ]);
-/** Most bytes of a certificate's bitmap, which allows 1,024 members. */
-const maxBitmap = 128;
+/** Maximum size of a certificate's bitmap, which allows 1,024 members. */
+const maxBitmapBytes = 128;
 
 /** Returns 1 to 3 for votes of a view, 4 and 5 for votes on a region. */
 export function voteKindCode(kind: VoteKind | RegionBallot["kind"]): number {
@@ -44,24 +44,27 @@ export function regionKindOf(code: number): RegionBallot["kind"] | undefined {
   return regionKinds[code - 1 - viewKinds.length];
 }
 
-/** Returns the code of a statement where it also says whether a peer key signed the vote. */
+/** Returns the code that gives both a statement's kind and whether a peer key signed the vote. */
 export function signedCode(kind: Statement["kind"] | RegionBallot["kind"], isByPeerKey: boolean): number {
   const byPeerKey = isByPeerKey ? peerCodes.entries().find(([, signed]) => signed === kind) : undefined;
   return byPeerKey?.[0] ?? (kind === "proposal" ? 0 : voteKindCode(kind));
 }
 
 /** Returns whether votes and statements of this kind may have a signature of this length, in some epoch. */
-export function isSignature(kind: Statement["kind"] | RegionBallot["kind"], { length }: Uint8Array): boolean {
+export function hasValidSignatureLength(
+  kind: Statement["kind"] | RegionBallot["kind"],
+  { length }: Uint8Array,
+): boolean {
   if (length === peerSignatureLength) return kind === "proposal" || kind === "notarize" || kind === "nullify";
   return length === signatureLength && kind !== "proposal";
 }
 
 /** Returns a region's ballot in the layout of a view's: `view` is the modeSeq, and `block` the region. */
-export function layoutOf({ epoch, modeSeq, region }: RegionBallot): Pick<Ballot, "epoch" | "view" | "block"> {
+export function toViewLayout({ epoch, modeSeq, region }: RegionBallot): Pick<Ballot, "epoch" | "view" | "block"> {
   return { epoch, view: view(modeSeq), block: region };
 }
 
-export function fromLayout({ epoch, view, block }: Pick<Ballot, "epoch" | "view" | "block">) {
+export function fromViewLayout({ epoch, view, block }: Pick<Ballot, "epoch" | "view" | "block">) {
   return { epoch, modeSeq: view as number, region: block };
 }
 
@@ -96,7 +99,7 @@ export function signedBytes(
 
 /** Returns the 32 bytes that a member signs for a vote of a view or on a region. */
 export function ballotBytes(chainId: Digest, ballot: Ballot | RegionBallot): Uint8Array {
-  return signedBytes(ballot.kind, chainId, "region" in ballot ? layoutOf(ballot) : ballot);
+  return signedBytes(ballot.kind, chainId, "region" in ballot ? toViewLayout(ballot) : ballot);
 }
 
 /** Returns the bytes that a leader signs as the reveal of its view. */
@@ -105,13 +108,13 @@ export function revealBytes(chainId: Digest, ballot: Pick<Ballot, "epoch" | "vie
 }
 
 export function encodeCertificate(certificate: Certificate): Uint8Array {
-  const out = writer(64 + signatureLength + 16);
+  const out = createWriter(64 + signatureLength + 16);
   writeCertificate(out, certificate);
   return out.finish();
 }
 
 export function writeCertificate(out: Writer, certificate: Certificate | RegionCertificate): void {
-  const { epoch, view, block } = "region" in certificate ? layoutOf(certificate) : certificate;
+  const { epoch, view, block } = "region" in certificate ? toViewLayout(certificate) : certificate;
   out.u8(
     signedCode(certificate.kind, certificate.signature.length === certificate.signers.length * peerSignatureLength),
   );
@@ -125,9 +128,9 @@ export function writeCertificate(out: Writer, certificate: Certificate | RegionC
 }
 
 export function decodeCertificate(bytes: Uint8Array): Decoded<Certificate> {
-  const input = reader(bytes);
+  const input = createReader(bytes);
   const certificate = readCertificate(input);
-  if (!certificate || input.left > 0) return refused("certificate: not its layout");
+  if (!certificate || input.remaining > 0) return refused("certificate: not its layout");
   // Encoding it again excludes other encodings, such as trailing zeros in the bitmap.
   return bytesEqual(encodeCertificate(certificate), bytes)
     ? decoded(certificate)
@@ -135,7 +138,7 @@ export function decodeCertificate(bytes: Uint8Array): Decoded<Certificate> {
 }
 
 /** Returns whether the ballot is canonical: a nullify vote must name the zero block. */
-export function isBallot({ kind, block }: { readonly kind: string; readonly block: Digest }): boolean {
+export function isCanonicalBallot({ kind, block }: { readonly kind: string; readonly block: Digest }): boolean {
   return kind !== "nullify" || block === zeroDigest;
 }
 
@@ -143,7 +146,7 @@ export function isBallot({ kind, block }: { readonly kind: string; readonly bloc
 export function readCertificate(input: Reader): Certificate | undefined {
   const read = readQuorum(input);
   const kind = read && (voteKindOf(read.code) ?? peerCodes.get(read.code));
-  if (!kind || !isBallot({ kind, block: read.at.block })) return undefined;
+  if (!kind || !isCanonicalBallot({ kind, block: read.at.block })) return undefined;
   return { kind, ...read.at, ...read.quorum };
 }
 
@@ -151,14 +154,14 @@ export function readCertificate(input: Reader): Certificate | undefined {
 export function readRegionCertificate(input: Reader): RegionCertificate | undefined {
   const read = readQuorum(input);
   const kind = read && regionKindOf(read.code);
-  return kind && { kind, ...fromLayout(read.at), ...read.quorum };
+  return kind && { kind, ...fromViewLayout(read.at), ...read.quorum };
 }
 
 function readQuorum(input: Reader) {
   const code = input.u8();
   const at = { epoch: epoch(input.u64()), view: view(input.u64()), block: input.digest() };
   const length = input.u16();
-  if (length === 0 || length > maxBitmap) return undefined;
+  if (length === 0 || length > maxBitmapBytes) return undefined;
   const bitmap = input.bytes(length);
   const signers = fromBitmap(bitmap);
   const signature = input.bytes(peerCodes.has(code) ? signers.length * peerSignatureLength : signatureLength).slice();

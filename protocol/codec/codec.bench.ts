@@ -8,14 +8,14 @@ import { hashOf } from "../consensus/testing/cluster.ts";
 import { type Ballot, type Block, digest, view, zeroDigest } from "../consensus/types.ts";
 import { createSealer, open } from "../crypto/aead.ts";
 import { blsSigner } from "../crypto/bls.ts";
-import { assemble, verifyCertificate, verifyVote } from "../crypto/certificates.ts";
+import { assembleCertificate, verifyCertificate, verifyVote } from "../crypto/certificates.ts";
 import { sha256 } from "../crypto/hash.ts";
 import { testMembers } from "../crypto/testing/members.ts";
 import { buildBatch, checkBatch, parseBatch } from "./batch.ts";
 import { decodeBlock, encodeBlock, sealBlock } from "./block.ts";
 import { decodeCertificate, encodeCertificate } from "./certificate.ts";
+import { decodeGossip, encodeGossip } from "./gossip.ts";
 import { buildMessage, checkMessage, creditTransfer, messageSignedBytes, recordLength } from "./payment-message.ts";
-import { decodeGossip, encodeGossip } from "./peer.ts";
 import { sampleBlock, sampleCertificate } from "./testing/samples.ts";
 
 const rounds = 9;
@@ -98,10 +98,12 @@ for (const members of [4, 64]) {
   const set = testMembers(Array.from({ length: members }, () => 1));
   const ballot: Ballot = { kind: "finalize", epoch: set.config.epoch, view: view(7), block: hashOf("a block") };
   const votes = Array.from({ length: Math.ceil((2 * members + 1) / 3) }, (_, seat) => set.vote(seat, ballot));
-  const made = assemble(set.members, ballot, votes);
+  const made = assembleCertificate(set.members, ballot, votes);
   const [vote] = votes;
   if (made.kind === "bad" || !vote) throw new Error("the votes are bad");
-  measure(`BLS: assemble ${votes.length} votes of ${members} members`, 1, () => assemble(set.members, ballot, votes));
+  measure(`BLS: assemble ${votes.length} votes of ${members} members`, 1, () =>
+    assembleCertificate(set.members, ballot, votes),
+  );
   measure(`BLS: verify a certificate of ${votes.length} signers`, 1, () =>
     verifyCertificate(set.members, made.certificate),
   );
@@ -115,10 +117,10 @@ for (const members of [4, 64]) {
 measure("BLS: make a key from entropy", 1, () => blsSigner(new Uint8Array(32)));
 
 const signer = ed25519Signer(new Uint8Array(32));
-const said = sha256(thousand);
-const signature = signer.sign(said);
-measure("ed25519: sign", 1, () => signer.sign(said));
-measure("ed25519: verify", 1, () => verifyEd25519(signer.publicKey, said, signature));
+const signedDigest = sha256(thousand);
+const signature = signer.sign(signedDigest);
+measure("ed25519: sign", 1, () => signer.sign(signedDigest));
+measure("ed25519: verify", 1, () => verifyEd25519(signer.publicKey, signedDigest, signature));
 const key = new Uint8Array(32);
 const context = new Uint8Array(32);
 const sealer = createSealer(key);

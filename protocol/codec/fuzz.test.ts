@@ -8,11 +8,11 @@ import { height, view } from "../consensus/types.ts";
 import { checkBatch } from "./batch.ts";
 import { decodeBody, decodeHeader, encodeBlock, encodeBody, encodeHeader } from "./block.ts";
 import { decodeCertificate, encodeCertificate } from "./certificate.ts";
-import * as exchange from "./exchange.ts";
+import type { Decoded } from "./decode-result.ts";
+import { decodeGossip, encodeGossip } from "./gossip.ts";
 import { checkMessage } from "./payment-message.ts";
-import { decodeGossip, encodeGossip } from "./peer.ts";
+import * as exchange from "./peer-requests.ts";
 import { decodePrivatePayload, encodePrivatePayload } from "./private-payload.ts";
-import type { Decoded } from "./result.ts";
 import {
   batches,
   blocks,
@@ -24,7 +24,7 @@ import {
   messages,
   privatePayloads,
   someDigest,
-} from "./testing/values.ts";
+} from "./testing/arbitraries.ts";
 
 const frames = Number(process.env["FUZZ_FRAMES"] ?? "5000");
 const seed = Number(process.env["FUZZ_SEED"] ?? "1");
@@ -131,7 +131,7 @@ function fuzz<T>({ name, samples, decode, encode }: Codec<T>): void {
   const random = generator(seed);
   let refusals = 0;
   for (let i = 0; i < frames; i++) {
-    const frame = i % 8 === 7 ? noise(random) : mutated(genuine, random);
+    const frame = i % 8 === 7 ? noise(random) : mutateFrame(genuine, random);
     const read = decode(frame);
     if (read.kind === "refused") refusals++;
     else if (encode) expect(Buffer.compare(encode(read.value), frame), `frame ${i}`).toBe(0);
@@ -155,7 +155,7 @@ function noise(random: (n: number) => number): Uint8Array {
 }
 
 /** Applies one to four mutations: flips, extreme values, cuts, repeats, insertions, or splices of two frames. */
-function mutated(frames: readonly Uint8Array[], random: (n: number) => number): Uint8Array {
+function mutateFrame(frames: readonly Uint8Array[], random: (n: number) => number): Uint8Array {
   let bytes = (frames[random(frames.length)] ?? new Uint8Array(0)).slice();
   for (let times = 1 + random(4); times > 0; times--) {
     const at = random(bytes.length + 1);

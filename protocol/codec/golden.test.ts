@@ -8,27 +8,27 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { checkBatch } from "./batch.ts";
 import { decodeBlock, encodeBlock } from "./block.ts";
+import { hashEntry, readEntry, writeEntry } from "./bundle.ts";
 import { ballotBytes, decodeCertificate, encodeCertificate, revealBytes, signedBytes } from "./certificate.ts";
-import { merkleTree, mixedRoot, treeRoot } from "./merkle.ts";
+import type { Decoded } from "./decode-result.ts";
+import { buildMerkleTree, mixedRoot, treeRoot } from "./merkle.ts";
 import { checkMessage, messageHash, messageSignedBytes, readRecord } from "./payment-message.ts";
 import { decodePrivatePayload, encodePrivatePayload, privateLeaf, privateRoot } from "./private-payload.ts";
-import type { Decoded } from "./result.ts";
-import { readRow, rowName, writeRow } from "./sheet.ts";
 import {
   anchoringBlock,
-  counting,
   emptyBlock,
   listedCertificate,
   regionKinds,
   sampleBallot,
   sampleBatch,
   sampleBlock,
+  sampleBundle,
   sampleCertificate,
   sampleChain,
   samplePayments,
   samplePrivate,
   sampleRegionBallot,
-  sampleSheet,
+  sequentialBytes,
   statingBatch,
   voteKinds,
 } from "./testing/samples.ts";
@@ -45,7 +45,7 @@ function readable(value: unknown): string {
   return `${text.replace(/\[\s+((?:\d+,?\s+)+)\]/g, (_, numbers: string) => `[${numbers.trim().split(/,\s+/).join(", ")}]`)}\n`;
 }
 
-const rowAt = (i: number) => sampleSheet.records.subarray(128 * i, 128 * i + 128);
+const entryAt = (i: number) => sampleBundle.records.subarray(128 * i, 128 * i + 128);
 
 const vectors: Readonly<Record<string, unknown>> = {
   "block.json": [sampleBlock, emptyBlock, anchoringBlock].map((block) => ({ value: block, ...encodeBlock(block) })),
@@ -70,12 +70,12 @@ const vectors: Readonly<Record<string, unknown>> = {
     signedBytes: messageSignedBytes(samplePayments.bytes),
     messageHash: messageHash(samplePayments.bytes),
   },
-  "sheet.json": {
-    header: sampleSheet.header,
-    rows: [0, 1, 2].map((i) => readRow(sampleSheet.records, i)),
-    bytes: sampleSheet.bytes,
-    rowNames: [0, 1, 2].map((i) => rowName(rowAt(i))),
-    messageHash: messageHash(sampleSheet.bytes),
+  "bundle.json": {
+    header: sampleBundle.header,
+    rows: [0, 1, 2].map((i) => readEntry(sampleBundle.records, i)),
+    bytes: sampleBundle.bytes,
+    rowNames: [0, 1, 2].map((i) => hashEntry(entryAt(i))),
+    messageHash: messageHash(sampleBundle.bytes),
   },
   "batch.json": {
     bytes: sampleBatch.bytes,
@@ -90,8 +90,8 @@ const vectors: Readonly<Record<string, unknown>> = {
     privateRoot: privateRoot(samplePrivate),
   },
   "merkle.json": [1, 2, 3, 8].map((count) => {
-    const leaves = counting(count, 32 * count);
-    const bare = treeRoot(merkleTree(leaves));
+    const leaves = sequentialBytes(count, 32 * count);
+    const bare = treeRoot(buildMerkleTree(leaves));
     return { count, leaves, bareRoot: bare, root: mixedRoot(bare, count) };
   }),
 };
@@ -105,18 +105,18 @@ test("every vector in the folder is checked", () => {
 });
 
 test("the vectors' bytes read back as their values", () => {
-  for (const block of [sampleBlock, emptyBlock]) expect(must(decodeBlock(encodeBlock(block)))).toEqual(block);
+  for (const block of [sampleBlock, emptyBlock]) expect(unwrap(decodeBlock(encodeBlock(block)))).toEqual(block);
   for (const certificate of [...voteKinds.map(sampleCertificate), listedCertificate]) {
-    expect(must(decodeCertificate(encodeCertificate(certificate)))).toEqual(certificate);
+    expect(unwrap(decodeCertificate(encodeCertificate(certificate)))).toEqual(certificate);
   }
-  expect(must(checkMessage(samplePayments.bytes))).toEqual(samplePayments);
-  expect(must(checkMessage(sampleSheet.bytes))).toEqual(sampleSheet);
-  for (const i of [0, 1, 2]) expect(writeRow(readRow(sampleSheet.records, i))).toEqual(rowAt(i));
-  for (const batch of [sampleBatch, statingBatch]) expect(must(checkBatch(batch.bytes))).toEqual(batch);
-  expect(must(decodePrivatePayload(encodePrivatePayload(samplePrivate)))).toEqual(samplePrivate);
+  expect(unwrap(checkMessage(samplePayments.bytes))).toEqual(samplePayments);
+  expect(unwrap(checkMessage(sampleBundle.bytes))).toEqual(sampleBundle);
+  for (const i of [0, 1, 2]) expect(writeEntry(readEntry(sampleBundle.records, i))).toEqual(entryAt(i));
+  for (const batch of [sampleBatch, statingBatch]) expect(unwrap(checkBatch(batch.bytes))).toEqual(batch);
+  expect(unwrap(decodePrivatePayload(encodePrivatePayload(samplePrivate)))).toEqual(samplePrivate);
 });
 
-test("names and signed bytes are the hashes that docs/reference/formats.md says, by another implementation of sha256", () => {
+test("hashes and signed bytes match docs/reference/formats.md, computed with an independent sha256", () => {
   const { header, body } = encodeBlock(sampleBlock);
   expect(sampleBlock.hash).toBe(hex(sha256(header)));
   expect(sampleBlock.header.bodyHash).toBe(hex(sha256(body)));
@@ -127,13 +127,13 @@ test("names and signed bytes are the hashes that docs/reference/formats.md says,
     sha256(ascii("validator-swarm/v1/payment-message"), bytes.subarray(0, 160)),
   );
 
-  const names = [0, 1, 2].map((i) => sha256(sha256(rowAt(i).subarray(0, 64)), sha256(rowAt(i).subarray(64))));
-  expect([0, 1, 2].map((i) => rowName(rowAt(i)))).toEqual(names);
+  const names = [0, 1, 2].map((i) => sha256(sha256(entryAt(i).subarray(0, 64)), sha256(entryAt(i).subarray(64))));
+  expect([0, 1, 2].map((i) => hashEntry(entryAt(i)))).toEqual(names);
   const three = Buffer.alloc(32);
   three.writeBigUInt64LE(3n);
   const [one, two, last] = names as [Uint8Array, Uint8Array, Uint8Array];
   const tree = sha256(sha256(one, two), sha256(last, new Uint8Array(32)));
-  expect(sampleSheet.header.recordsRoot).toEqual(sha256(tree, three));
+  expect(sampleBundle.header.recordsRoot).toEqual(sha256(tree, three));
 
   const numbers = Buffer.alloc(16);
   numbers.writeBigUInt64LE(3n, 0);
@@ -162,7 +162,7 @@ test("names and signed bytes are the hashes that docs/reference/formats.md says,
 
 const ascii = (text: string) => Buffer.from(text, "ascii");
 
-function must<T>(read: Decoded<T>): T {
+function unwrap<T>(read: Decoded<T>): T {
   if (read.kind === "refused") throw new Error(read.error.reason);
   return read.value;
 }

@@ -3,9 +3,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { encodeHeader, headerLength } from "./block.ts";
+import { readEntry } from "./bundle.ts";
 import { messageHeaderLength } from "./payment-message.ts";
-import { readRow } from "./sheet.ts";
-import { anchoringBlock, counting, sampleBlock, samplePayments, sampleSheet } from "./testing/samples.ts";
+import { anchoringBlock, sampleBlock, sampleBundle, samplePayments, sequentialBytes } from "./testing/samples.ts";
 
 interface Row {
   readonly offset: number;
@@ -61,7 +61,7 @@ test("block header", () => {
     rootHeight: u64(header.rootHeight),
     root: header.root,
     bodyHash: header.bodyHash,
-    reveal: Buffer.from(counting(0x50, 96)).toString("hex"),
+    reveal: Buffer.from(sequentialBytes(0x50, 96)).toString("hex"),
     trail: u64(trail.trail),
     entries: u64(trail.size),
     treeRoot: trail.root,
@@ -98,13 +98,13 @@ test("payment message", () => {
   expect(at("ed25519")).toEqual(Buffer.from(header.signature));
 });
 
-test("a sheet's row", () => {
-  const rows = table("Sheet");
+test("a bundle entry", () => {
+  const rows = table("Bundle");
   expectWhole(rows, 128);
-  const bytes = Buffer.from(sampleSheet.records.subarray(128, 256));
-  const row = readRow(sampleSheet.records, 1);
+  const bytes = Buffer.from(sampleBundle.records.subarray(128, 256));
+  const row = readEntry(sampleBundle.records, 1);
   const fields: Readonly<Record<string, string>> = {
-    record: Buffer.from(sampleSheet.records).toString("hex", 128, 192),
+    record: Buffer.from(sampleBundle.records).toString("hex", 128, 192),
     messageKey: Buffer.from(row.messageKey).toString("hex"),
     institution: "01000000",
     zero: "",

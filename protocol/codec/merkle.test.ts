@@ -3,16 +3,16 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { concat } from "./bytes.ts";
 import {
+  buildMerkleTree,
   chunksRoot,
   hashChunks,
   merklePath,
   merkleRoot,
-  merkleTree,
   mixedRoot,
-  provesLeaf,
   treeRoot,
+  verifyMerklePath,
 } from "./merkle.ts";
-import { bytesOf } from "./testing/values.ts";
+import { bytesOf } from "./testing/arbitraries.ts";
 
 const sha256 = (...parts: readonly Uint8Array[]) =>
   new Uint8Array(createHash("sha256").update(Buffer.concat(parts)).digest());
@@ -48,7 +48,7 @@ describe("roots", () => {
     expect(merkleRoot(concat(...leaves))).toEqual(slowRoot(leaves));
   });
 
-  test("a zero leaf more is another list", () => {
+  test("an extra zero leaf changes the root", () => {
     const property = fc.property(leafLists, (leaves) => {
       expect(merkleRoot(concat(...leaves, zero))).not.toEqual(merkleRoot(concat(...leaves)));
     });
@@ -67,19 +67,19 @@ describe("roots", () => {
 
 describe("proofs", () => {
   const proofOf = (leaves: readonly Uint8Array[], index: number) => {
-    const tree = merkleTree(concat(...leaves));
+    const tree = buildMerkleTree(concat(...leaves));
     return { path: merklePath(tree, index), root: mixedRoot(treeRoot(tree), leaves.length) };
   };
 
-  test("prove each leaf at its place, and nothing else at it or elsewhere", () => {
+  test("prove each leaf at its index, and no other leaf or index", () => {
     const property = fc.property(someLeaf, bytesOf(32), fc.nat(63), ({ leaves, index }, other, elsewhere) => {
       const { path, root } = proofOf(leaves, index);
       const leaf = leaves[index] ?? zero;
       const same = (at: number) => Buffer.compare(leaves[at] ?? zero, leaf) === 0;
-      expect(provesLeaf(root, leaves.length, leaf, index, path)).toBe(true);
-      expect(provesLeaf(root, leaves.length, other, index, path)).toBe(Buffer.compare(other, leaf) === 0);
+      expect(verifyMerklePath(root, leaves.length, leaf, index, path)).toBe(true);
+      expect(verifyMerklePath(root, leaves.length, other, index, path)).toBe(Buffer.compare(other, leaf) === 0);
       if (elsewhere !== index && !same(elsewhere))
-        expect(provesLeaf(root, leaves.length, leaf, elsewhere, path)).toBe(false);
+        expect(verifyMerklePath(root, leaves.length, leaf, elsewhere, path)).toBe(false);
     });
     fc.assert(property);
   });
@@ -91,15 +91,17 @@ describe("proofs", () => {
     const flips = (bytes: Uint8Array) =>
       Array.from(bytes, (_, i) => bytes.map((byte, j) => (i === j ? byte ^ (1 << (i % 8)) : byte)));
     const verdicts = [
-      ...flips(path).map((bad) => provesLeaf(root, 5, leaf, 3, bad)),
-      ...flips(leaf).map((bad) => provesLeaf(root, 5, bad, 3, path)),
-      ...flips(root).map((bad) => provesLeaf(bad, 5, leaf, 3, path)),
-      ...[0, 3, 4, 6, 8, Number.NaN, Number.POSITIVE_INFINITY].map((count) => provesLeaf(root, count, leaf, 3, path)),
-      ...[-1, 2.5, 11, Number.NaN].map((index) => provesLeaf(root, 5, leaf, index, path)),
-      provesLeaf(root, 5, concat(leaf, zero), 3, path),
-      provesLeaf(concat(root, zero), 5, leaf, 3, path),
-      provesLeaf(root, 5, leaf, 3, concat(path, zero)),
-      provesLeaf(root, 5, leaf, 3, path.subarray(32)),
+      ...flips(path).map((bad) => verifyMerklePath(root, 5, leaf, 3, bad)),
+      ...flips(leaf).map((bad) => verifyMerklePath(root, 5, bad, 3, path)),
+      ...flips(root).map((bad) => verifyMerklePath(bad, 5, leaf, 3, path)),
+      ...[0, 3, 4, 6, 8, Number.NaN, Number.POSITIVE_INFINITY].map((count) =>
+        verifyMerklePath(root, count, leaf, 3, path),
+      ),
+      ...[-1, 2.5, 11, Number.NaN].map((index) => verifyMerklePath(root, 5, leaf, index, path)),
+      verifyMerklePath(root, 5, concat(leaf, zero), 3, path),
+      verifyMerklePath(concat(root, zero), 5, leaf, 3, path),
+      verifyMerklePath(root, 5, leaf, 3, concat(path, zero)),
+      verifyMerklePath(root, 5, leaf, 3, path.subarray(32)),
     ];
     expect(verdicts).toEqual(verdicts.map(() => false));
   });

@@ -24,15 +24,15 @@ function widthOf(count: number): number {
 }
 
 /** Builds the tree over concatenated leaves. */
-export function merkleTree(leaves: Uint8Array): MerkleTree {
-  return treeIn(undefined, leaves.length / 32, (nodes) => nodes.set(leaves));
+export function buildMerkleTree(leaves: Uint8Array): MerkleTree {
+  return buildTreeIn(undefined, leaves.length / 32, (nodes) => nodes.set(leaves));
 }
 
 /**
  * Builds the tree in `memory` if it fits, whatever was there before, and otherwise in new memory. `write` writes the
  * leaves to its beginning.
  */
-function treeIn(memory: Uint8Array | undefined, count: number, write: (nodes: Uint8Array) => void): MerkleTree {
+function buildTreeIn(memory: Uint8Array | undefined, count: number, write: (nodes: Uint8Array) => void): MerkleTree {
   const width = widthOf(count);
   const size = (2 * width - 1) * 32;
   const nodes = memory && size <= memory.length ? memory.subarray(0, size) : new Uint8Array(size);
@@ -64,8 +64,9 @@ export function mixedRoot(root: Uint8Array, count: number): Uint8Array {
 }
 
 /**
- * Memory for one tree of at most 8,192 leaves, of which only the root is needed: new memory for each would take a
- * quarter of the time. No other code runs between building the tree and copying its root. `hashRows` uses it likewise.
+ * Memory for one tree of at most 8,192 leaves, of which only the root is needed: allocating for each would take a
+ * quarter of the time. No other code runs between building the tree and copying its root. `hashEntries` uses it
+ * likewise.
  */
 const scratch = new Uint8Array(2 * 8_192 * 32);
 
@@ -76,12 +77,12 @@ export function merkleRoot(leaves: Uint8Array): Uint8Array {
 
 /** Returns the unmixed root of concatenated leaves, to be copied at once: the next root takes the same memory. */
 export function unmixedRoot(leaves: Uint8Array): Uint8Array {
-  return treeRoot(treeIn(scratch, leaves.length / 32, (nodes) => nodes.set(leaves)));
+  return treeRoot(buildTreeIn(scratch, leaves.length / 32, (nodes) => nodes.set(leaves)));
 }
 
 /** Returns the published root over the hashes of concatenated 64-byte chunks, without new memory for the hashes. */
 export function chunksRoot(chunks: Uint8Array): Uint8Array {
-  const tree = treeIn(scratch, chunks.length / 64, (nodes) => hashChunks(chunks, nodes));
+  const tree = buildTreeIn(scratch, chunks.length / 64, (nodes) => hashChunks(chunks, nodes));
   return mixedRoot(treeRoot(tree), tree.count);
 }
 
@@ -96,9 +97,9 @@ export function hashChunks(chunks: Uint8Array, into?: Uint8Array): Uint8Array {
   return leaves;
 }
 
-/** Returns the leaves of concatenated rows of 128 bytes: the hash of both halves' hashes. */
-export function hashRows(rows: Uint8Array): Uint8Array {
-  return hashChunks(hashChunks(rows, rows.length / 2 <= scratch.length ? scratch : undefined));
+/** Returns the leaves of concatenated 128-byte bundle entries: the hash of both halves' hashes. */
+export function hashEntries(entries: Uint8Array): Uint8Array {
+  return hashChunks(hashChunks(entries, entries.length / 2 <= scratch.length ? scratch : undefined));
 }
 
 /** Returns the siblings from a leaf to the root, 32 bytes each, lowest first. */
@@ -131,7 +132,7 @@ export function rootFromPath(leaf: Uint8Array, index: number, path: Uint8Array):
 }
 
 /** Returns whether the path proves that `leaf` is at `index` of `count` leaves under the published root. */
-export function provesLeaf(
+export function verifyMerklePath(
   root: Uint8Array,
   count: number,
   leaf: Uint8Array,

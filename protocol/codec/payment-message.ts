@@ -5,24 +5,24 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { Digest } from "../consensus/types.ts";
-import { bytesEqual, concat, plain, readU64, viewOf, writeU64 } from "./bytes.ts";
+import { asUint8Array, bytesEqual, concat, readU64, viewOf, writeU64 } from "./bytes.ts";
 import { domain } from "./certificate.ts";
-import { chunksRoot, hashChunks, hashRows, merkleRoot } from "./merkle.ts";
-import { type Decoded, decoded, refused } from "./result.ts";
+import { type Decoded, decoded, refused } from "./decode-result.ts";
+import { chunksRoot, hashChunks, hashEntries, merkleRoot } from "./merkle.ts";
 
 export const messageHeaderLength = 224;
 export const recordLength = 64;
 export const maxMessagePayments = 8_000;
 /** Customer credit transfers (pacs.008) of one institution, which signed them. */
 export const creditTransfer = 1;
-/** Messages with one payment each, of many institutions, signed by their common delegate (`sheet.ts`). */
-export const creditSheet = 2;
-/** Length of a sheet's row in bytes: the payment's record and the other fields of its message. */
-export const rowLength = 128;
-/** Most rows of a sheet, which then has as many bytes as the longest message. */
-export const maxSheetRows = 4_000;
-/** Value in a sheet's header in place of an institution. */
-export const ofMany = 0xffff_ffff;
+/** Messages with one payment each, of many institutions, signed by their common delegate (`bundle.ts`). */
+export const creditBundle = 2;
+/** Length of a bundle entry in bytes: the payment's record and the other fields of its message. */
+export const entryLength = 128;
+/** Maximum entries of a bundle, which is then as large as the longest message. */
+export const maxBundleEntries = 4_000;
+/** Value in a bundle's header in place of an institution. */
+export const multipleInstitutions = 0xffff_ffff;
 /** Flag for executing all payments of the message or none. */
 const atomicFlag = 1;
 const signedLength = 160;
@@ -41,7 +41,7 @@ export interface MessageHeader {
   readonly atomic: boolean;
   readonly messageKey: Uint8Array;
   readonly chainId: Uint8Array;
-  /** Milliseconds since the Unix epoch. In a sheet this is the time of signing. */
+  /** Milliseconds since the Unix epoch. In a bundle this is the time of signing. */
   readonly expiry: number;
   readonly count: number;
   readonly recordsRoot: Uint8Array;
@@ -53,27 +53,30 @@ export interface MessageHeader {
 export interface PaymentMessage {
   readonly bytes: Uint8Array;
   readonly header: MessageHeader;
-  /** The records, 64 bytes each, or a sheet's rows, 128 bytes each, as a view into the message. */
+  /** The records, 64 bytes each, or a bundle's entries, 128 bytes each, as a view into the message. */
   readonly records: Uint8Array;
-  /** Names of a sheet's rows, 32 bytes each, if checking the message has computed them (`namesOf`). */
+  /** Hashes of a bundle's entries, 32 bytes each, if checking the message has computed them (`entryHashesOf`). */
   readonly names?: Uint8Array;
 }
 
-/** Returns the id that is unique within the message's institution. A sheet has its hash; its rows have their own. */
-export const idOf = ({ kind, messageKey }: MessageHeader, hash: Uint8Array): Uint8Array =>
-  kind === creditSheet ? hash : messageKey;
+/**
+ * Returns the id that is unique within the message's institution. A bundle uses its hash; its entries have their own
+ * ids.
+ */
+export const messageIdOf = ({ kind, messageKey }: MessageHeader, hash: Uint8Array): Uint8Array =>
+  kind === creditBundle ? hash : messageKey;
 
 /** Returns the number of bytes for one payment in `records`. */
-export const strideOf = (kind: number): number => (kind === creditSheet ? rowLength : recordLength);
+export const strideOf = (kind: number): number => (kind === creditBundle ? entryLength : recordLength);
 
-/** Returns a leaf for each payment: the hash of its record, or the name of its row. */
+/** Returns a leaf for each payment: the hash of its record or bundle entry. */
 export function recordLeaves(kind: number, records: Uint8Array): Uint8Array {
-  return kind === creditSheet ? hashRows(records) : hashChunks(records);
+  return kind === creditBundle ? hashEntries(records) : hashChunks(records);
 }
 
-/** Returns the names of a sheet's rows, 32 bytes each. */
-export const namesOf = ({ names, records }: Pick<PaymentMessage, "names" | "records">): Uint8Array =>
-  names ?? recordLeaves(creditSheet, records);
+/** Returns the hashes of a bundle's entries, 32 bytes each. */
+export const entryHashesOf = ({ names, records }: Pick<PaymentMessage, "names" | "records">): Uint8Array =>
+  names ?? recordLeaves(creditBundle, records);
 
 /** One payment as a value, for gateways, tools and tests. Execution reads the bytes in place. */
 export interface PaymentRecord {
@@ -145,7 +148,7 @@ export interface MessageFields {
   readonly privateRoot: Uint8Array;
 }
 
-/** Builds a message from its fields and its records or rows. `sign` gets the 32 bytes to sign. */
+/** Builds a message from its fields and its records or entries. `sign` gets the 32 bytes to sign. */
 export function buildMessage(
   fields: MessageFields,
   records: Uint8Array,
@@ -204,26 +207,26 @@ export function checkMessage(bytes: Uint8Array): Decoded<PaymentMessage> {
   const parsed = parseMessage(bytes);
   if (parsed.kind === "refused") return parsed;
   const { header, records } = parsed.value;
-  const names = header.kind === creditSheet ? recordLeaves(creditSheet, records) : undefined;
+  const names = header.kind === creditBundle ? recordLeaves(creditBundle, records) : undefined;
   const root = names ? merkleRoot(names) : chunksRoot(records);
-  if (!bytesEqual(root, header.recordsRoot)) return refused("message: recordsRoot is not its records'");
+  if (!bytesEqual(root, header.recordsRoot)) return refused("message: recordsRoot does not match the records");
   if (!names) return parsed;
   return hasReservedBits(records)
-    ? refused("message: reserved bits set in a row", "not-canonical")
+    ? refused("message: reserved bits set in an entry", "not-canonical")
     : decoded({ ...parsed.value, names });
 }
 
-/** Returns whether any reserved byte of a row is set: 100 to 103, and from 112 on. */
-function hasReservedBits(rows: Uint8Array): boolean {
-  const view = viewOf(rows);
-  for (let at = 0; at < rows.length; at += rowLength)
+/** Returns whether any reserved byte of an entry is set: 100 to 103, and from 112 on. */
+function hasReservedBits(entries: Uint8Array): boolean {
+  const view = viewOf(entries);
+  for (let at = 0; at < entries.length; at += entryLength)
     for (const word of [100, 112, 116, 120, 124]) if (view.getUint32(at + word, true) !== 0) return true;
   return false;
 }
 
 /** Reads a message inside a stored batch, whose records were checked before. */
 export function parseMessage(source: Uint8Array): Decoded<PaymentMessage> {
-  const bytes = plain(source);
+  const bytes = asUint8Array(source);
   const header = parseHeader(bytes, bytes.length);
   if (header.kind === "refused") return header;
   return decoded({ bytes, header: header.value, records: bytes.subarray(messageHeaderLength) });
@@ -237,19 +240,20 @@ export function parseHeader(bytes: Uint8Array, length: number): Decoded<MessageH
   if (!bytesEqual(bytes.subarray(0, 4), magic) || view.getUint16(4, true) !== 1)
     return refused("message: magic or version");
   const kind = view.getUint16(6, true);
-  if (kind !== creditTransfer && kind !== creditSheet) return refused("message: unknown kind");
+  if (kind !== creditTransfer && kind !== creditBundle) return refused("message: unknown kind");
   const count = view.getUint32(88, true);
-  if (count === 0 || count > (kind === creditSheet ? maxSheetRows : maxMessagePayments))
+  if (count === 0 || count > (kind === creditBundle ? maxBundleEntries : maxMessagePayments))
     return refused("message: count of payments out of bounds", "too-large");
-  if (length !== messageHeaderLength + count * strideOf(kind)) return refused("message: length is not its count's");
+  if (length !== messageHeaderLength + count * strideOf(kind))
+    return refused("message: length does not match the count");
   const flags = view.getUint16(14, true);
   if (flags & ~atomicFlag || view.getUint32(92, true) !== 0)
     return refused("message: reserved bits set", "not-canonical");
   const expiry = readU64(view, 80);
   if (expiry === undefined) return refused("message: expiry out of bounds");
-  // The rows of a sheet name their institutions themselves.
-  if (kind === creditSheet && (view.getUint32(8, true) !== ofMany || flags !== 0))
-    return refused("message: a sheet's header names an institution or flags", "not-canonical");
+  // Each entry of a bundle names its own institution.
+  if (kind === creditBundle && (view.getUint32(8, true) !== multipleInstitutions || flags !== 0))
+    return refused("message: a bundle's header names an institution or flags", "not-canonical");
   const header: MessageHeader = {
     kind,
     institution: view.getUint32(8, true),

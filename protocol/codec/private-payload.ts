@@ -1,5 +1,6 @@
 /** Private payloads, which never enter a block. Messages commit to them by salted hashes (docs/reference/formats.md). */
-import { bytesEqual, concat, reader, writer } from "./bytes.ts";
+import { bytesEqual, concat, createReader, createWriter } from "./bytes.ts";
+import { type Decoded, decoded, refused } from "./decode-result.ts";
 import { merkleRoot } from "./merkle.ts";
 import {
   maxMessagePayments,
@@ -9,16 +10,15 @@ import {
   type Sha256,
   strideOf,
 } from "./payment-message.ts";
-import { type Decoded, decoded, refused } from "./result.ts";
 
 const saltLength = 16;
 /**
- * Most bytes of one payment's private content. The largest known use is SEPA's extended remittance: 999 times 280
+ * Maximum size of one payment's private content. The largest known use is SEPA's extended remittance: 999 times 280
  * characters, each with as much again for tags and multi-byte characters.
  */
-export const maxPrivateContent = 1024 * 1024;
-/** Most bytes of a message's private payload. */
-const maxPrivatePayload = 16 * 1024 * 1024;
+export const maxPrivateContentBytes = 1024 * 1024;
+/** Maximum size of a message's private payload. */
+const maxPrivatePayloadBytes = 16 * 1024 * 1024;
 
 /** Bytes hashed between two yields, about 20 µs. Checking the clock after each payment costs as much as its hash. */
 const stepBytes = 8 * 1024;
@@ -44,7 +44,7 @@ export function privateRoot(items: readonly PrivateItem[]): Uint8Array {
 }
 
 export function encodePrivatePayload(items: readonly PrivateItem[]): Uint8Array {
-  const out = writer(4 + items.reduce((sum, item) => sum + 20 + item.content.length, 0));
+  const out = createWriter(4 + items.reduce((sum, item) => sum + 20 + item.content.length, 0));
   out.u32(items.length);
   for (const { salt, content } of items) {
     out.bytes(salt);
@@ -55,18 +55,18 @@ export function encodePrivatePayload(items: readonly PrivateItem[]): Uint8Array 
 }
 
 export function decodePrivatePayload(bytes: Uint8Array): Decoded<readonly PrivateItem[]> {
-  if (bytes.length > maxPrivatePayload) return refused("private payload: too large", "too-large");
-  const input = reader(bytes);
+  if (bytes.length > maxPrivatePayloadBytes) return refused("private payload: too large", "too-large");
+  const input = createReader(bytes);
   const count = input.u32();
   if (count === 0 || count > maxMessagePayments) return refused("private payload: count out of bounds", "too-large");
   const items: PrivateItem[] = [];
   for (let i = 0; i < count && !input.failed; i++) {
     const salt = input.bytes(saltLength);
     const length = input.u32();
-    if (length > maxPrivateContent) return refused("private payload: an item is too large", "too-large");
+    if (length > maxPrivateContentBytes) return refused("private payload: an item is too large", "too-large");
     items.push({ salt, content: input.bytes(length) });
   }
-  return input.failed || input.left > 0 ? refused("private payload: not its layout") : decoded(items);
+  return input.failed || input.remaining > 0 ? refused("private payload: not its layout") : decoded(items);
 }
 
 /** Returns whether the message has a private payload. */

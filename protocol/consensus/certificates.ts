@@ -2,28 +2,33 @@
  * Applies verified certificates: they move the view, the finalized block and coverage, and can show that this member's
  * own state is wrong.
  */
-import { ancestry, isCarrier, parentByHash } from "./chain.ts";
+
 import {
-  addFinal,
+  dropFinalBatches,
+  fetchMissingBatches,
+  proposableSince,
+  pruneUnneededBatches,
+  recordRefusal,
+} from "./batch-index.ts";
+import { ancestry, isCarrier, parentByHash } from "./block-tree.ts";
+import { scheduleRelay } from "./certificate-relay.ts";
+import {
+  addFinalBlocks,
   addFinalization,
   addsCoverage,
   coversMore,
   isSuspecting,
-  regionPause,
+  regionVoteResendMs,
   settleCovered,
 } from "./coverage.ts";
-import { gatherTime, isGathering } from "./gathering.ts";
 import { dropGovernance } from "./governance.ts";
 import { observeView } from "./pacemaker.ts";
-import { dropFinal, fetchMissing, forgetUnneeded, noteRefusal, proposableSince } from "./payload.ts";
-import { powerOf } from "./power.ts";
 import { emptyRound } from "./round.ts";
-import { shareSoon } from "./sharing.ts";
 import {
   type Draft,
   earlyViews,
   executedAt,
-  ignore,
+  ignoreInput,
   lateViews,
   newestExecuted,
   roundOf,
@@ -42,9 +47,11 @@ import type {
   VoteKind,
 } from "./types.ts";
 import { view as toView } from "./types.ts";
+import { shouldAwaitMoreVotes, voteGraceMs } from "./vote-grace-period.ts";
+import { powerOf } from "./voting-power.ts";
 
 /** Returns whether this certificate, if genuine, adds anything to what this member holds. Only then is it verified. */
-export function isNews(state: State, certificate: Certificate): boolean {
+export function isNewCertificate(state: State, certificate: Certificate): boolean {
   const { finalized } = state;
   if (certificate.epoch !== state.config.epoch) return false;
   const round = roundOf(state, certificate.view);
@@ -66,7 +73,7 @@ export function isNews(state: State, certificate: Certificate): boolean {
  * Two certificates that contradict each other, so their quorums share no correct member. The process must end;
  * `certificates` show who signed both.
  */
-export class Contradiction extends Error {
+export class SafetyViolationError extends Error {
   readonly certificates: readonly Certificate[];
   constructor(what: string, ...certificates: readonly Certificate[]) {
     super(`${what}: more than F power is faulty`);
@@ -77,7 +84,7 @@ export class Contradiction extends Error {
 /** Applies a certificate. `assembledHere`: this member collected it itself, so others may lack it. */
 export function applyCertificate(draft: Draft, certificate: Verified<Certificate>, assembledHere: boolean): void {
   const { state, effects } = draft;
-  if (!isNews(state, certificate)) return ignore(draft, "certificate-known");
+  if (!isNewCertificate(state, certificate)) return ignoreInput(draft, "certificate-known");
   const { view, block } = certificate;
   const round = roundOf(state, view);
   effects.push({ kind: "keep-certificate", certificate });
@@ -91,19 +98,23 @@ export function applyCertificate(draft: Draft, certificate: Verified<Certificate
       break;
     case "nullify":
       if (round.finalization)
-        throw new Contradiction(`view ${view} is both finalized and nullified`, round.finalization, certificate);
+        throw new SafetyViolationError(`view ${view} is both finalized and nullified`, round.finalization, certificate);
       updateRound(draft, view, { nullification: certificate, votes: { ...round.votes, nullify: new Map() } });
       effects.push({ kind: "observe", event: { kind: "nullified", view } });
-      if (round.own.proposed && round.proposal && !round.notarization) noteRefusal(draft, round.proposal.block);
+      if (round.own.proposed && round.proposal && !round.notarization) recordRefusal(draft, round.proposal.block);
       break;
     case "finalize":
       assertSameBlock(round.notarization, certificate);
       if (round.nullification)
-        throw new Contradiction(`view ${view} is both finalized and nullified`, round.nullification, certificate);
+        throw new SafetyViolationError(
+          `view ${view} is both finalized and nullified`,
+          round.nullification,
+          certificate,
+        );
       if (!round.finalization || isBetter(state, certificate, round.finalization)) {
         updateRound(draft, view, { finalization: certificate });
-        // A faulty member may show its signature to some members only. Those that miss a region tell each other what
-        // they have, so that they suspect the same one.
+        // A faulty member may show its signature to some members only. Members that miss a region exchange their
+        // finalizations, so that they suspect the same region.
         if (isSuspecting(state.coverage))
           effects.push({ kind: "broadcast", message: { kind: "certificate", certificate } });
       }
@@ -113,13 +124,13 @@ export function applyCertificate(draft: Draft, certificate: Verified<Certificate
         // finalization is.
         else commitTo(draft, certificate);
       }
-      coverWith(draft, certificate);
-      extendByHeld(draft, certificate);
+      updateCoverage(draft, certificate);
+      extendWithHeldVotes(draft, certificate);
       break;
   }
   if (assembledHere && certificate.kind === "nullify")
     effects.push({ kind: "broadcast", message: { kind: "certificate", certificate } });
-  else if (assembledHere) shareSoon(draft);
+  else if (assembledHere) scheduleRelay(draft);
   if (view >= state.view) enterView(draft, view + 1);
 }
 
@@ -133,7 +144,7 @@ function isBetter(state: State, { signers }: Certificate, known: Certificate): b
  * the others could leave a region out of every finalization although its votes came in time. This applies to each
  * finalization of a block that comes: a faulty member may show its own signature only in one without another region.
  */
-export function extendByHeld({ state, effects }: Draft, finalization: Verified<Certificate>): void {
+export function extendWithHeldVotes({ state, effects }: Draft, finalization: Verified<Certificate>): void {
   const more = [...roundOf(state, finalization.view).votes.finalize.values()].filter(
     (vote) => vote.block === finalization.block && addsCoverage(state.config, finalization.signers, vote.signer),
   );
@@ -142,7 +153,7 @@ export function extendByHeld({ state, effects }: Draft, finalization: Verified<C
 
 function assertSameBlock(other: Certificate | undefined, certificate: Certificate): void {
   if (other && other.block !== certificate.block)
-    throw new Contradiction(`two blocks are certified in view ${certificate.view}`, other, certificate);
+    throw new SafetyViolationError(`two blocks are certified in view ${certificate.view}`, other, certificate);
 }
 
 /**
@@ -162,7 +173,7 @@ function measureView(draft: Draft, { view }: Certificate): void {
 /** Leaves the current view for a later one and resets everything that depends on the view. */
 export function enterView(draft: Draft, next: number): void {
   const { state, time } = draft;
-  forgetUnneeded(draft);
+  pruneUnneededBatches(draft);
   // Views that this member missed say nothing about its timeout. After many of them the timeout begins anew, as it does
   // on members that see this one return.
   const missed = next - state.view - 1;
@@ -179,7 +190,7 @@ export function enterView(draft: Draft, next: number): void {
   state.fetchingBlocks = new Set();
   const horizon = state.finalized.view - lateViews;
   state.rounds = new Map([...state.rounds].filter(([view]) => view >= horizon && view <= next + earlyViews));
-  forgetProposal(draft, toView(next - earlyViews));
+  pruneNullifiedRound(draft, toView(next - earlyViews));
   const { leader } = roundOf(state, state.view);
   const event = { kind: "entered-view", view: state.view, leader, blocks: state.blocks.size } as const;
   draft.effects.push({ kind: "clear-timer", timer: "idle" }, { kind: "observe", event });
@@ -189,7 +200,7 @@ export function enterView(draft: Draft, next: number): void {
  * Drops everything about a view nullified long ago but the certificate and this member's own votes: there may be
  * thousands of such views.
  */
-function forgetProposal(draft: Draft, view: View): void {
+function pruneNullifiedRound(draft: Draft, view: View): void {
   const { state } = draft;
   const round = state.rounds.get(view);
   if (!round?.nullification || !round.proposal || round.notarization || round.finalization) return;
@@ -200,7 +211,7 @@ function forgetProposal(draft: Draft, view: View): void {
   updateRound(draft, view, { ...emptyRound(view, round.leader), own, nullification });
 }
 
-/** Commits up to the newest finalization if the chain to it is whole, otherwise fetches what is missing. */
+/** Commits up to the newest finalization if the chain to it is complete, otherwise fetches what is missing. */
 export function advanceFinality(draft: Draft): void {
   const { state } = draft;
   const tip = state.pendingTip;
@@ -210,12 +221,12 @@ export function advanceFinality(draft: Draft): void {
   else fetchBlock(draft, missing, tip.signers);
 }
 
-/** Commits up to a finalization. If the chain to it is not whole, returns the newest missing block instead. */
+/** Commits up to a finalization. If the chain to it is incomplete, returns the newest missing block instead. */
 export function commitTo(draft: Draft, tip: Verified<Certificate>): Digest | undefined {
   const { state, effects } = draft;
   const chain = ancestry(state, tip.block);
   if (chain.kind === "conflict")
-    throw new Contradiction(`finalized block ${tip.block} does not extend ${state.finalized.hash}`, tip);
+    throw new SafetyViolationError(`finalized block ${tip.block} does not extend ${state.finalized.hash}`, tip);
   if (chain.kind === "missing") return chain.hash;
 
   let parent = parentByHash(state, state.finalized.hash);
@@ -223,26 +234,26 @@ export function commitTo(draft: Draft, tip: Verified<Certificate>): Digest | und
   for (const block of chain.blocks) {
     if (!parent || !isCarrier(block, parent)) {
       committed.push(block);
-      fetchMissing(draft, block, tip.signers);
+      fetchMissingBatches(draft, block, tip.signers);
       effects.push({ kind: "commit", block, finalization: tip });
     }
     parent = parentByHash(state, block.hash);
   }
   const last = chain.blocks.at(-1);
   if (!last) return undefined;
-  state.coverage = addFinal(state.coverage, committed);
+  state.coverage = addFinalBlocks(state.coverage, committed);
   const { view, height, time, closing } = last.header;
   state.finalized = { view, height, hash: last.hash, time, closed: closing, certificate: tip };
   state.finalAt = draft.time.monotonic;
   effects.push({ kind: "observe", event: { kind: "finalized", view, height, block: last.hash } });
-  dropFinal(draft, committed);
+  dropFinalBatches(draft, committed);
   dropGovernance(
     draft,
     committed.flatMap((block) => block.body.governance),
   );
   for (const block of chain.blocks) checkCertifiedRoot(draft, block.hash);
   pruneBlocks(draft);
-  coverWith(draft, tip);
+  updateCoverage(draft, tip);
   return undefined;
 }
 
@@ -286,11 +297,11 @@ function pruneBlocks(draft: Draft): void {
 }
 
 /** Updates coverage by a finalization if its block is final here. */
-function coverWith(draft: Draft, certificate: Verified<Certificate>): void {
+function updateCoverage(draft: Draft, certificate: Verified<Certificate>): void {
   const { state } = draft;
   const block = state.blocks.get(certificate.block);
   if (!block || block.header.view > state.finalized.view) return;
-  const required = requiredBy(state, block);
+  const required = requiredCoverageOf(state, block);
   const current = newestExecuted(state)?.coverage;
   if (!current) return;
   const now = draft.time.monotonic;
@@ -298,23 +309,23 @@ function coverWith(draft: Draft, certificate: Verified<Certificate>): void {
   const held = roundOf(state, view).finalization?.signers;
   const { slots } = state.coverage;
   state.coverage = addFinalization(state.coverage, state.config, block, signers, required, current, now, held);
-  if (state.coverage.slots.size < slots.size) reassure(draft, certificate);
-  settle(draft, certificate);
+  if (state.coverage.slots.size < slots.size) rebroadcastFinalization(draft, certificate);
+  advanceSettlement(draft, certificate);
 }
 
 /** Sends a finalization with a region to members that suspected it: its signature may have come to this member only. */
-export function reassure({ state, effects, time }: Draft, certificate: Certificate): void {
-  if (time.monotonic - (state.reassuredAt ?? Number.NEGATIVE_INFINITY) < regionPause) return;
-  state.reassuredAt = time.monotonic;
+export function rebroadcastFinalization({ state, effects, time }: Draft, certificate: Certificate): void {
+  if (time.monotonic - (state.refutedAt ?? Number.NEGATIVE_INFINITY) < regionVoteResendMs) return;
+  state.refutedAt = time.monotonic;
   effects.push({ kind: "broadcast", message: { kind: "certificate", certificate } });
 }
 
 /** Returns the coverage state that the block's header names, or undefined until it is executed here. */
-function requiredBy(state: State, block: Block): CoverageState | undefined {
+function requiredCoverageOf(state: State, block: Block): CoverageState | undefined {
   return executedAt(state, block.header.rootHeight)?.coverage;
 }
 
-function settle(draft: Draft, certificate: Certificate): void {
+function advanceSettlement(draft: Draft, certificate: Certificate): void {
   const { state } = draft;
   const next = settleCovered(state.coverage, state.config);
   if (next === state.coverage) return;
@@ -323,16 +334,16 @@ function settle(draft: Draft, certificate: Certificate): void {
 }
 
 /**
- * Counts finalizations that could not be judged before, because the state that their header names was not executed yet.
- * Called when execution moves on.
+ * Counts finalizations that could not be evaluated before, because the state that their header names was not executed
+ * yet. Called when execution advances.
  */
-export function reconsiderCoverage(draft: Draft): void {
+export function reevaluateCoverage(draft: Draft): void {
   const { state } = draft;
   if (state.coverage.unsettled.length === 0) return;
   for (const round of state.rounds.values()) {
     if (!round.finalization) continue;
     const block = state.blocks.get(round.finalization.block);
-    if (block && block.header.height > state.coverage.regional) coverWith(draft, round.finalization);
+    if (block && block.header.height > state.coverage.regional) updateCoverage(draft, round.finalization);
   }
 }
 
@@ -365,21 +376,21 @@ export function assembleIfQuorum(draft: Draft, ballot: Pick<Ballot, "kind" | "vi
     ) < state.totals.quorum
   )
     return;
-  if (kind === "finalize" && isGathering(draft, view, votes)) return;
+  if (kind === "finalize" && shouldAwaitMoreVotes(draft, view, votes)) return;
   updateRound(draft, view, { assembling: { ...round.assembling, [kind]: true } });
   votes.sort((a, b) => a.signer - b.signer);
   draft.effects.push({ kind: "assemble", ballot: { kind, epoch: state.config.epoch, view, block }, votes });
 }
 
-/** Assembles the finalize votes whose gathering time is over. */
-export function assembleGathered(draft: Draft): void {
+/** Assembles the finalize votes whose grace period is over. */
+export function assembleAfterGrace(draft: Draft): void {
   const { state, time } = draft;
-  for (const view of state.gathering) {
+  for (const view of state.graceViews) {
     const round = roundOf(state, view);
     const [vote] = round.votes.finalize.values();
     if (round.finalization || view < state.finalized.view || !vote)
-      state.gathering = new Set([...state.gathering].filter((other) => other !== view));
-    else if (time.monotonic - (round.quorumAt ?? 0) >= gatherTime)
+      state.graceViews = new Set([...state.graceViews].filter((other) => other !== view));
+    else if (time.monotonic - (round.quorumAt ?? 0) >= voteGraceMs)
       for (const block of new Set([...round.votes.finalize.values()].map((vote) => vote.block)))
         assembleIfQuorum(draft, { kind: "finalize", view, block });
   }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { lateViews, type State } from "./state.ts";
-import { assertAgreement, type Cluster, createCluster, generator, hashOf } from "./testing/cluster.ts";
+import { assertAgreement, type Cluster, createCluster, createRandom, hashOf } from "./testing/cluster.ts";
 import { type Broadcast, height, type SeatIndex } from "./types.ts";
 
 const four = { powers: [1, 1, 1, 1], regions: ["eu-west", "us-east", "ap-south", "eu-north"] };
@@ -33,7 +33,7 @@ describe("four members, a quiet network", () => {
 describe("a member dies", () => {
   test("commits go on at once, settlement after its region is degraded, and the region is required again later", () => {
     const cluster = createCluster({ ...four, seed: 3 });
-    const random = generator(7);
+    const random = createRandom(7);
     const load = () => cluster.batch(Math.floor(random() * 3));
     for (let i = 0; i < 50; i++) {
       load();
@@ -106,22 +106,22 @@ describe("a member dies", () => {
 });
 
 /** Returns the collections in the core's state that have more entries than this, with their sizes. */
-function largerThan(most: number, { coverage, ...state }: State): readonly string[] {
+function largerThan(max: number, { coverage, ...state }: State): readonly string[] {
   const sizes = Object.entries({ ...state, ...coverage }).map(([name, value]) => {
     const size = value instanceof Map || value instanceof Set ? value.size : Array.isArray(value) ? value.length : 0;
     return { name, size };
   });
-  return sizes.flatMap(({ name, size }) => (size > most ? [`${name}: ${size}`] : []));
+  return sizes.flatMap(({ name, size }) => (size > max ? [`${name}: ${size}`] : []));
 }
 
 test("a core's memory does not grow with an epoch, however old the roots are that a faulty leader names", () => {
-  const tell = (from: SeatIndex, _: SeatIndex, message: Broadcast): Broadcast => {
+  const intercept = (from: SeatIndex, _: SeatIndex, message: Broadcast): Broadcast => {
     if (from !== 3 || message.kind !== "proposal") return message;
     const { block } = message.proposal;
     const header = { ...block.header, rootHeight: height(0) };
     return { kind: "proposal", proposal: { ...message.proposal, block: { ...block, header, hash: hashOf(header) } } };
   };
-  const cluster = createCluster({ ...four, seed: 6, tell });
+  const cluster = createCluster({ ...four, seed: 6, intercept });
   for (let i = 0; i < 400; i++) {
     cluster.batch(i % 4);
     cluster.runFor(50);
@@ -133,7 +133,7 @@ test("a core's memory does not grow with an epoch, however old the roots are tha
 describe("seeds", () => {
   const seeds = Array.from({ length: 100 }, (_, i) => i + 1);
   test.each(seeds)("seed %i: safe under loss, cuts and crashes, live after healing", (seed) => {
-    const random = generator(seed * 7919);
+    const random = createRandom(seed * 7919);
     const powers = random() < 0.5 ? [1, 1, 1, 1] : [3, 2, 2, 2, 1];
     const cluster = createCluster({
       powers,

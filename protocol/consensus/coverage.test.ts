@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import {
-  addFinal,
+  addFinalBlocks,
   addFinalization,
   type CoverageTracker,
   coversMore,
@@ -54,7 +54,7 @@ function settledAfter(
   return chain.reduce(
     (tracker, [zone, signers], i) => {
       const final = block(i + 1, zone);
-      const added = addFinal(tracker, [final]);
+      const added = addFinalBlocks(tracker, [final]);
       return settleCovered(
         addFinalization(added, config, final, seats(...signers), state, state, final.header.time),
         config,
@@ -139,7 +139,7 @@ describe("regions", () => {
 test.each([
   ["", 60_000],
   [", nor if the last one before it still lacked the region", 10],
-])("a far region is not suspected for a few fast blocks after a pause in which nobody had a block%s", (_, second) => {
+])("a far region is not suspected for a few fast blocks after a pause without blocks%s", (_, second) => {
   const times = [0, second, ...Array.from({ length: 8 }, (_, i) => 60_010 + 10 * i)];
   const tracker = times.reduce(
     (before, time, i) => {
@@ -152,7 +152,7 @@ test.each([
 });
 
 describe("residency", () => {
-  test("a zone in which nobody has power holds up nothing", () => {
+  test("a zone without voting power blocks nothing", () => {
     expect(settledAfter([["nowhere", [0, 1, 2, 3]]]).settled).toBe(1);
   });
 

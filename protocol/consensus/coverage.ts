@@ -4,7 +4,6 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
-import { coversResidency } from "./power.ts";
 import { lateViews } from "./state.ts";
 import type {
   Block,
@@ -20,12 +19,13 @@ import type {
   Verified,
 } from "./types.ts";
 import { digest, height as toHeight } from "./types.ts";
+import { coversResidency } from "./voting-power.ts";
 
 /**
  * Interval at which a vote on a region is sent again while it holds, ms. It may have been lost, or dropped by members
  * that saw the region sign.
  */
-export const regionPause = 1_000;
+export const regionVoteResendMs = 1_000;
 
 /** A final block that waits for coverage. */
 export interface Unsettled {
@@ -54,7 +54,7 @@ interface Absence {
 
 /** What finalizations showed of a region since it was last degraded. Times are monotonic, ms. */
 interface Outage {
-  /** How often it was degraded without being required for `outageMemory` in between. */
+  /** How often it was degraded without being required for `outageResetMs` in between. */
   readonly times: number;
   readonly began: number;
   /** When it was required again; undefined while it is degraded. */
@@ -65,11 +65,11 @@ interface Outage {
   readonly signedAt: number;
 }
 
-/** Shortest time for which a region stays degraded, ms. It doubles with each outage, up to `longestOutage`. */
-const firstOutage = 1_000;
-const longestOutage = 60_000;
+/** Minimum time for which a region stays degraded. It doubles with each outage, up to `maxOutageMs`. */
+const minOutageMs = 1_000;
+const maxOutageMs = 60_000;
 /** A region that is required for this long is treated as if it had never been degraded, ms. */
-const outageMemory = 3_600_000;
+const outageResetMs = 3_600_000;
 
 export interface CoverageTracker {
   readonly settled: Height;
@@ -80,7 +80,7 @@ export interface CoverageTracker {
   readonly zonal: ReadonlyMap<string, Height>;
   /** Newest finalization seen, and its monotonic time; undefined before the first. */
   readonly newest: { readonly height: Height; readonly time: number | undefined };
-  /** Final blocks above `regional`, as far down as late signatures are taken, in order. */
+  /** Final blocks above `regional` that still accept late signatures, in order. */
   readonly uncovered: ReadonlyMap<Height, Uncovered>;
   /** Absences from the final blocks between `regional` and these, by region. */
   readonly absences: ReadonlyMap<string, Absence>;
@@ -155,7 +155,7 @@ export function uncoveredRegions(
 ): readonly string[] {
   const powers = powerByRegion(config, signers);
   return Object.entries(config.coverage.requiredRegions)
-    .filter(([region, least]) => !coverage.degraded.includes(region) && (powers.get(region) ?? 0) < least)
+    .filter(([region, minPower]) => !coverage.degraded.includes(region) && (powers.get(region) ?? 0) < minPower)
     .map(([region]) => region)
     .sort();
 }
@@ -172,10 +172,10 @@ export function coversZone(config: EpochConfig, zone: string, signers: readonly 
 export function addsCoverage(config: EpochConfig, signers: readonly SeatIndex[], seat: SeatIndex): boolean {
   const member = config.members[seat];
   if (!member || signers.includes(seat)) return false;
-  const least = config.coverage.requiredRegions[member.region] ?? 1;
+  const minPower = config.coverage.requiredRegions[member.region] ?? 1;
   const region = signers.filter((signer) => config.members[signer]?.region === member.region);
   const power = region.reduce((sum, signer) => sum + (config.members[signer]?.power ?? 0), 0);
-  return power < least || member.zones.some((zone) => !coversZone(config, zone, signers));
+  return power < minPower || member.zones.some((zone) => !coversZone(config, zone, signers));
 }
 
 /**
@@ -208,7 +208,7 @@ function coverageOf(config: EpochConfig, current: CoverageState, signers: readon
  * Adds new final blocks, all at once: while a zone lacks a seat, hundreds of thousands may wait. Carriers have no height
  * of their own and are not added.
  */
-export function addFinal(tracker: CoverageTracker, blocks: readonly Block[]): CoverageTracker {
+export function addFinalBlocks(tracker: CoverageTracker, blocks: readonly Block[]): CoverageTracker {
   const added = blocks.map(({ header, body }): Unsettled => {
     const zones = [...new Set(body.batches.map((batch) => batch.zone))].filter((zone) => zone !== "").sort();
     return { height: header.height, zones, payments: body.batches.length > 0 };
@@ -239,7 +239,7 @@ export function addFinalization(
   const regional = covers && height > tracker.regional ? height : tracker.regional;
   const newest = height > tracker.newest.height ? { height, time } : tracker.newest;
   const missing = uncoveredRegions(config, current, held);
-  const outages = watchOutages(tracker, config, height, signers, current, time);
+  const outages = updateOutages(tracker, config, height, signers, current, time);
   const { suspectAfter, suspectBlocks } = config.parameters;
   // A long pause counts no more than a slow block: after an outage, fast blocks come before a far region's signatures.
   const passed = Math.min(time - (tracker.newest.time ?? time), (2 * suspectAfter) / suspectBlocks);
@@ -273,18 +273,18 @@ function countAbsences(
   for (const [at, block] of uncovered) {
     if (at > height - lateViews) break;
     uncovered.delete(at);
-    for (const region of block.missing) absences.set(region, plus(absences.get(region), block));
+    for (const region of block.missing) absences.set(region, addAbsence(absences.get(region), block));
   }
   return { uncovered, absences };
 }
 
-const plus = (sum: Absence = { blocks: 0, time: 0 }, { time }: Uncovered): Absence => ({
+const addAbsence = (sum: Absence = { blocks: 0, time: 0 }, { time }: Uncovered): Absence => ({
   blocks: sum.blocks + 1,
   time: sum.time + time,
 });
 
 /** Notes which regions are degraded, which are no longer, and which of the degraded ones sign. */
-function watchOutages(
+function updateOutages(
   { outages: before }: CoverageTracker,
   config: EpochConfig,
   height: Height,
@@ -295,11 +295,11 @@ function watchOutages(
   if (before.size + degraded.length === 0) return before;
   const powers = powerByRegion(config, signers);
   const outages = new Map<string, Outage>();
-  for (const [region, least] of Object.entries(config.coverage.requiredRegions)) {
+  for (const [region, minPower] of Object.entries(config.coverage.requiredRegions)) {
     const last = before.get(region);
     if (degraded.includes(region)) {
       const outage = last && last.ended === undefined ? last : newOutage(last, time);
-      const isNew = height > outage.height && (powers.get(region) ?? 0) >= least;
+      const isNew = height > outage.height && (powers.get(region) ?? 0) >= minPower;
       outages.set(region, isNew ? { ...outage, signed: outage.signed + 1, height, signedAt: time } : outage);
     } else if (last) outages.set(region, { ...last, ended: last.ended ?? time });
   }
@@ -307,7 +307,7 @@ function watchOutages(
 }
 
 function newOutage(last: Outage | undefined, time: number): Outage {
-  const isAnother = last?.ended !== undefined && time - last.ended < outageMemory;
+  const isAnother = last?.ended !== undefined && time - last.ended < outageResetMs;
   const times = isAnother ? last.times + 1 : 1;
   return { times, began: time, ended: undefined, signed: 0, height: toHeight(-1), signedAt: time };
 }
@@ -316,8 +316,8 @@ function newOutage(last: Outage | undefined, time: number): Outage {
  * Returns whether a degraded region signs again and may be required. The more often it failed lately, the longer it
  * stays degraded: settlement waits for `suspectAfter` each time, and a faulty member could fail for ever.
  */
-function isBack({ times, began, signed, signedAt }: Outage, { suspectBlocks }: Parameters): boolean {
-  return signed >= suspectBlocks && signedAt - began >= Math.min(firstOutage * 2 ** (times - 1), longestOutage);
+function hasRecovered({ times, began, signed, signedAt }: Outage, { suspectBlocks }: Parameters): boolean {
+  return signed >= suspectBlocks && signedAt - began >= Math.min(minOutageMs * 2 ** (times - 1), maxOutageMs);
 }
 
 /** Returns the key under which a `suspect` or `sight` ballot is stored. */
@@ -332,7 +332,7 @@ export function regionKey({ kind, modeSeq, region }: Pick<RegionBallot, "kind" |
 function withdrawSuspicions(tracker: CoverageTracker, config: EpochConfig): CoverageTracker {
   const { slots, proven, cast } = tracker;
   if (slots.size + proven.length + cast.size === 0) return tracker;
-  const present = regionsOf(config).filter((region) => isPresent(tracker, config, region));
+  const present = regionsOf(config).filter((region) => isRegionPresent(tracker, config, region));
   const names = present.map((region) => `${regionDigest(region)}`);
   const stands = (key: string) => !key.startsWith("suspect") || !names.some((name) => key.endsWith(name));
   return {
@@ -350,7 +350,7 @@ function withdrawSuspicions(tracker: CoverageTracker, config: EpochConfig): Cove
 function isMissing({ uncovered, absences }: CoverageTracker, config: EpochConfig, region: string, share = 1): boolean {
   const { suspectBlocks, suspectAfter } = config.parameters;
   const lacking = [...uncovered.values()].filter(({ missing }) => missing.includes(region));
-  const { blocks, time } = lacking.reduce(plus, absences.get(region) ?? { blocks: 0, time: 0 });
+  const { blocks, time } = lacking.reduce(addAbsence, absences.get(region) ?? { blocks: 0, time: 0 });
   return blocks >= share * suspectBlocks && time >= share * suspectAfter;
 }
 
@@ -358,13 +358,13 @@ function isMissing({ uncovered, absences }: CoverageTracker, config: EpochConfig
  * Returns whether the region signed the newest covered block and is hardly missing since. Then no old suspicions
  * degrade it, however many there are.
  */
-export function isPresent(tracker: CoverageTracker, config: EpochConfig, region: string): boolean {
+export function isRegionPresent(tracker: CoverageTracker, config: EpochConfig, region: string): boolean {
   return tracker.covered && !isMissing(tracker, config, region, 1 / 2);
 }
 
 /**
- * Settles every final block that is covered by now, in order. Nobody can sign for a zone without power, and one batch
- * that names it would hold up all others.
+ * Settles every final block that is covered by now, in order. A zone without power is exempt: it can never sign, and
+ * one batch that names it would block all others.
  */
 export function settleCovered(tracker: CoverageTracker, { members }: EpochConfig): CoverageTracker {
   const powerful = new Set(members.flatMap((member) => (member.power > 0 ? member.zones : [])));
@@ -403,7 +403,7 @@ export function regionBallots(
   for (const region of Object.keys(config.coverage.requiredRegions).sort()) {
     if (current.degraded.includes(region)) {
       const outage = tracker.outages.get(region);
-      if (outage && isBack(outage, config.parameters)) ballots.push({ kind: "sight", region });
+      if (outage && hasRecovered(outage, config.parameters)) ballots.push({ kind: "sight", region });
       continue;
     }
     if (isMissing(tracker, config, region)) ballots.push({ kind: "suspect", region });
@@ -412,7 +412,7 @@ export function regionBallots(
 }
 
 /** Drops votes and proofs of other modes: each names its modeSeq and is void once the mode changes. */
-export function forgetOtherModes(tracker: CoverageTracker, modeSeq: number): CoverageTracker {
+export function pruneOtherModes(tracker: CoverageTracker, modeSeq: number): CoverageTracker {
   const slots = new Map(
     [...tracker.slots].filter(([, slot]) => [...slot.values()].every((vote) => vote.modeSeq === modeSeq)),
   );

@@ -10,7 +10,7 @@ const honest = [a, b, c];
 const isDegraded = (cluster: Cluster) => cluster.nodes[a]?.coverage.degraded.includes(`region-${liar}`) === true;
 
 /** Creates four members. The last one's finalize votes go only where `shows` says; `kept` has the newest of them. */
-function withLiar(shows: (cluster: Cluster, view: number) => boolean, seed = 1) {
+function withByzantineMember(shows: (cluster: Cluster, view: number) => boolean, seed = 1) {
   const kept: { vote?: Vote } = {};
   const shown = new Map<number, boolean>();
   function isShown(view: number): boolean {
@@ -23,7 +23,7 @@ function withLiar(shows: (cluster: Cluster, view: number) => boolean, seed = 1) 
   const cluster: Cluster = createCluster({
     powers: [1, 1, 1, 1],
     seed,
-    tell(from, _, message): Broadcast | undefined {
+    intercept(from, _, message): Broadcast | undefined {
       if (from !== liar) return message;
       if (message.kind === "region-vote") return undefined;
       if (message.kind === "certificate") return { ...message, certificate: censored(message.certificate) };
@@ -43,7 +43,7 @@ function withLiar(shows: (cluster: Cluster, view: number) => boolean, seed = 1) 
 }
 
 test("a region that signs only while it is not required holds up settlement ever more rarely", () => {
-  const { cluster } = withLiar(isDegraded);
+  const { cluster } = withByzantineMember(isDegraded);
   const outages: number[] = [];
   let was = false;
   for (let step = 0; step < 1_200; step++) {
@@ -57,7 +57,7 @@ test("a region that signs only while it is not required holds up settlement ever
 });
 
 test("a region that accuses itself and signs for one member only does not delay the others' blocks", () => {
-  const { cluster, kept } = withLiar(() => false);
+  const { cluster, kept } = withByzantineMember(() => false);
   const region = regionDigest(`region-${liar}`);
   let [newest, seen, longest] = [0, 0, 0];
   for (let step = 0; step < 2_000; step++) {

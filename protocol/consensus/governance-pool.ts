@@ -1,15 +1,15 @@
 /**
- * The governance transactions that wait for a block. Each kind has places of its own, so that nobody keeps out evidence
- * against himself, nor what the governance set decides, by asking for a lot.
+ * Governance transactions that wait for a block. Each kind has its own capacity, so that a flood of requests cannot
+ * crowd out evidence or the governance set's transactions.
  */
 import { isEvidence, sameBytes, sequenceOf } from "./transaction-head.ts";
 import type { GovernanceTransaction } from "./types.ts";
 
-export interface WaitingTransaction {
+export interface PendingTransaction {
   readonly transaction: GovernanceTransaction;
   /**
-   * Whose places it takes: the offender's BLS key for evidence, "" for the governance set, otherwise the public key or
-   * the BIC of whoever asks.
+   * Whose quota it uses: the offender's BLS key for evidence, "" for the governance set, otherwise the requester's
+   * public key or BIC.
    */
   readonly chargedTo: string;
 }
@@ -17,46 +17,51 @@ export interface WaitingTransaction {
 /** `request`: of a seat's owner or delegate, an operator or an institution. Each can create any number of them. */
 type Kind = "evidence" | "numbered" | "request";
 
-/** Most transactions that wait, of the governance set and of those who request. Evidence: one for each member. */
-const mostOfKind = 64;
+/** Capacity for numbered transactions, and for requests. Evidence is limited to one for each member. */
+const maxPerKind = 64;
 
-export function kindOf({ transaction: { bytes } }: WaitingTransaction): Kind {
+export function kindOf({ transaction: { bytes } }: PendingTransaction): Kind {
   return isEvidence(bytes) ? "evidence" : sequenceOf(bytes) === undefined ? "request" : "numbered";
 }
 
 /**
- * Returns the pool with one more transaction: the same pool if it adds nothing, undefined if there is no place. In a
- * full pool the governance set's highest number makes room for a lower one, and whoever has the most requests for those
- * who have fewer.
+ * Returns the pool with the transaction added: the same pool for a duplicate, undefined if it is full. A full pool
+ * evicts the highest sequence number for a lower one, and a request of the largest requester for one that has fewer.
  */
-export function pooled(
-  pool: readonly WaitingTransaction[],
-  next: WaitingTransaction,
-): readonly WaitingTransaction[] | undefined {
+export function addToPool(
+  pool: readonly PendingTransaction[],
+  next: PendingTransaction,
+): readonly PendingTransaction[] | undefined {
   const kind = kindOf(next);
   const same = pool.filter((each) => kindOf(each) === kind);
   // One proof against a member is enough, whatever else it signed.
-  const isKnown = ({ transaction: { bytes }, chargedTo }: WaitingTransaction) =>
+  const isKnown = ({ transaction: { bytes }, chargedTo }: PendingTransaction) =>
     kind === "evidence" ? chargedTo === next.chargedTo : sameBytes(bytes, next.transaction.bytes);
   if (same.some(isKnown)) return pool;
-  if (kind === "evidence" || same.length < mostOfKind) return [...pool, next];
-  const last = kind === "numbered" ? furthest(same, next) : newestOfMost(same, next);
+  if (kind === "evidence" || same.length < maxPerKind) return [...pool, next];
+  const last = kind === "numbered" ? pickNumberedToEvict(same, next) : pickRequestToEvict(same, next);
   return last && [...pool.filter((each) => each !== last), next];
 }
 
-const numberOf = ({ transaction }: WaitingTransaction) => sequenceOf(transaction.bytes) ?? 0;
+const numberOf = ({ transaction }: PendingTransaction) => sequenceOf(transaction.bytes) ?? 0;
 
 /** Returns the transaction with the highest number; undefined if that of `next` is as high. */
-function furthest(waiting: readonly WaitingTransaction[], next: WaitingTransaction): WaitingTransaction | undefined {
+function pickNumberedToEvict(
+  waiting: readonly PendingTransaction[],
+  next: PendingTransaction,
+): PendingTransaction | undefined {
   const last = waiting.reduce((a, b) => (numberOf(b) > numberOf(a) ? b : a));
   return numberOf(last) > numberOf(next) ? last : undefined;
 }
 
-/** Returns the newest request of whoever has the most; undefined if that would leave it fewer than `next` gives. */
-function newestOfMost(waiting: readonly WaitingTransaction[], next: WaitingTransaction) {
+/**
+ * Returns the largest requester's newest request; undefined if that would leave it with fewer than the sender of
+ * `next`.
+ */
+function pickRequestToEvict(waiting: readonly PendingTransaction[], next: PendingTransaction) {
   const counts = new Map<string, number>();
   for (const { chargedTo } of waiting) counts.set(chargedTo, (counts.get(chargedTo) ?? 0) + 1);
-  const [fullest, most] = [...counts].reduce((a, b) => (b[1] > a[1] ? b : a));
-  if (most <= (counts.get(next.chargedTo) ?? 0) + 1) return undefined;
+  const [fullest, maxCount] = [...counts].reduce((a, b) => (b[1] > a[1] ? b : a));
+  if (maxCount <= (counts.get(next.chargedTo) ?? 0) + 1) return undefined;
   return waiting.findLast(({ chargedTo }) => chargedTo === fullest);
 }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { buildTransaction } from "../ledger/governance.ts";
-import { casts, config, coverage, leaderOfFirst, propose, started, block as toBlock } from "./testing/member.ts";
+import { buildTransaction } from "../ledger/governance-transaction.ts";
+import { casts, config, coverage, leaderOfFirst, propose, startMember, block as toBlock } from "./testing/member.ts";
 import { evidenceMagic } from "./transaction-head.ts";
 import type { Effect, GovernanceTransaction } from "./types.ts";
 import { height } from "./types.ts";
@@ -19,8 +19,8 @@ const ofSeat: GovernanceTransaction = { bytes: new Uint8Array([1]), closesEpoch:
 const evidence: GovernanceTransaction = { bytes: Uint8Array.of(...evidenceMagic, 2), closesEpoch: false };
 
 /** Returns how a member reacts to the first leader's block that carries these transactions. */
-function judged(governance: readonly GovernanceTransaction[], sequence: number): readonly string[] {
-  const one = started();
+function reactionTo(governance: readonly GovernanceTransaction[], sequence: number): readonly string[] {
+  const one = startMember();
   one.feed({ kind: "executed", height: height(1), root: config.anchor.root, coverage, sequence });
   return casts(one.feed(propose(toBlock(1, { closing: governance.some((t) => t.closesEpoch), body: { governance } }))));
 }
@@ -34,21 +34,21 @@ describe("a block that would end its epoch", () => {
     ["by one whose turn has not come", [close(8)], "nullify 1"],
     ["by one that another took the turn of", [fund(7), close(7)], "nullify 1"],
     ["by a seat's, which has no number", [ofSeat], "notarize 1"],
-  ])("%s", (_, governance, expected) => expect(judged(governance, 7)).toEqual([expected]));
+  ])("%s", (_, governance, expected) => expect(reactionTo(governance, 7)).toEqual([expected]));
 
-  test("and one that ends nothing may carry what is void: it is refused when it executes", () =>
-    expect(judged([fund(3), evidence], 7)).toEqual(["notarize 1"]));
+  test("a block that closes nothing may carry a void transaction, which execution refuses", () =>
+    expect(reactionTo([fund(3), evidence], 7)).toEqual(["notarize 1"]));
 });
 
 const proposals = (effects: readonly Effect[]) =>
   effects.flatMap((effect) => (effect.kind === "propose" ? [effect.body.governance] : []));
 
-test("a leader proposes evidence first, then the governance set's in their turn, and nothing behind what ends the epoch", () => {
-  const one = started(config, leaderOfFirst);
+test("a leader proposes evidence first, then numbered transactions in sequence, and nothing after one that closes the epoch", () => {
+  const one = startMember(config, leaderOfFirst);
   const give = (transaction: GovernanceTransaction) =>
     proposals(one.feed({ kind: "governance", transaction, chargedTo: "" }));
   const [first, second, third] = [numbered(0, "fund"), numbered(1, "close"), numbered(2, "fund")];
-  // These transactions are out of turn: no leader proposes them, and no member waits for a block with them.
+  // These transactions are out of sequence: no leader proposes them, and no member waits for a block with them.
   expect([third, second].flatMap(give)).toEqual([]);
   one.feed({ kind: "disk", healthy: false });
   for (const transaction of [ofSeat, first, evidence]) give(transaction);
@@ -64,7 +64,7 @@ const request = (n: number, bytes = 2): GovernanceTransaction => {
 
 describe("a pool that one bank's requests have filled", () => {
   const filled = () => {
-    const one = started(config, leaderOfFirst);
+    const one = startMember(config, leaderOfFirst);
     one.feed({ kind: "disk", healthy: false });
     const give = (transaction: GovernanceTransaction, chargedTo: string) =>
       one.ignored({ kind: "governance", transaction, chargedTo });
@@ -73,7 +73,7 @@ describe("a pool that one bank's requests have filled", () => {
     return { give, next, pool: () => one.state().governance.map(({ transaction }) => transaction) };
   };
 
-  test("takes no more of that bank, and still evidence, the governance set's and another bank's", () => {
+  test("rejects that bank's requests, but accepts evidence, numbered transactions and another bank's requests", () => {
     const { give, next, pool } = filled();
     expect(give(request(64), "A")).toBe("governance-pool-full");
     const [asked, other] = [numbered(0, "fund"), request(65)];
@@ -82,7 +82,7 @@ describe("a pool that one bank's requests have filled", () => {
     expect(next()).toEqual([evidence, asked, request(0), other, ...[1, 2, 3, 4].map((i) => request(i))]);
   });
 
-  test("takes one proof against each member, however many there are", () => {
+  test("accepts one proof against each member, however many there are", () => {
     const { give, pool } = filled();
     const proof = (n: number) => ({ ...evidence, bytes: Uint8Array.of(...evidenceMagic, n) });
     expect(give(proof(1), "a member")).toBeUndefined();
@@ -92,8 +92,8 @@ describe("a pool that one bank's requests have filled", () => {
   });
 });
 
-test("a transaction whose turn is next takes the place of one that is far from its turn", () => {
-  const one = started();
+test("the next transaction in sequence evicts one that is far ahead", () => {
+  const one = startMember();
   const give = (sequence: number) =>
     one.ignored({ kind: "governance", transaction: numbered(sequence, "fund"), chargedTo: "" });
   for (let i = 1; i <= 64; i++) give(i);
@@ -101,7 +101,7 @@ test("a transaction whose turn is next takes the place of one that is far from i
 });
 
 test("a transaction that does not fit into a block holds up none behind it", () => {
-  const one = started(config, leaderOfFirst);
+  const one = startMember(config, leaderOfFirst);
   one.feed({ kind: "disk", healthy: false });
   const [small, large] = [request(1), request(2, 200_000)];
   for (const transaction of [large, small]) one.feed({ kind: "governance", transaction, chargedTo: "A" });

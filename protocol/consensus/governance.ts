@@ -2,17 +2,17 @@
  * Governance transactions on their way into blocks: their order, and which of them may end an epoch. The
  * ledger decides whether one is permitted; this file decides what depends on the blocks before it.
  */
-import { kindOf, pooled, type WaitingTransaction } from "./governance-pool.ts";
-import { type Draft, ignore, newestExecuted, type State } from "./state.ts";
+import { addToPool, kindOf, type PendingTransaction } from "./governance-pool.ts";
+import { interleaveRoundRobin } from "./round-robin.ts";
+import { type Draft, ignoreInput, newestExecuted, type State } from "./state.ts";
 import { sameBytes, sequenceOf } from "./transaction-head.ts";
-import { takingTurns } from "./turns.ts";
 import type { Block, Digest, GovernanceTransaction } from "./types.ts";
 
-export function poolGovernance(draft: Draft, next: WaitingTransaction): void {
+export function poolGovernance(draft: Draft, next: PendingTransaction): void {
   const { governance } = draft.state;
-  const pool = pooled(governance, next);
-  if (pool === governance) return ignore(draft, "governance-known");
-  if (!pool) return ignore(draft, "governance-pool-full");
+  const pool = addToPool(governance, next);
+  if (pool === governance) return ignoreInput(draft, "governance-known");
+  if (!pool) return ignoreInput(draft, "governance-pool-full");
   draft.state.governance = pool;
 }
 
@@ -50,11 +50,11 @@ function sequenceAfter(state: State, tip: Digest): number | undefined {
 }
 
 /**
- * Returns whether every numbered transaction that would end the epoch comes in its turn; undefined if that is not known
- * yet. One out of turn is refused when it executes: it would end the epoch for nothing, and could do so again in every
+ * Returns whether every numbered transaction that would close the epoch is in sequence; undefined if not known yet.
+ * Execution refuses one that is out of sequence: it would close the epoch for nothing, and could do so again in every
  * later epoch.
  */
-export function closesInTurn(
+export function closesInSequence(
   state: State,
   parent: Digest,
   governance: readonly GovernanceTransaction[],
@@ -79,35 +79,43 @@ const maxGovernanceBytes = 128 * 1024;
 
 /**
  * Returns the pooled transactions that a leader puts into a block on this chain, as many as fit. Evidence comes first,
- * because the offender may have new keys in the next epoch; then the governance set's in order of their numbers; then
- * requests, one of each party in turn. A transaction that closes the epoch is the block's last, because the next
- * validator set judges what follows.
+ * because the offender may have new keys in the next epoch; then the governance set's in sequence; then requests, round
+ * robin by party. A transaction that closes the epoch is the block's last, because the next validator set validates
+ * what follows.
  */
-export function dueGovernance(state: State, parent: Digest, chain: readonly Block[]): readonly GovernanceTransaction[] {
+export function selectGovernance(
+  state: State,
+  parent: Digest,
+  chain: readonly Block[],
+): readonly GovernanceTransaction[] {
   if (state.governance.length === 0) return [];
   const ordered = chain.flatMap((block) => block.body.governance);
   let next = sequenceAfter(state, parent);
   let bytes = 0;
-  const taken: GovernanceTransaction[] = [];
-  for (const transaction of ranked(state.governance.filter(({ transaction }) => !contains(ordered, transaction)))) {
+  const selected: GovernanceTransaction[] = [];
+  for (const transaction of sortByPriority(
+    state.governance.filter(({ transaction }) => !contains(ordered, transaction)),
+  )) {
     const sequence = sequenceOf(transaction.bytes);
     if (sequence !== undefined && sequence !== next) continue;
     // One that is too large for the rest of this block does not hold up those behind it.
     if (bytes + transaction.bytes.length > maxGovernanceBytes) continue;
     bytes += transaction.bytes.length;
-    taken.push(transaction);
-    if (transaction.closesEpoch || taken.length === maxGovernance) break;
+    selected.push(transaction);
+    if (transaction.closesEpoch || selected.length === maxGovernance) break;
     if (next !== undefined && sequence !== undefined) next += 1;
   }
-  return taken;
+  return selected;
 }
 
 /** Returns the transactions in the order in which blocks take them. */
-function ranked(waiting: readonly WaitingTransaction[]): readonly GovernanceTransaction[] {
+function sortByPriority(waiting: readonly PendingTransaction[]): readonly GovernanceTransaction[] {
   const of = (kind: ReturnType<typeof kindOf>) => waiting.filter((each) => kindOf(each) === kind);
   const numbered = of("numbered").map(({ transaction }) => transaction);
   const number = ({ bytes }: GovernanceTransaction) => sequenceOf(bytes) ?? 0;
-  const requests = takingTurns(of("request"), ({ chargedTo }) => chargedTo).map(({ transaction }) => transaction);
+  const requests = interleaveRoundRobin(of("request"), ({ chargedTo }) => chargedTo).map(
+    ({ transaction }) => transaction,
+  );
   return [
     ...of("evidence").map(({ transaction }) => transaction),
     ...numbered.sort((a, b) => number(a) - number(b)),

@@ -13,7 +13,7 @@ const faulty: readonly SeatIndex[] = [one, other];
 
 /** What the faulty members do. */
 interface Attack {
-  /** Returns whether the member shows its signature of the view in time, to everybody. */
+  /** Returns whether the member sends its signature of the view to all members in time. */
   readonly signs?: (cluster: Cluster, who: SeatIndex, view: number) => boolean;
   /** Members that hear of the signature later: in a finalization without the other faulty member, or as a vote. */
   readonly later?: { readonly to: (who: SeatIndex) => readonly SeatIndex[]; readonly as: "certificate" | "vote" };
@@ -55,8 +55,8 @@ test.each(Object.entries(attacks))("two faulty members %s", (_, { signs, later }
     return { ...certificate, signers: [...honest, ...faulty.filter((who) => isShown(who, certificate.view))] };
   }
 
-  function tell(from: SeatIndex, to: SeatIndex, message: Broadcast): Broadcast | undefined {
-    // The faulty members suspect nobody, and don't help to prove anything.
+  function intercept(from: SeatIndex, to: SeatIndex, message: Broadcast): Broadcast | undefined {
+    // The faulty members cast no suspect votes and contribute to no certificate on a region.
     if (message.kind === "region-vote" && [from, to].some((seat) => faulty.includes(seat))) return undefined;
     if (!faulty.includes(from)) return message;
     if (message.kind === "vote" && message.vote.kind === "finalize" && !isShown(from, message.vote.view)) {
@@ -83,7 +83,7 @@ test.each(Object.entries(attacks))("two faulty members %s", (_, { signs, later }
       );
   }
 
-  const cluster = createCluster({ powers: [1, 1, 1, 1, 1, 1, 1], seed: 1, tell });
+  const cluster = createCluster({ powers: [1, 1, 1, 1, 1, 1, 1], seed: 1, intercept });
   const heights: number[] = [];
   let longest = 0;
   for (let step = 0; step < 200; step++) {

@@ -2,8 +2,9 @@
  * How long a view may take: three timeout policies over the same samples, doubled with each view since the last
  * finalization (internals/consensus.md, Pacemaker). All durations are milliseconds.
  */
-import { totals } from "./power.ts";
+
 import type { EpochConfig, SeatIndex, TimeoutPolicy } from "./types.ts";
+import { computeThresholds } from "./voting-power.ts";
 
 /**
  * Smoothed value and mean deviation (RFC 6298 §2 with α = 1/8, β = 1/4). The deviation is taken from slower samples
@@ -42,16 +43,16 @@ export function observeView(
   pacemaker: Pacemaker,
   config: EpochConfig,
   self: SeatIndex | undefined,
-  taken: number,
+  durationMs: number,
 ): Pacemaker {
   const x = features(pacemaker, config, self);
   // A leader that proposes just in time, or a lost message, must not make timeouts grow by themselves.
-  const most = Math.max(config.parameters.minTimeout, 2 * (pacemaker.viewDuration?.mean ?? taken));
-  const milliseconds = Math.min(taken, most);
+  const maxSampleMs = Math.max(config.parameters.minTimeout, 2 * (pacemaker.viewDuration?.mean ?? durationMs));
+  const milliseconds = Math.min(durationMs, maxSampleMs);
   return {
     ...pacemaker,
     viewDuration: smooth(pacemaker.viewDuration, milliseconds),
-    weights: learn(pacemaker.weights, x, milliseconds),
+    weights: updateWeights(pacemaker.weights, x, milliseconds),
   };
 }
 
@@ -62,38 +63,38 @@ export function quorumRoundTrip(
   self: SeatIndex | undefined,
   of: (s: Smoothed) => number,
 ): number {
-  const { quorum } = totals(config.members, config.faultModel);
+  const { quorum } = computeThresholds(config.members, config.faultModel);
   const known = [...pacemaker.roundTrips]
     .map(([seat, s]) => ({ seat, value: of(s) }))
     .sort((a, b) => a.value - b.value);
-  let heard = self === undefined ? 0 : (config.members[self]?.power ?? 0);
+  let power = self === undefined ? 0 : (config.members[self]?.power ?? 0);
   for (const { seat, value } of known) {
-    if (heard >= quorum) break;
-    heard += config.members[seat]?.power ?? 0;
-    if (heard >= quorum) return value;
+    if (power >= quorum) break;
+    power += config.members[seat]?.power ?? 0;
+    if (power >= quorum) return value;
   }
   return 0;
 }
 
 /** Timeout before the first sample, ms: long enough for processes that have just started. */
-const untried = 1_000;
+const initialTimeoutMs = 1_000;
 
 const policies: Readonly<
   Record<TimeoutPolicy, (pacemaker: Pacemaker, config: EpochConfig, self: SeatIndex | undefined) => number>
 > = {
   /** Twice the moving average of a view's duration. */
-  ema: ({ viewDuration }) => (viewDuration === undefined ? untried : 2 * viewDuration.mean),
+  ema: ({ viewDuration }) => (viewDuration === undefined ? initialTimeoutMs : 2 * viewDuration.mean),
   /**
    * Jacobson's bound on the slowest member that a quorum needs, and on the time that a view takes beyond the network.
    */
   jacobson: (pacemaker, config, self) => {
-    if (pacemaker.viewDuration === undefined) return untried;
+    if (pacemaker.viewDuration === undefined) return initialTimeoutMs;
     const bound = (s: Smoothed) => s.mean + 4 * s.deviation;
     return quorumRoundTrip(pacemaker, config, self, bound) + bound(pacemaker.viewDuration);
   },
   /** The 99.9th percentile of a view's duration as a linear function of recent measurements. */
   learned: (pacemaker, config, self) => {
-    if (pacemaker.viewDuration === undefined) return untried;
+    if (pacemaker.viewDuration === undefined) return initialTimeoutMs;
     const x = features(pacemaker, config, self);
     return x.reduce((sum, value, i) => sum + value * (pacemaker.weights[i] ?? 0), 0);
   },
@@ -114,17 +115,17 @@ export function viewTimeout(
 }
 
 /** Cache of timeouts before doubling: every step asks for one, and measurements change it about once a view. */
-const basesOf = new WeakMap<
+const baseTimeoutCache = new WeakMap<
   Pacemaker,
   { readonly config: EpochConfig; readonly self: SeatIndex | undefined; readonly base: number }
 >();
 
 function baseTimeout(pacemaker: Pacemaker, config: EpochConfig, self: SeatIndex | undefined): number {
-  const known = basesOf.get(pacemaker);
+  const known = baseTimeoutCache.get(pacemaker);
   if (known?.config === config && known.self === self) return known.base;
   const { minTimeout, maxTimeout, timeoutPolicy } = config.parameters;
   const base = clamp(policies[timeoutPolicy](pacemaker, config, self), minTimeout, maxTimeout);
-  basesOf.set(pacemaker, { config, self, base });
+  baseTimeoutCache.set(pacemaker, { config, self, base });
   return base;
 }
 
@@ -142,7 +143,7 @@ function features(pacemaker: Pacemaker, config: EpochConfig, self: SeatIndex | u
 }
 
 /** One subgradient step of the pinball loss, normalized by the features' length (Koenker & Bassett 1978). */
-function learn(weights: readonly number[], x: readonly number[], observed: number): readonly number[] {
+function updateWeights(weights: readonly number[], x: readonly number[], observed: number): readonly number[] {
   const predicted = x.reduce((sum, value, i) => sum + value * (weights[i] ?? 0), 0);
   const gradient = observed > predicted ? quantile : quantile - 1;
   const norm = x.reduce((sum, value) => sum + value * value, 0);

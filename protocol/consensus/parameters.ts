@@ -56,7 +56,13 @@ export const parameterTable: readonly ParameterRow[] = [
     scope: "governed",
     help: "How far a proposal's time may be ahead of a validator's clock.",
   },
-  { name: "maxBlockBatches", range: [1, 320], unit: "batches", scope: "governed", help: "Most batches in one block." },
+  {
+    name: "maxBlockBatches",
+    range: [1, 320],
+    unit: "batches",
+    scope: "governed",
+    help: "Maximum number of batches in one block.",
+  },
   {
     name: "hintTimeout",
     range: [1, 10_000],
@@ -69,7 +75,7 @@ export const parameterTable: readonly ParameterRow[] = [
     range: [1, 10_000],
     unit: "blocks",
     scope: "governed",
-    help: "Most blocks by which the state root in a block may lag behind. Beyond it, blocks carry no payments.",
+    help: "Maximum number of blocks by which the state root in a block may lag behind. Beyond it, blocks carry no payments.",
   },
   {
     name: "silentViews",
@@ -97,7 +103,7 @@ export const parameterTable: readonly ParameterRow[] = [
     range: [2, 100_000_000],
     unit: "blocks",
     scope: "governed",
-    help: "Most blocks in one epoch.",
+    help: "Maximum number of blocks in one epoch.",
   },
   {
     name: "checkpointInterval",
@@ -118,7 +124,7 @@ export const parameterTable: readonly ParameterRow[] = [
     range: [1, 10_000],
     unit: "reveals",
     scope: "governed",
-    help: "Fewest contributions that make a new beacon. With fewer, the next beacon is a hash of the previous one.",
+    help: "Minimum number of contributions for a new beacon. With fewer, the next beacon is a hash of the previous one.",
   },
 ];
 

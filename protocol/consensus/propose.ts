@@ -1,14 +1,15 @@
 /** The leader's turn (rule 0): what to propose on which parent, and how long to wait for something to propose. */
+
+import { selectBatches, unorderedBatches } from "./batch-index.ts";
+import { ancestry, justifiedParent, type Parent } from "./block-tree.ts";
 import { fetchBlock, fetchViews } from "./certificates.ts";
-import { ancestry, justifiedParent, type Parent } from "./chain.ts";
-import { proposedTime } from "./clocks.ts";
-import { isPresent, requiredRegion } from "./coverage.ts";
-import { dueGovernance } from "./governance.ts";
-import { currentTimeout, isOverdue } from "./pacing.ts";
-import { inTurns, unordered } from "./payload.ts";
+import { proposedTime } from "./clock-skew.ts";
+import { isRegionPresent, requiredRegion } from "./coverage.ts";
+import { selectGovernance } from "./governance.ts";
 import { type Draft, maySign, newestExecuted, roundOf, type State, updateRound } from "./state.ts";
 import type { Block, Body, CoverageChange, Header, Time } from "./types.ts";
 import { height as toHeight, view as toView } from "./types.ts";
+import { currentTimeout, isOverdue } from "./view-timers.ts";
 
 /** Proposes in the current view if this member leads it and has reason to. Otherwise sets the idle timer. */
 export function proposeCurrent(draft: Draft): void {
@@ -28,17 +29,17 @@ export function proposeCurrent(draft: Draft): void {
     return;
   }
 
-  const pair = rootPair(state, parent);
+  const pair = selectStateRoot(state, parent);
   const lagging = parent.height - pair.rootHeight > state.config.parameters.maxExecutionLag;
   const refused = wasRefused(state);
-  const withoutPayments = lagging || (refused && isOld(state, parent, time));
+  const withoutPayments = lagging || (refused && isParentTimeStale(state, parent, time));
   const body = parent.closing ? emptyBody : fillBody(state, parent, chain.blocks, withoutPayments, time.monotonic);
   const wanted = body.batches.length > 0 || body.governance.length > 0 || body.coverage.length > 0;
   if (!wanted) {
-    const wait = waitForPayload(state, parent, lagging, time.monotonic);
+    const wait = payloadWaitMs(state, parent, lagging, time.monotonic);
     if (wait > 0) return setIdleTimer(draft, wait);
   } else {
-    const wait = waitForParent(state, parent, body, time.monotonic);
+    const wait = parentWaitMs(state, parent, body, time.monotonic);
     if (wait > 0) return setIdleTimer(draft, wait);
   }
 
@@ -55,7 +56,7 @@ export function proposeCurrent(draft: Draft): void {
     height,
     parentView: parent.view,
     parent: parent.hash,
-    // A time that nobody refuses, whatever their clocks say, in case that the last block was refused for its time.
+    // The last block may have been refused for its time, so use a time that every member accepts, whatever its clock.
     time: refused ? parent.time + 1 : Math.max(parent.time + 1, proposedTime(state, time)),
     proposer: round.leader,
     closing,
@@ -78,16 +79,16 @@ function wasRefused(state: State): boolean {
   return last?.proposal !== undefined && last.nullification !== undefined && last.notarization === undefined;
 }
 
-/** Most by which a block that follows a refused one is behind the clocks if it takes payments, ms. */
-const usualPause = 2_000;
+/** How far a block that follows a refused one may lag the clock and still include payments. */
+const maxTimeLagMs = 2_000;
 
 /**
- * Returns whether payments may have expired that have not by the time of this parent, so that they would settle after
- * their deadlines. They wait for a block with its leader's time, however many are refused: a faulty leader can have its
- * own refused as often as it leads. If a quorum needs a member whose clock is far behind, that member orders them.
+ * Returns whether payments may have expired since this parent's time, so that they would settle after their deadlines.
+ * They wait for a block with its leader's time, however many are refused: a faulty leader can have its own refused as
+ * often as it leads. If a quorum needs a member whose clock is far behind, that member orders them.
  */
-const isOld = (state: State, parent: Parent, time: Time): boolean =>
-  proposedTime(state, time) - parent.time > usualPause;
+const isParentTimeStale = (state: State, parent: Parent, time: Time): boolean =>
+  proposedTime(state, time) - parent.time > maxTimeLagMs;
 
 const emptyBody: Body = { batches: [], governance: [], coverage: [] };
 
@@ -95,7 +96,7 @@ const emptyBody: Body = { batches: [], governance: [], coverage: [] };
  * Returns the newest executed root that the finalization sent along proves final, never below the parent's. It does not
  * skip a checkpoint: only a root named in a header can be served with its certificate.
  */
-function rootPair(state: State, parent: Parent): Pick<Header, "rootHeight" | "root"> {
+function selectStateRoot(state: State, parent: Parent): Pick<Header, "rootHeight" | "root"> {
   const interval = state.config.parameters.checkpointInterval;
   const checkpoint = (Math.floor(parent.rootHeight / interval) + 1) * interval;
   const known = state.executed.filter(
@@ -109,11 +110,11 @@ function fillBody(state: State, parent: Parent, chain: readonly Block[], without
   const { parameters } = state.config;
   const batches = withoutPayments
     ? []
-    : inTurns(
-        unordered(state, parent.hash).filter((entry) => entry.readyAt <= now),
+    : selectBatches(
+        unorderedBatches(state, parent.hash).filter((entry) => entry.readyAt <= now),
         parameters.maxBlockBatches,
       ).map((entry) => entry.batch);
-  return { batches, governance: dueGovernance(state, parent.hash, chain), coverage: coverageChanges(state, chain) };
+  return { batches, governance: selectGovernance(state, parent.hash, chain), coverage: coverageChanges(state, chain) };
 }
 
 /**
@@ -127,7 +128,7 @@ function coverageChanges(state: State, chain: readonly Block[]): readonly Covera
     const region = requiredRegion(state.config, certificate.region);
     if (region === undefined) continue;
     const degraded = current.degraded.includes(region);
-    if (certificate.kind === "suspect" && !degraded && !isPresent(state.coverage, state.config, region))
+    if (certificate.kind === "suspect" && !degraded && !isRegionPresent(state.coverage, state.config, region))
       return [{ kind: "degrade-region", region, certificate }];
     if (certificate.kind === "sight" && degraded) return [{ kind: "restore-region", region, certificate }];
   }
@@ -135,35 +136,35 @@ function coverageChanges(state: State, chain: readonly Block[]): readonly Covera
 }
 
 /** Returns how long to wait for batches before an empty block, in milliseconds; 0 when an empty block is due. */
-function waitForPayload(state: State, parent: Parent, lagging: boolean, now: number): number {
+function payloadWaitMs(state: State, parent: Parent, lagging: boolean, now: number): number {
   const { idleInterval, settleInterval, minTimeout } = state.config.parameters;
   // Beyond the execution lag batches are no reason to propose: rapid empty blocks would only add to the lag.
   const ready = lagging
     ? Number.POSITIVE_INFINITY
-    : Math.min(...unordered(state, parent.hash).map((entry) => entry.readyAt));
+    : Math.min(...unorderedBatches(state, parent.hash).map((entry) => entry.readyAt));
   // An unfinalized parent normally becomes final one message delay later, so wait a part of the timeout before adding a
   // block to push it. Beyond the lag this would happen in each view, and timeouts would grow with their own parts.
   const pushing = parent.hash !== state.finalized.hash;
   const payments = state.coverage.unsettled.some((entry) => entry.payments);
   const idle = payments ? Math.min(settleInterval, idleInterval) : idleInterval;
   const isSteady = lagging || isOverdue(state, parent);
-  const patience = isSteady ? minTimeout / 3 : pushing ? currentTimeout(state) / 3 : idle;
-  return Math.max(0, Math.min(state.enteredAt + patience, Math.max(ready, now)) - now);
+  const maxWaitMs = isSteady ? minTimeout / 3 : pushing ? currentTimeout(state) / 3 : idle;
+  return Math.max(0, Math.min(state.enteredAt + maxWaitMs, Math.max(ready, now)) - now);
 }
 
 /**
  * Longest wait for the parent to be final, ms. On a busy machine, or with few messages, one later block is cheaper than
  * two small ones at once. Compared with a distant region's round trip the wait is short.
  */
-export const paceTime = 20;
+export const maxParentWaitMs = 20;
 /** Size of a block's batches from which it does not wait for its parent, bytes. */
 const paceBytes = 1024 * 1024;
 
 /** Returns how long a small block waits for its parent to be final, in milliseconds. */
-function waitForParent(state: State, parent: Parent, body: Body, now: number): number {
+function parentWaitMs(state: State, parent: Parent, body: Body, now: number): number {
   if (parent.hash === state.finalized.hash) return 0;
   const bytes = body.batches.reduce((sum, batch) => sum + batch.bytes, 0);
-  return bytes >= paceBytes ? 0 : Math.max(0, state.enteredAt + paceTime - now);
+  return bytes >= paceBytes ? 0 : Math.max(0, state.enteredAt + maxParentWaitMs - now);
 }
 
 function setIdleTimer(draft: Draft, milliseconds: number): void {

@@ -1,7 +1,7 @@
 /** Rebuilds the core's state after a restart from the durable record alone (internals/consensus.md, Durable before sent). */
-import { orderedBy } from "./chain.ts";
-import { addFinal, type CoverageTracker, initialCoverage, zonesOf } from "./coverage.ts";
-import { leader } from "./leader.ts";
+import { batchHeightsOf } from "./block-tree.ts";
+import { addFinalBlocks, type CoverageTracker, initialCoverage, zonesOf } from "./coverage.ts";
+import { electLeader } from "./leader-election.ts";
 import { emptyRound, type Round, withOwnVote } from "./round.ts";
 import type { State } from "./state.ts";
 import { startEpoch } from "./step.ts";
@@ -32,9 +32,9 @@ export function recover(config: EpochConfig, self: SeatIndex | undefined, record
   if (record.finalized) blocks.set(record.finalized.block.hash, record.finalized.block);
 
   const rounds = recoverRounds(config, record);
-  const spoken = [...rounds.values()].map((round) => (isOver(round) ? round.view + 1 : round.view));
+  const reachedViews = [...rounds.values()].map((round) => (isOver(round) ? round.view + 1 : round.view));
 
-  const view = toView(spoken.reduce((most, each) => Math.max(most, each), finalized.view + 1));
+  const view = toView(reachedViews.reduce((max, each) => Math.max(max, each), finalized.view + 1));
   return {
     ...fresh,
     pacedFrom: view,
@@ -42,9 +42,9 @@ export function recover(config: EpochConfig, self: SeatIndex | undefined, record
     blocks,
     rounds,
     coverage: recoverCoverage(config, record, finalized.height),
-    finalBatches: fresh.finalBatches.with(orderedBy(record.unsettled)),
+    finalBatches: fresh.finalBatches.with(batchHeightsOf(record.unsettled)),
     // Which of them are on the disk is known once they are executed.
-    awaitedBatches: new Map(orderedBy(record.unsettled.filter(({ header }) => header.height > newest.height))),
+    awaitedBatches: new Map(batchHeightsOf(record.unsettled.filter(({ header }) => header.height > newest.height))),
     executed: record.executed,
     view,
   };
@@ -62,7 +62,7 @@ function recoverCoverage(
   const below = toHeight((unsettled[0]?.header.height ?? finalized + 1) - 1);
   const replaced = below > settled ? [{ height: below, zones: zonesOf(config), payments: false }] : [];
   const known = toHeight(Math.min(settled, below));
-  return addFinal({ ...initialCoverage(config, undefined), settled: known, unsettled: replaced }, unsettled);
+  return addFinalBlocks({ ...initialCoverage(config, undefined), settled: known, unsettled: replaced }, unsettled);
 }
 
 function isOver(round: Round): boolean {
@@ -72,7 +72,7 @@ function isOver(round: Round): boolean {
 function recoverRounds(config: EpochConfig, record: DurableRecord): Map<View, Round> {
   const rounds = new Map<View, Round>();
   const update = (view: View, change: (round: Round) => Partial<Round>) => {
-    const round = rounds.get(view) ?? emptyRound(view, leader(config, view));
+    const round = rounds.get(view) ?? emptyRound(view, electLeader(config, view));
     rounds.set(view, { ...round, ...change(round) });
   };
   for (const vote of record.votes) {
@@ -80,7 +80,7 @@ function recoverRounds(config: EpochConfig, record: DurableRecord): Map<View, Ro
     if (vote.epoch !== config.epoch) continue;
     update(vote.view, ({ votes }) => ({ votes: { ...votes, [kind]: new Map(votes[kind]).set(vote.signer, vote) } }));
   }
-  for (const { kind, view, block } of record.said)
+  for (const { kind, view, block } of record.statements)
     update(view, ({ own }) => ({
       own: kind === "proposal" ? { ...own, proposed: true } : withOwnVote(own, { kind, block }),
     }));

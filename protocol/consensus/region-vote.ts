@@ -1,11 +1,18 @@
-/** Casts votes on regions and takes in those of other members (internals/consensus.md, Coverage). */
-import { reassure } from "./certificates.ts";
-import { isPresent, regionBallots, regionDigest, regionKey, regionPause, requiredRegion } from "./coverage.ts";
-import { powerOf } from "./power.ts";
-import { type Draft, ignore, maySign, newestExecuted } from "./state.ts";
+/** Casts votes on regions and handles those of other members (internals/consensus.md, Coverage). */
+import { rebroadcastFinalization } from "./certificates.ts";
+import {
+  isRegionPresent,
+  regionBallots,
+  regionDigest,
+  regionKey,
+  regionVoteResendMs,
+  requiredRegion,
+} from "./coverage.ts";
+import { type Draft, ignoreInput, maySign, newestExecuted } from "./state.ts";
 import type { Input, RegionBallot, RegionVote, SeatIndex } from "./types.ts";
 import { view } from "./types.ts";
-import { hear } from "./vote.ts";
+import { recordActivity } from "./vote.ts";
+import { powerOf } from "./voting-power.ts";
 
 /** Suspects the regions that went silent and sights those that came back. */
 export function castRegionBallots(draft: Draft): void {
@@ -16,8 +23,8 @@ export function castRegionBallots(draft: Draft): void {
     const { epoch } = state.config;
     const ballot: RegionBallot = { kind, epoch, modeSeq: current.modeSeq, region: regionDigest(region) };
     const key = regionKey(ballot);
-    const said = state.coverage.cast.get(key);
-    if (said !== undefined && time.monotonic - said < regionPause) continue;
+    const sentAt = state.coverage.cast.get(key);
+    if (sentAt !== undefined && time.monotonic - sentAt < regionVoteResendMs) continue;
     state.coverage = { ...state.coverage, cast: new Map(state.coverage.cast).set(key, time.monotonic) };
     const vote = state.self === undefined ? undefined : state.coverage.slots.get(key)?.get(state.self);
     if (vote) effects.push({ kind: "broadcast", message: { kind: "region-vote", vote } });
@@ -27,8 +34,8 @@ export function castRegionBallots(draft: Draft): void {
 
 type RegionalInput = Extract<Input, { kind: "region-vote" | "region-proven" | "region-refused" }>;
 
-/** Takes in a vote on a region, or the verifier's answer to a quorum of them. */
-export function takeRegional(draft: Draft, input: RegionalInput): void {
+/** Handles a vote on a region, or the verifier's result for a quorum of them. */
+export function handleRegionInput(draft: Draft, input: RegionalInput): void {
   const { state } = draft;
   if (input.kind === "region-vote") receiveRegionVote(draft, input.from, input.vote);
   else if (input.kind === "region-refused") dropRegionVotes(draft, input.ballot, input.bad);
@@ -39,17 +46,18 @@ export function takeRegional(draft: Draft, input: RegionalInput): void {
 /** Records a member's vote. `from` is the sender: a vote of another signer is refused. */
 function receiveRegionVote(draft: Draft, from: SeatIndex, vote: RegionVote): void {
   const { state } = draft;
-  if (vote.epoch !== state.config.epoch) return ignore(draft, "vote-of-another-epoch");
-  if (vote.signer !== from || !state.config.members[vote.signer]) return ignore(draft, "vote-not-by-its-sender");
+  if (vote.epoch !== state.config.epoch) return ignoreInput(draft, "vote-of-another-epoch");
+  if (vote.signer !== from || !state.config.members[vote.signer]) return ignoreInput(draft, "vote-not-by-its-sender");
   // The vote shows that its member is alive, but not in which view.
-  hear(draft, from, view(0));
-  if (vote.modeSeq !== newestExecuted(state)?.coverage.modeSeq) return ignore(draft, "region-vote-of-another-mode");
+  recordActivity(draft, from, view(0));
+  if (vote.modeSeq !== newestExecuted(state)?.coverage.modeSeq)
+    return ignoreInput(draft, "region-vote-of-another-mode");
   const region = requiredRegion(state.config, vote.region);
-  if (region === undefined) return ignore(draft, "region-unknown");
-  if (vote.kind === "suspect") contradict(draft, region);
+  if (region === undefined) return ignoreInput(draft, "region-unknown");
+  if (vote.kind === "suspect") refuteSuspicion(draft, region);
   const key = regionKey(vote);
   const slot = new Map(state.coverage.slots.get(key));
-  if (slot.has(vote.signer)) return ignore(draft, "vote-duplicate");
+  if (slot.has(vote.signer)) return ignoreInput(draft, "vote-duplicate");
   const before = powerOf(state.config, slot.keys());
   slot.set(vote.signer, vote);
   state.coverage = { ...state.coverage, slots: new Map(state.coverage.slots).set(key, slot) };
@@ -58,17 +66,17 @@ function receiveRegionVote(draft: Draft, from: SeatIndex, vote: RegionVote): voi
 }
 
 /**
- * Shows the newest finalization with every required region to who suspects one of them that signs. A faulty member may
- * have shown its signature only here, and accuse its own region: this member would refuse each block that degrades it.
+ * Broadcasts the newest fully covered finalization when a member suspects a region that signs. A faulty member may have
+ * sent its signature only here and accuse its own region: this member would refuse each block that degrades it.
  */
-function contradict(draft: Draft, region: string): void {
+function refuteSuspicion(draft: Draft, region: string): void {
   const { blocks, config, coverage, rounds } = draft.state;
-  if (!isPresent(coverage, config, region)) return;
+  if (!isRegionPresent(coverage, config, region)) return;
   const proof = rounds
     .values()
     .map(({ finalization }) => finalization)
     .find((each) => each && blocks.get(each.block)?.header.height === coverage.regional);
-  if (proof) reassure(draft, proof);
+  if (proof) rebroadcastFinalization(draft, proof);
 }
 
 function assembleRegionBallot(draft: Draft, { kind, epoch, modeSeq, region }: RegionBallot): void {

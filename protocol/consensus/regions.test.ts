@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { regionDigest, regionKey } from "./coverage.ts";
 import { recover } from "./recover.ts";
-import { hashOf, trust } from "./testing/cluster.ts";
+import { asVerified, hashOf } from "./testing/cluster.ts";
 import {
   block,
   casts,
@@ -11,10 +11,10 @@ import {
   coverage,
   others,
   propose,
-  say,
   self,
-  started,
+  startMember,
   vote,
+  voteInput,
 } from "./testing/member.ts";
 import type { Block, Input, RegionVote, SeatIndex } from "./types.ts";
 import { height, view } from "./types.ts";
@@ -33,21 +33,21 @@ const suspicion = (by: SeatIndex, of: SeatIndex): RegionVote => ({
 const suspect = (by: SeatIndex, of: SeatIndex): Input => ({ kind: "region-vote", from: by, vote: suspicion(by, of) });
 
 test("a vote on a region says nothing of the view that its member is in", () => {
-  const one = started();
-  const viewOf = (seat: SeatIndex) => one.state().heard.get(seat)?.view;
+  const one = startMember();
+  const viewOf = (seat: SeatIndex) => one.state().activity.get(seat)?.view;
   one.feed(suspect(a, b));
   expect(viewOf(a)).toBe(viewOf(b));
 });
 
-describe("finalize votes in hand", () => {
+describe("finalize votes already held", () => {
   test("extend a finalization that comes without them", () => {
-    const one = started();
+    const one = startMember();
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: trust(certificate("notarize", 1, first)) });
-    one.feed(say(a, vote("finalize", 1, a, first)));
+    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 1, first)) });
+    one.feed(voteInput(a, vote("finalize", 1, a, first)));
     const came = {
       kind: "certificate-verified",
-      certificate: trust(certificate("finalize", 1, first, [b, c, self])),
+      certificate: asVerified(certificate("finalize", 1, first, [b, c, self])),
     } as const;
     const extended = one
       .feed(came)
@@ -56,14 +56,14 @@ describe("finalize votes in hand", () => {
   });
 
   test("extend also a later finalization that has a region which the first lacks", () => {
-    const one = started();
+    const one = startMember();
     one.feed(propose(first));
-    one.feed(say(a, vote("finalize", 1, a, first)));
+    one.feed(voteInput(a, vote("finalize", 1, a, first)));
     for (const [signers, more] of [
       [[a, c, self], []],
       [[b, c, self], [{ certificate: [b, c, self], votes: [a] }]],
     ] as const) {
-      const came = trust(certificate("finalize", 1, first, signers));
+      const came = asVerified(certificate("finalize", 1, first, signers));
       const effects = one.feed({ kind: "certificate-verified", certificate: came });
       expect(
         effects.flatMap((effect) =>
@@ -76,13 +76,13 @@ describe("finalize votes in hand", () => {
   });
 
   test("a bad one among them keeps no good one out", () => {
-    const one = started();
+    const one = startMember();
     one.feed(propose(first));
-    for (const seat of [a, b]) one.feed(say(seat, vote("finalize", 1, seat, first)));
+    for (const seat of [a, b]) one.feed(voteInput(seat, vote("finalize", 1, seat, first)));
     const without = { ...certificate("finalize", 1, first, [c, self]) };
-    expect(one.feed({ kind: "certificate-verified", certificate: trust(without) }).map(({ kind }) => kind)).toContain(
-      "extend",
-    );
+    expect(
+      one.feed({ kind: "certificate-verified", certificate: asVerified(without) }).map(({ kind }) => kind),
+    ).toContain("extend");
     const again = one.feed({ kind: "assembly-refused", ballot: without, bad: [b] });
     expect(again.flatMap((effect) => (effect.kind === "extend" ? [effect.votes.map((v) => v.signer)] : []))).toEqual([
       [a],
@@ -91,7 +91,12 @@ describe("finalize votes in hand", () => {
 });
 
 /** Builds a chain of blocks, each finalized by these signers. */
-function finalize(one: ReturnType<typeof started>, from: Block, count: number, signers: readonly SeatIndex[]): Block {
+function finalize(
+  one: ReturnType<typeof startMember>,
+  from: Block,
+  count: number,
+  signers: readonly SeatIndex[],
+): Block {
   let parent = from;
   for (let i = 0; i < count; i++) {
     const { view: at, height: parentHeight, time } = parent.header;
@@ -103,17 +108,20 @@ function finalize(one: ReturnType<typeof started>, from: Block, count: number, s
     });
     one.feed(propose(next));
     for (const kind of ["notarize", "finalize"] as const)
-      one.feed({ kind: "certificate-verified", certificate: trust(certificate(kind, at + 1, next, signers)) });
+      one.feed({ kind: "certificate-verified", certificate: asVerified(certificate(kind, at + 1, next, signers)) });
     parent = next;
   }
   return parent;
 }
 
 describe("suspicions", () => {
-  test("who signs again is suspected no more: silences that are months apart do not add up", () => {
-    const one = started();
+  test("are withdrawn when the region signs again, so silences months apart do not add up", () => {
+    const one = startMember();
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: trust(certificate("finalize", 1, first, [b, c, self])) });
+    one.feed({
+      kind: "certificate-verified",
+      certificate: asVerified(certificate("finalize", 1, first, [b, c, self])),
+    });
     for (const seat of [b, c]) one.feed(suspect(seat, a));
     const last = finalize(one, first, 1, [a, b, c, self].sort());
     expect(one.state().coverage.slots.get(regionKey(suspicion(b, a)))).toBeUndefined();
@@ -135,10 +143,10 @@ describe("suspicions", () => {
   });
 
   test("are answered with the region's signature, whatever finalizations a degraded region shows instead", () => {
-    const one = started();
+    const one = startMember();
     const root = hashOf("root 1");
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: trust(certificate("finalize", 1, first)) });
+    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 1, first)) });
     const mode = { modeSeq: 1, degraded: [regionOf(a)] };
     one.feed({ kind: "executed", height: height(1), root, coverage: mode, sequence: 0 });
     const { hash: parent, header } = first;
@@ -149,7 +157,7 @@ describe("suspicions", () => {
       [b, c, self],
       [a, b, self],
     ])
-      one.feed({ kind: "certificate-verified", certificate: trust(certificate("finalize", 2, second, signers)) });
+      one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 2, second, signers)) });
     const accused = one.feed({ kind: "region-vote", from: b, vote: { ...suspicion(b, c), modeSeq: 1 } });
     const shown = accused.flatMap((effect) =>
       effect.kind === "broadcast" && effect.message.kind === "certificate" ? [effect.message.certificate.signers] : [],
@@ -157,16 +165,16 @@ describe("suspicions", () => {
     expect(shown).toEqual([[b, c, self]]);
   });
 
-  test("after a restart regions are looked at anew, not blamed for what was not seen", () => {
-    const one = started();
+  test("start afresh after a restart: regions are not blamed for the unobserved time", () => {
+    const one = startMember();
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: trust(certificate("finalize", 1, first)) });
+    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 1, first)) });
     const last = finalize(one, first, 20, [a, b, c]);
-    const finalization = trust(certificate("finalize", last.header.view, last));
+    const finalization = asVerified(certificate("finalize", last.header.view, last));
     const executed = [{ height: height(0), root: config.anchor.root, coverage, sequence: 0 }];
     const record = { votes: [], proposals: [], said: [], blocks: [], certificates: [], unsettled: [], executed };
     const settled = height(0);
-    const again = started(
+    const again = startMember(
       undefined,
       self,
       recover(config, self, { ...record, settled, finalized: { block: last, finalization } }),

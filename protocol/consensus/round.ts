@@ -34,7 +34,9 @@ export interface Round {
   /** Monotonic time at which the finalize votes became a quorum. */
   readonly quorumAt: number | undefined;
   readonly notarization: Verified<Certificate> | undefined;
-  /** True once the notarization was sent to members that had not shown that they hold it (`sharing.ts`). */
+  /**
+   * True once the notarization was relayed to members that had not shown that they hold it (`certificate-relay.ts`).
+   */
   readonly shared: boolean;
   readonly nullification: Verified<Certificate> | undefined;
   readonly finalization: Verified<Certificate> | undefined;
@@ -90,7 +92,7 @@ export function withOwnVote(own: OwnVotes, ballot: Pick<Ballot, "kind" | "block"
 }
 
 /** Returns the recorded vote that the rules never allow together with this one, or undefined. */
-export function contradicted(round: Round, vote: Vote): Vote | undefined {
+export function findConflictingVote(round: Round, vote: Vote): Vote | undefined {
   const { notarize, nullify, finalize } = round.votes;
   const other = (found: Vote | undefined) => (found !== undefined && found.block !== vote.block ? found : undefined);
   switch (vote.kind) {

@@ -1,7 +1,6 @@
 /** Tests the rules one by one on a single member; the test plays its peers. */
 import { describe, expect, test } from "vitest";
-import { gatherTime } from "./gathering.ts";
-import { hashOf, trust } from "./testing/cluster.ts";
+import { asVerified, hashOf } from "./testing/cluster.ts";
 import {
   batch,
   block,
@@ -12,17 +11,18 @@ import {
   leaderOfFirst,
   others,
   propose,
-  say,
   self,
-  started,
+  startMember,
   vote,
+  voteInput,
 } from "./testing/member.ts";
 import type { Block, Effect, Input, SeatIndex } from "./types.ts";
 import { height, view } from "./types.ts";
+import { voteGraceMs } from "./vote-grace-period.ts";
 
 describe("rule 1: at most one notarize", () => {
   test("a second proposal of the leader is evidence, and the view is given up", () => {
-    const one = started();
+    const one = startMember();
     expect(casts(one.feed(propose(block(1))))).toEqual(["notarize 1"]);
     const effects = one.feed(propose(block(1, { time: 2_001 })));
     expect(effects.map((effect) => effect.kind)).toEqual(["report-evidence", "cast"]);
@@ -32,23 +32,23 @@ describe("rule 1: at most one notarize", () => {
 
 describe("rule 2: never both nullify and finalize", () => {
   test("a member that nullified does not finalize the block notarized after all", () => {
-    const one = started();
+    const one = startMember();
     const first = block(1);
     one.feed(propose(first));
     one.wait(60_000);
     expect(casts(one.feed({ kind: "timer", timer: "view", view: view(1) }))).toEqual(["nullify 1"]);
     expect(
-      casts(one.feed({ kind: "certificate-verified", certificate: trust(certificate("notarize", 1, first)) })),
+      casts(one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 1, first)) })),
     ).toEqual([]);
     expect(one.state().view).toBe(2);
   });
 
   test("a member that finalized has left the view: its timer means nothing any more", () => {
-    const one = started();
+    const one = startMember();
     const first = block(1);
     one.feed(propose(first));
     expect(
-      casts(one.feed({ kind: "certificate-verified", certificate: trust(certificate("notarize", 1, first)) })),
+      casts(one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 1, first)) })),
     ).toEqual(["finalize 1"]);
     one.wait(60_000);
     expect(one.ignored({ kind: "timer", timer: "view", view: view(1) })).toBe("timer-of-another-view");
@@ -57,7 +57,7 @@ describe("rule 2: never both nullify and finalize", () => {
 
 describe("rules 3 and 4: what a vote rests on", () => {
   test("no notarize before the payload is held, which is fetched from the leader", () => {
-    const one = started();
+    const one = startMember();
     const first = block(1, { body: { batches: [batch] } });
     const effects = one.feed(propose(first));
     expect(effects).toEqual([{ kind: "fetch-batches", batches: [batch], from: [leaderOfFirst] }]);
@@ -65,11 +65,11 @@ describe("rules 3 and 4: what a vote rests on", () => {
   });
 
   test("no finalize before the payload is held, though a quorum notarized", () => {
-    const one = started();
+    const one = startMember();
     const first = block(1, { body: { batches: [batch] } });
     one.feed(propose(first));
     expect(
-      casts(one.feed({ kind: "certificate-verified", certificate: trust(certificate("notarize", 1, first)) })),
+      casts(one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 1, first)) })),
     ).toEqual([]);
     expect(casts(one.feed({ kind: "batch-held", batch, creator: undefined }))).toEqual(["finalize 1"]);
   });
@@ -77,11 +77,11 @@ describe("rules 3 and 4: what a vote rests on", () => {
   test("no notarize for a batch that a final block has ordered: its bytes may go any time", () => {
     const first = block(1, { body: { batches: [batch] } });
     const second = (batches: Block["body"]["batches"]) => {
-      const one = started();
+      const one = startMember();
       one.feed({ kind: "batch-held", batch, creator: undefined });
       one.feed(propose(first));
       for (const kind of ["notarize", "finalize"] as const)
-        one.feed({ kind: "certificate-verified", certificate: trust(certificate(kind, 1, first)) });
+        one.feed({ kind: "certificate-verified", certificate: asVerified(certificate(kind, 1, first)) });
       const parent = { height: height(2), parentView: view(1), parent: first.hash, time: 3_000 };
       return one.feed(propose(block(2, { ...parent, body: { batches } })));
     };
@@ -90,13 +90,13 @@ describe("rules 3 and 4: what a vote rests on", () => {
   });
 
   test("a parent below a view that is not nullified waits for the nullification", () => {
-    const one = started();
-    one.feed({ kind: "certificate-verified", certificate: trust(certificate("nullify", 2, undefined)) });
+    const one = startMember();
+    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("nullify", 2, undefined)) });
     expect(one.state().view).toBe(3);
     const third = block(3);
     expect(casts(one.feed(propose(third)))).toEqual([]);
     expect(
-      casts(one.feed({ kind: "certificate-verified", certificate: trust(certificate("nullify", 1, undefined)) })),
+      casts(one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("nullify", 1, undefined)) })),
     ).toEqual(["notarize 3"]);
   });
 
@@ -117,7 +117,7 @@ describe("rules 3 and 4: what a vote rests on", () => {
     ["another chain", block(1, { chainId: hashOf("other") })],
   ];
   test.each(wrong)("invalid: %s", (_, bad) => {
-    const one = started();
+    const one = startMember();
     one.feed({ kind: "batch-held", batch, creator: undefined });
     const effects = one.feed(propose(bad));
     if (bad.header.chainId === config.chainId) expect(casts(effects)).toEqual(["nullify 1"]);
@@ -127,70 +127,70 @@ describe("rules 3 and 4: what a vote rests on", () => {
 
 describe("votes", () => {
   test("the third of four crosses the quorum, once", () => {
-    const one = started();
+    const one = startMember();
     const first = block(1);
     one.feed(propose(first));
     const [a, b, c] = others as [SeatIndex, SeatIndex, SeatIndex];
-    expect(one.feed(say(a, vote("notarize", 1, a, first)))).toEqual([]);
-    expect(one.feed(say(b, vote("notarize", 1, b, first)))).toEqual([]);
-    expect(one.feed(say(c, vote("notarize", 1, c, first))).map((effect) => effect.kind)).toEqual(["assemble"]);
-    expect(one.feed(say(self, vote("notarize", 1, self, first)))).toEqual([]);
+    expect(one.feed(voteInput(a, vote("notarize", 1, a, first)))).toEqual([]);
+    expect(one.feed(voteInput(b, vote("notarize", 1, b, first)))).toEqual([]);
+    expect(one.feed(voteInput(c, vote("notarize", 1, c, first))).map((effect) => effect.kind)).toEqual(["assemble"]);
+    expect(one.feed(voteInput(self, vote("notarize", 1, self, first)))).toEqual([]);
   });
 
-  test("nobody fills another's slot", () => {
-    const one = started();
+  test("a member cannot fill another's slot", () => {
+    const one = startMember();
     const [a, b] = others as [SeatIndex, SeatIndex];
-    expect(one.ignored(say(a, vote("notarize", 1, b, block(1))))).toBe("vote-not-by-its-sender");
+    expect(one.ignored(voteInput(a, vote("notarize", 1, b, block(1))))).toBe("vote-not-by-its-sender");
   });
 
   test("a bad signature found in the aggregate empties its slot, and the rest is tried again with the next vote", () => {
-    const one = started();
+    const one = startMember();
     const first = block(1);
     const [a, b, c] = others as [SeatIndex, SeatIndex, SeatIndex];
-    for (const seat of [a, b, c]) one.feed(say(seat, vote("notarize", 1, seat, first)));
+    for (const seat of [a, b, c]) one.feed(voteInput(seat, vote("notarize", 1, seat, first)));
     const ballot = { kind: "notarize", epoch: config.epoch, view: view(1), block: first.hash } as const;
     expect(one.feed({ kind: "assembly-refused", ballot, bad: [b] })).toEqual([]);
-    const again = one.feed(say(self, vote("notarize", 1, self, first)));
+    const again = one.feed(voteInput(self, vote("notarize", 1, self, first)));
     expect(again.map((effect) => effect.kind === "assemble" && effect.votes.map((v) => v.signer))).toEqual([
       [a, c, self].sort((x, y) => x - y),
     ]);
   });
 
   test("switching sides is evidence once both signatures are verified, and cannot buy a quorum", () => {
-    const one = started();
+    const one = startMember();
     const [a] = others as [SeatIndex];
     const first = vote("notarize", 1, a, block(1));
     const second = vote("notarize", 1, a, block(1, { time: 2_002 }));
-    one.feed(say(a, first));
-    expect(one.feed(say(a, second))).toEqual([
+    one.feed(voteInput(a, first));
+    expect(one.feed(voteInput(a, second))).toEqual([
       { kind: "verify-vote", vote: first },
       { kind: "verify-vote", vote: second },
     ]);
-    expect(one.feed({ kind: "vote-verified", vote: trust(first) })).toEqual([]);
-    expect(one.feed({ kind: "vote-verified", vote: trust(second) })).toEqual([
+    expect(one.feed({ kind: "vote-verified", vote: asVerified(first) })).toEqual([]);
+    expect(one.feed({ kind: "vote-verified", vote: asVerified(second) })).toEqual([
       { kind: "report-evidence", evidence: { kind: "conflicting-votes", first, second }, offender: a },
     ]);
   });
 
   test("a forged vote before it hides no double vote", () => {
-    const one = started();
+    const one = startMember();
     const [a] = others as [SeatIndex];
     const [forged, first, second] = [1, 2, 3].map((n) => vote("notarize", 1, a, block(1, { time: 2_000 + n })));
-    for (const said of [forged!, first!]) one.feed(say(a, said));
+    for (const said of [forged!, first!]) one.feed(voteInput(a, said));
     one.feed({ kind: "vote-refused", vote: forged! });
-    for (const said of [first!, second!]) one.feed(say(a, said));
-    one.feed({ kind: "vote-verified", vote: trust(first!) });
-    expect(one.feed({ kind: "vote-verified", vote: trust(second!) })).toMatchObject([
+    for (const said of [first!, second!]) one.feed(voteInput(a, said));
+    one.feed({ kind: "vote-verified", vote: asVerified(first!) });
+    expect(one.feed({ kind: "vote-verified", vote: asVerified(second!) })).toMatchObject([
       { kind: "report-evidence", evidence: { first, second }, offender: a },
     ]);
   });
 
   test("a late finalize extends the finalization where it adds coverage", () => {
-    const one = started();
+    const one = startMember();
     const first = block(1);
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: trust(certificate("finalize", 1, first)) });
-    const effects = one.feed(say(self, vote("finalize", 1, self, first)));
+    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 1, first)) });
+    const effects = one.feed(voteInput(self, vote("finalize", 1, self, first)));
     expect(effects.map((effect) => effect.kind)).toEqual(["extend"]);
   });
 });
@@ -200,36 +200,36 @@ describe("finalize votes beyond the quorum", () => {
   const [a, b, c] = others as [SeatIndex, SeatIndex, SeatIndex];
   /** Every region has one member, so that a finalization of three leaves one uncovered. */
   const notarized = () => {
-    const one = started();
+    const one = startMember();
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: trust(certificate("notarize", 1, first)) });
+    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 1, first)) });
     return one;
   };
-  const finalize = (seat: SeatIndex) => say(seat, vote("finalize", 1, seat, first));
+  const finalize = (seat: SeatIndex) => voteInput(seat, vote("finalize", 1, seat, first));
   const assembled = (effects: readonly Effect[]) =>
     effects.flatMap((effect) => (effect.kind === "assemble" ? [effect.votes.length] : []));
 
   test("are assembled with it when they come in time", () => {
     const one = notarized();
     for (const seat of [self, a, b]) expect(assembled(one.feed(finalize(seat)))).toEqual([]);
-    one.wait(gatherTime / 2);
+    one.wait(voteGraceMs / 2);
     expect(assembled(one.feed(finalize(c)))).toEqual([4]);
   });
 
   test("are not waited for longer than a moment, and not again of a member that was late", () => {
     const one = notarized();
     for (const seat of [self, a, b]) expect(assembled(one.feed(finalize(seat)))).toEqual([]);
-    one.wait(gatherTime);
+    one.wait(voteGraceMs);
     expect(assembled(one.feed({ kind: "timer", timer: "gather", view: view(1) }))).toEqual([3]);
     expect(one.state().lateness.get(c)).toBe(Number.POSITIVE_INFINITY);
-    one.feed({ kind: "assembled", certificate: trust(certificate("finalize", 1, first, [self, a, b])) });
+    one.feed({ kind: "assembled", certificate: asVerified(certificate("finalize", 1, first, [self, a, b])) });
     const second = block(2, { height: height(2), parentView: view(1), parent: first.hash, time: 2_001 });
     one.feed(propose(second));
-    one.feed({ kind: "certificate-verified", certificate: trust(certificate("notarize", 2, second)) });
-    const votes = [self, a, b].map((seat) => say(seat, vote("finalize", 2, seat, second)));
+    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 2, second)) });
+    const votes = [self, a, b].map((seat) => voteInput(seat, vote("finalize", 2, seat, second)));
     expect(votes.flatMap((input) => assembled(one.feed(input)))).toEqual([3]);
     one.wait(1);
-    one.feed(say(c, vote("finalize", 2, c, second)));
+    one.feed(voteInput(c, vote("finalize", 2, c, second)));
     expect(one.state().lateness.get(c)).toBe(1);
   });
 });
@@ -240,16 +240,16 @@ describe("fetched blocks", () => {
   const blocks = [first, second];
 
   test("that lead to nothing certified are not kept", () => {
-    const one = started();
+    const one = startMember();
     expect(one.ignored({ kind: "blocks", blocks, finalization: undefined })).toBe("blocks-of-no-certificate");
     expect(one.state().blocks.size).toBe(0);
   });
 
   test("are final by the certificate that came with them, also when it was known and a later one is", () => {
-    const one = started();
-    const finalization = trust(certificate("finalize", 2, second));
+    const one = startMember();
+    const finalization = asVerified(certificate("finalize", 2, second));
     one.feed({ kind: "certificate-verified", certificate: finalization });
-    one.feed({ kind: "certificate-verified", certificate: trust(certificate("finalize", 4, block(4))) });
+    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 4, block(4))) });
     one.feed({ kind: "blocks", blocks, finalization });
     expect(one.state().finalized.height).toBe(2);
   });
@@ -262,23 +262,25 @@ describe("certificates collected here", () => {
       effect.kind === "broadcast" && effect.message.kind === "certificate" ? [effect.message.certificate.kind] : [],
     );
   const collected = () => {
-    const one = started();
+    const one = startMember();
     const first = block(1);
     one.feed(propose(first));
-    expect(sent(one.feed({ kind: "assembled", certificate: trust(certificate("notarize", 1, first)) }))).toEqual([]);
+    expect(sent(one.feed({ kind: "assembled", certificate: asVerified(certificate("notarize", 1, first)) }))).toEqual(
+      [],
+    );
     return { one, first };
   };
   const share: Input = { kind: "timer", timer: "share", view: view(2) };
 
-  test("are sent a moment later while somebody may lack them", () => {
+  test("are sent after a delay if a member may lack them", () => {
     const { one, first } = collected();
-    for (const seat of [a, b]) one.feed(say(seat, vote("finalize", 1, seat, first)));
+    for (const seat of [a, b]) one.feed(voteInput(seat, vote("finalize", 1, seat, first)));
     expect(sent(one.feed(share))).toEqual(["notarize"]);
   });
 
   test("are not sent when everyone has shown that it holds them", () => {
     const { one, first } = collected();
-    for (const seat of [a, b, c]) one.feed(say(seat, vote("finalize", 1, seat, first)));
+    for (const seat of [a, b, c]) one.feed(voteInput(seat, vote("finalize", 1, seat, first)));
     expect(sent(one.feed(share))).toEqual([]);
   });
 });
@@ -295,9 +297,9 @@ describe("roots", () => {
       root: hashOf(root),
     });
   const finalFirst = () => {
-    const one = started();
+    const one = startMember();
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: trust(certificate("finalize", 1, first)) });
+    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 1, first)) });
     one.feed({ kind: "executed", height: height(1), root: hashOf("mine"), coverage, sequence: 0 });
     return one;
   };
@@ -312,16 +314,19 @@ describe("roots", () => {
     const one = finalFirst();
     const forked = second("theirs");
     one.feed(propose(forked));
-    const effects = one.feed({ kind: "certificate-verified", certificate: trust(certificate("notarize", 2, forked)) });
+    const effects = one.feed({
+      kind: "certificate-verified",
+      certificate: asVerified(certificate("notarize", 2, forked)),
+    });
     expect(effects.map((effect) => effect.kind)).toContain("quarantine");
     one.wait(100_000);
     expect(casts(one.feed({ kind: "timer", timer: "view", view: view(3) }))).toEqual([]);
   });
 
   test("a proposal that names a root not executed here yet waits for execution", () => {
-    const one = started();
+    const one = startMember();
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: trust(certificate("finalize", 1, first)) });
+    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 1, first)) });
     expect(casts(one.feed(propose(second("mine"))))).toEqual([]);
     expect(
       casts(one.feed({ kind: "executed", height: height(1), root: hashOf("mine"), coverage, sequence: 0 })),
@@ -330,11 +335,11 @@ describe("roots", () => {
 
   test("old ones are forgotten, whichever a faulty leader's blocks name", () => {
     const one = finalFirst();
-    one.feed({ kind: "certificate-verified", certificate: trust(certificate("nullify", 99, undefined)) });
+    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("nullify", 99, undefined)) });
     const above = { height: height(2), parentView: view(1), parent: first.hash, time: 2_001 };
     const next = block(100, { ...above, rootHeight: height(1), root: hashOf("mine") });
     one.feed(propose(next));
-    one.feed({ kind: "certificate-verified", certificate: trust(certificate("finalize", 100, next)) });
+    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 100, next)) });
     one.feed(propose(block(101, { rootHeight: height(0) })));
     one.feed({ kind: "executed", height: height(2), root: hashOf("next"), coverage, sequence: 0 });
     expect(one.state().executed.map((state) => state.height)).toEqual([1, 2]);
@@ -342,8 +347,8 @@ describe("roots", () => {
 });
 
 describe("disk", () => {
-  test("nothing is signed while the disk is ill, and what was due is signed when it is well again", () => {
-    const one = started();
+  test("nothing is signed while the disk is unhealthy, and pending votes are signed when it recovers", () => {
+    const one = startMember();
     one.feed({ kind: "disk", healthy: false });
     expect(casts(one.feed(propose(block(1))))).toEqual([]);
     expect(casts(one.feed({ kind: "disk", healthy: true }))).toEqual(["notarize 1"]);
@@ -352,21 +357,24 @@ describe("disk", () => {
 
 describe("epochs", () => {
   test("the block that carries a membership transaction closes the epoch; only empty carriers follow", () => {
-    const one = started();
+    const one = startMember();
     const closing = block(1, {
       closing: true,
       body: { governance: [{ bytes: new Uint8Array([1]), closesEpoch: true }] },
     });
     expect(casts(one.feed(propose(closing)))).toEqual(["notarize 1"]);
-    one.feed({ kind: "certificate-verified", certificate: trust(certificate("notarize", 1, closing)) });
+    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 1, closing)) });
     const after = { parentView: view(1), parent: closing.hash, time: 2_001 };
     const payment = { digest: hashOf("late"), payments: 1, bytes: 300, zone: "" };
     const full = block(2, { ...after, closing: true, body: { batches: [payment] } });
     expect(casts(one.feed(propose(full)))).toEqual(["nullify 2"]);
-    one.feed({ kind: "certificate-verified", certificate: trust(certificate("nullify", 2, undefined)) });
+    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("nullify", 2, undefined)) });
     const carrier = block(3, { ...after, closing: true });
     expect(casts(one.feed(propose(carrier)))).toEqual(["notarize 3"]);
-    const effects = one.feed({ kind: "certificate-verified", certificate: trust(certificate("finalize", 3, carrier)) });
+    const effects = one.feed({
+      kind: "certificate-verified",
+      certificate: asVerified(certificate("finalize", 3, carrier)),
+    });
     const commits = effects.filter((effect) => effect.kind === "commit").map((effect) => effect.block.hash);
     expect(commits).toEqual([closing.hash]);
     expect(one.state().finalized.closed).toBe(true);
@@ -374,7 +382,7 @@ describe("epochs", () => {
 
   test("the last height of an epoch closes it", () => {
     const short = { ...config, parameters: { ...config.parameters, epochBlocks: 1 } };
-    expect(casts(started(short).feed(propose(block(1, { closing: true }))))).toEqual(["notarize 1"]);
-    expect(casts(started(short).feed(propose(block(1))))).toEqual(["nullify 1"]);
+    expect(casts(startMember(short).feed(propose(block(1, { closing: true }))))).toEqual(["notarize 1"]);
+    expect(casts(startMember(short).feed(propose(block(1))))).toEqual(["nullify 1"]);
   });
 });

@@ -1,11 +1,10 @@
 /** The core's state of one epoch, and the draft that a step works on. */
-import type { Reading } from "./clocks.ts";
+import type { ClockSample } from "./clock-skew.ts";
 import type { CoverageTracker } from "./coverage.ts";
-import type { WaitingTransaction } from "./governance-pool.ts";
-import { leader } from "./leader.ts";
-import type { NewestMap } from "./newest-map.ts";
+import type { PendingTransaction } from "./governance-pool.ts";
+import type { ImmutableBoundedMap } from "./immutable-bounded-map.ts";
+import { electLeader } from "./leader-election.ts";
 import type { Pacemaker } from "./pacemaker.ts";
-import type { Totals } from "./power.ts";
 import { emptyRound, type Round } from "./round.ts";
 import type {
   BatchReference,
@@ -21,9 +20,11 @@ import type {
   Verified,
   View,
 } from "./types.ts";
+import type { PowerThresholds } from "./voting-power.ts";
 
 /**
- * Number of views below the finalized one whose finalize votes are still taken: signatures of slow regions arrive late.
+ * Number of views below the finalized one whose finalize votes are still accepted: signatures of slow regions arrive
+ * late.
  */
 export const lateViews = 64;
 /**
@@ -31,8 +32,8 @@ export const lateViews = 64;
  * first.
  */
 export const earlyViews = 32;
-/** Most batches in the index. The data plane stops taking new ones before that. */
-export const maxPayload = 4_096;
+/** Capacity of the batch index. The data plane stops accepting new batches before that. */
+export const maxIndexedBatches = 4_096;
 
 /** A batch that is durable here and not in a final block, so that a leader may propose it. */
 export interface PayloadEntry {
@@ -66,18 +67,18 @@ export interface Finalized {
 }
 
 /** Times are monotonic, ms. */
-export interface Heard {
+export interface MemberActivity {
   /** When its last signed message came. */
   readonly at: number;
   /** The newest view that it signed for. */
   readonly view: View;
   /** When it last signed for a view that was current here. */
-  readonly hereAt: number;
+  readonly currentAt: number;
 }
 
 export interface State {
   readonly config: EpochConfig;
-  readonly totals: Totals;
+  readonly totals: PowerThresholds;
   /** This member's seat; undefined for a learner, which follows and signs nothing. */
   readonly self: SeatIndex | undefined;
   readonly started: boolean;
@@ -100,39 +101,39 @@ export interface State {
   /** Batches of old final blocks that are durable here again, because a certified block repeats them. */
   readonly repeatedBatches: ReadonlySet<Digest>;
   /** Batches of recent final blocks with their heights, so that late copies are not proposed again. */
-  readonly finalBatches: NewestMap<Digest, Height>;
+  readonly finalBatches: ImmutableBoundedMap<Digest, Height>;
   /** Batches of final blocks that are not durable here yet, or lack their private part, with their heights. */
   readonly awaitedBatches: ReadonlyMap<Digest, Height>;
   /**
    * Monotonic time since when payments of earlier blocks have been missing for a finalize vote; undefined if none is.
    */
   readonly lackingSince: number | undefined;
-  readonly governance: readonly WaitingTransaction[];
+  readonly governance: readonly PendingTransaction[];
   /** Executed states, newest last, down to the oldest that coverage and root checks need. */
   readonly executed: readonly ExecutedState[];
   readonly coverage: CoverageTracker;
   readonly pacemaker: Pacemaker;
-  /** Timeouts double from this view on, or from the finalized one if that is later (`pacing.ts`). */
+  /** Timeouts double from this view on, or from the finalized one if that is later (`view-timers.ts`). */
   readonly pacedFrom: View;
   /** Monotonic time when a block last became final here. */
   readonly finalAt: number;
-  /** Views whose finalize votes are a quorum and wait briefly for more (`gathering.ts`). */
-  readonly gathering: ReadonlySet<View>;
+  /** Views whose finalize votes are a quorum and wait briefly for more (`vote-grace-period.ts`). */
+  readonly graceViews: ReadonlySet<View>;
   /**
    * Milliseconds between the quorum's last finalize vote and each member's own, as last measured. Members that were
    * never late are absent.
    */
   readonly lateness: ReadonlyMap<SeatIndex, number>;
-  /** Monotonic time at which the `share` timer is due; undefined while it does not run (`sharing.ts`). */
+  /** Monotonic time at which the `share` timer is due; undefined while it does not run (`certificate-relay.ts`). */
   readonly shareAt: number | undefined;
   /** Monotonic time when this member last sent a finalization because others had suspected one of its regions. */
-  readonly reassuredAt: number | undefined;
+  readonly refutedAt: number | undefined;
   /** What each member signed last. */
-  readonly heard: ReadonlyMap<SeatIndex, Heard>;
+  readonly activity: ReadonlyMap<SeatIndex, MemberActivity>;
   /** Members that no peer reaches, as the network reports. */
   readonly gone: ReadonlySet<SeatIndex>;
   /** Each leader's clock, according to its newest block. */
-  readonly clocks: ReadonlyMap<SeatIndex, Reading>;
+  readonly clocks: ReadonlyMap<SeatIndex, ClockSample>;
   readonly diskHealthy: boolean;
   readonly quarantined: boolean;
   /** Monotonic time since when the view's leader has had reason to propose; undefined while the swarm may idle. */
@@ -161,7 +162,7 @@ export interface Draft {
 }
 
 export function roundOf(state: State, view: View): Round {
-  return state.rounds.get(view) ?? emptyRound(view, leader(state.config, view));
+  return state.rounds.get(view) ?? emptyRound(view, electLeader(state.config, view));
 }
 
 export function updateRound(draft: Draft, view: View, patch: Partial<Round>): Round {
@@ -171,7 +172,7 @@ export function updateRound(draft: Draft, view: View, patch: Partial<Round>): Ro
   return round;
 }
 
-export function ignore(draft: Draft, reason: string): void {
+export function ignoreInput(draft: Draft, reason: string): void {
   draft.effects.push({ kind: "observe", event: { kind: "ignored", reason } });
 }
 

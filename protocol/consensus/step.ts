@@ -3,35 +3,34 @@
  * resulting state. No rule depends on which input made it possible, so a lost or late message cannot make a step skip
  * one.
  */
+
+import { onBatchHeld, onBatchHinted, onBatchPartial, pruneAwaitedBatches } from "./batch-index.ts";
+import { parentByHash } from "./block-tree.ts";
+import { onShareTimer } from "./certificate-relay.ts";
 import {
   advanceFinality,
   applyCertificate,
-  assembleGathered,
+  assembleAfterGrace,
   checkCertifiedRoot,
   commitTo,
   enterView,
-  isNews,
-  reconsiderCoverage,
+  isNewCertificate,
+  reevaluateCoverage,
 } from "./certificates.ts";
-import { parentByHash } from "./chain.ts";
-import { hearClock } from "./clocks.ts";
-import { forgetOtherModes, initialCoverage } from "./coverage.ts";
+import { recordClockSample } from "./clock-skew.ts";
+import { initialCoverage, pruneOtherModes } from "./coverage.ts";
 import { dropGovernance, poolGovernance } from "./governance.ts";
-import { NewestMap } from "./newest-map.ts";
+import { ImmutableBoundedMap } from "./immutable-bounded-map.ts";
 import { initialPacemaker, observeRoundTrip } from "./pacemaker.ts";
-import { keepTime, resendTimerFired, sayAgain, viewTimerFired } from "./pacing.ts";
-import { batchHeld, batchHinted, batchPartial, forgetAwaited } from "./payload.ts";
-import { totals } from "./power.ts";
 import { proposeCurrent } from "./propose.ts";
-import { castRegionBallots, takeRegional } from "./region-vote.ts";
+import { castRegionBallots, handleRegionInput } from "./region-vote.ts";
 import type { Round } from "./round.ts";
-import { shareTimerFired } from "./sharing.ts";
 import {
   type Draft,
   earlyViews,
-  ignore,
+  ignoreInput,
   lateViews,
-  maxPayload,
+  maxIndexedBatches,
   newestExecuted,
   roundOf,
   type State,
@@ -51,16 +50,18 @@ import type {
   Verified,
 } from "./types.ts";
 import { view as toView } from "./types.ts";
+import { onResendTimer, onViewTimer, rebroadcastRecent, updateViewTimers } from "./view-timers.ts";
 import {
-  conflictingVoteRefused,
-  conflictingVoteVerified,
   dropVotes,
   finalizeNotarized,
-  hear,
   notarizeCurrent,
   nullifyCurrent,
+  onConflictingVoteRefused,
+  onConflictingVoteVerified,
   receiveVote,
+  recordActivity,
 } from "./vote.ts";
+import { computeThresholds } from "./voting-power.ts";
 
 export interface Step {
   readonly state: State;
@@ -80,7 +81,7 @@ export function startEpoch(
   const { anchor } = config;
   return {
     config,
-    totals: totals(config.members, config.faultModel),
+    totals: computeThresholds(config.members, config.faultModel),
     self,
     started: false,
     view: toView(1),
@@ -101,7 +102,7 @@ export function startEpoch(
     fetchingBatches: new Map(),
     partialBatches: new Map(),
     repeatedBatches: new Set(),
-    finalBatches: previous?.finalBatches ?? new NewestMap(maxPayload),
+    finalBatches: previous?.finalBatches ?? new ImmutableBoundedMap(maxIndexedBatches),
     awaitedBatches: previous?.awaitedBatches ?? new Map(),
     lackingSince: previous?.lackingSince,
     governance: previous?.governance ?? [],
@@ -110,11 +111,11 @@ export function startEpoch(
     pacemaker: { ...(previous?.pacemaker ?? initialPacemaker), roundTrips: new Map() },
     pacedFrom: toView(0),
     finalAt: 0,
-    gathering: new Set(),
+    graceViews: new Set(),
     lateness: new Map(),
     shareAt: undefined,
-    reassuredAt: undefined,
-    heard: new Map(),
+    refutedAt: undefined,
+    activity: new Map(),
     gone: new Set(),
     clocks: new Map(),
     diskHealthy: previous?.diskHealthy ?? true,
@@ -130,24 +131,24 @@ export function startEpoch(
 /** Applies one input and every rule that follows from it. Pure: equal arguments give equal results. */
 export function step(state: State, input: Input, time: Time): Step {
   const draft: Draft = { state: { ...state }, effects: [], time };
-  take(draft, input);
+  handleInput(draft, input);
   if (draft.state.started) applyRules(draft);
   return { state: draft.state, effects: draft.effects };
 }
 
 /** Runs the rules in order. Each does nothing if its conditions do not hold or its work is done. */
 function applyRules(draft: Draft): void {
-  assembleGathered(draft);
+  assembleAfterGrace(draft);
   advanceFinality(draft);
   finalizeNotarized(draft);
   notarizeCurrent(draft);
-  keepTime(draft);
+  updateViewTimers(draft);
   nullifyCurrent(draft);
   proposeCurrent(draft);
   castRegionBallots(draft);
 }
 
-function take(draft: Draft, input: Input): void {
+function handleInput(draft: Draft, input: Input): void {
   const { state } = draft;
   switch (input.kind) {
     case "start":
@@ -165,7 +166,7 @@ function take(draft: Draft, input: Input): void {
     case "views":
       return receiveViews(draft, input.certificates);
     case "certificate-refused":
-      return ignore(draft, "certificate-forged");
+      return ignoreInput(draft, "certificate-forged");
     case "assembled":
       return applyCertificate(draft, input.certificate, true);
     case "assembly-refused":
@@ -173,17 +174,17 @@ function take(draft: Draft, input: Input): void {
     case "region-vote":
     case "region-proven":
     case "region-refused":
-      return takeRegional(draft, input);
+      return handleRegionInput(draft, input);
     case "vote-verified":
-      return conflictingVoteVerified(draft, input.vote);
+      return onConflictingVoteVerified(draft, input.vote);
     case "vote-refused":
-      return conflictingVoteRefused(draft, input.vote);
+      return onConflictingVoteRefused(draft, input.vote);
     case "batch-held":
-      return batchHeld(draft, input.batch, input.creator);
+      return onBatchHeld(draft, input.batch, input.creator);
     case "batch-partial":
-      return batchPartial(draft, input.batch);
+      return onBatchPartial(draft, input.batch);
     case "batch-hinted":
-      return batchHinted(draft, input.digest, input.holders);
+      return onBatchHinted(draft, input.digest, input.holders);
     case "governance":
       return poolGovernance(draft, input);
     case "governance-void":
@@ -191,18 +192,18 @@ function take(draft: Draft, input: Input): void {
     case "blocks":
       return receiveBlocks(draft, input);
     case "executed":
-      return executed(draft, input);
+      return onExecuted(draft, input);
     case "timer":
       // `gather` belongs to no single view and only makes the rules run.
       if (input.timer === "gather") return;
-      if (input.timer === "share") return shareTimerFired(draft);
-      if (input.view !== state.view) return ignore(draft, "timer-of-another-view");
-      if (input.timer === "view") viewTimerFired(draft);
+      if (input.timer === "share") return onShareTimer(draft);
+      if (input.view !== state.view) return ignoreInput(draft, "timer-of-another-view");
+      if (input.timer === "view") onViewTimer(draft);
       else if (input.timer === "idle") state.idleDeadline = undefined;
-      else resendTimerFired(draft);
+      else onResendTimer(draft);
       return;
     case "round-trip":
-      if (!state.config.members[input.seat]) return ignore(draft, "not-a-member");
+      if (!state.config.members[input.seat]) return ignoreInput(draft, "not-a-member");
       state.pacemaker = observeRoundTrip(state.pacemaker, input.seat, input.milliseconds);
       return;
     case "presence": {
@@ -226,22 +227,22 @@ function start(draft: Draft): void {
   enterView(draft, state.view);
   const now = time.monotonic;
   state.finalAt = now;
-  // Every member starts as heard, so it counts as silent only for what it leaves out from now on.
-  state.heard = new Map(
+  // Every member starts as active, so it counts as silent only for what it omits from now on.
+  state.activity = new Map(
     state.config.members.map((_, seat) => [seat as SeatIndex, { at: now, view: state.view, hereAt: now }]),
   );
   // Votes signed before a restart may not have been sent. They are sent again, byte for byte.
-  sayAgain(draft);
+  rebroadcastRecent(draft);
 }
 
-function withinReach(state: State, view: number): boolean {
+function isInViewWindow(state: State, view: number): boolean {
   return view > state.finalized.view && view <= state.view + earlyViews;
 }
 
 /** Returns why a proposal with this header would be ignored; undefined if it is worth checking. */
-export function unwanted(state: State, { epoch, chainId, view, proposer }: Header): string | undefined {
+export function proposalIgnoreReason(state: State, { epoch, chainId, view, proposer }: Header): string | undefined {
   if (epoch !== state.config.epoch || chainId !== state.config.chainId) return "proposal-of-another-epoch";
-  if (!withinReach(state, view)) return "proposal-out-of-reach";
+  if (!isInViewWindow(state, view)) return "proposal-out-of-reach";
   const round = roundOf(state, view);
   if (proposer !== round.leader) return "proposal-not-by-the-leader";
   if (hasRefused(round)) return "proposal-after-a-refused-one";
@@ -258,10 +259,10 @@ const hasRefused = ({ giveUp }: Round) => giveUp === "leader-equivocated" || giv
 function receiveProposal(draft: Draft, from: SeatIndex, proposal: Verified<Proposal>): void {
   const { state } = draft;
   const { header } = proposal.block;
-  const reason = unwanted(state, header);
-  if (reason !== undefined) return ignore(draft, reason);
+  const reason = proposalIgnoreReason(state, header);
+  if (reason !== undefined) return ignoreInput(draft, reason);
   const round = roundOf(state, header.view);
-  hear(draft, header.proposer, header.view);
+  recordActivity(draft, header.proposer, header.view);
   const first = round.proposal;
   if (first && first.block.hash !== proposal.block.hash) {
     updateRound(draft, header.view, { giveUp: "leader-equivocated" });
@@ -269,47 +270,47 @@ function receiveProposal(draft: Draft, from: SeatIndex, proposal: Verified<Propo
     draft.effects.push({ kind: "report-evidence", evidence, offender: header.proposer });
     return;
   }
-  if (first) return ignore(draft, "proposal-duplicate");
+  if (first) return ignoreInput(draft, "proposal-duplicate");
   updateRound(draft, header.view, { proposal });
-  hearClock(draft, header, parentByHash(state, header.parent)?.time);
+  recordClockSample(draft, header, parentByHash(state, header.parent)?.time);
   state.blocks = new Map(state.blocks).set(proposal.block.hash, proposal.block);
   if (from === state.self)
     draft.effects.push({ kind: "observe", event: { kind: "proposed", view: header.view, block: proposal.block.hash } });
   const { finalization } = proposal;
-  if (finalization && isNews(state, finalization)) receiveCertificate(draft, from, finalization);
+  if (finalization && isNewCertificate(state, finalization)) receiveCertificate(draft, from, finalization);
 }
 
 function receiveInvalidProposal(draft: Draft, from: SeatIndex, view: Header["view"]): void {
   const round = roundOf(draft.state, view);
-  if (from !== round.leader) return ignore(draft, "proposal-not-by-the-leader");
-  if (!withinReach(draft.state, view)) return ignore(draft, "proposal-out-of-reach");
-  if (hasRefused(round)) return ignore(draft, "proposal-after-a-refused-one");
+  if (from !== round.leader) return ignoreInput(draft, "proposal-not-by-the-leader");
+  if (!isInViewWindow(draft.state, view)) return ignoreInput(draft, "proposal-out-of-reach");
+  if (hasRefused(round)) return ignoreInput(draft, "proposal-after-a-refused-one");
   updateRound(draft, view, { giveUp: "invalid-proposal" });
 }
 
 function receiveCertificate(draft: Draft, from: SeatIndex | undefined, certificate: Certificate): void {
   // A certificate does not count as a sign of life of its sender: learners relay certificates too, and a silent leader
   // would be waited for.
-  if (!isNews(draft.state, certificate)) return ignore(draft, "certificate-known");
+  if (!isNewCertificate(draft.state, certificate)) return ignoreInput(draft, "certificate-known");
   draft.effects.push({ kind: "verify-certificate", from, certificate });
 }
 
 /** Applies certificates of views that passed while this member was away. Anything still missing is fetched again. */
 function receiveViews(draft: Draft, certificates: readonly Verified<Certificate>[]): void {
-  const news = certificates.filter((certificate) => isNews(draft.state, certificate));
+  const news = certificates.filter((certificate) => isNewCertificate(draft.state, certificate));
   if (news.length > 0) draft.state.fetchingViews = false;
   for (const certificate of news) applyCertificate(draft, certificate, false);
 }
 
 /**
- * Takes fetched blocks. The driver checked that they are hash-linked, so a certificate for the last vouches for all.
- * Blocks without one are refused, because they would never be pruned.
+ * Stores fetched blocks. The driver checked that they are hash-linked, so a certificate for the last proves all. Blocks
+ * without one are refused, because they would never be pruned.
  */
 function receiveBlocks(draft: Draft, { blocks, finalization }: Extract<Input, { kind: "blocks" }>): void {
   const { state } = draft;
   const tip = blocks.at(-1);
   if (!tip || !(finalization?.block === tip.hash || isAwaited(state, tip.hash)))
-    return ignore(draft, "blocks-of-no-certificate");
+    return ignoreInput(draft, "blocks-of-no-certificate");
   const known = new Map(state.blocks);
   for (const block of blocks) {
     const { epoch, view } = block.header;
@@ -337,21 +338,21 @@ function isAwaited(state: State, hash: Digest): boolean {
   return false;
 }
 
-function executed(
+function onExecuted(
   draft: Draft,
   { height, root, coverage, sequence, lacking = [] }: Extract<Input, { kind: "executed" }>,
 ): void {
   const { state } = draft;
-  if (height <= (newestExecuted(state)?.height ?? -1)) return ignore(draft, "executed-known");
+  if (height <= (newestExecuted(state)?.height ?? -1)) return ignoreInput(draft, "executed-known");
   const oldest = oldestRootNeeded(state);
   state.executed = [...state.executed.filter((entry) => entry.height >= oldest), { height, root, coverage, sequence }];
-  state.coverage = forgetOtherModes(state.coverage, coverage.modeSeq);
-  forgetAwaited(draft, height, lacking);
+  state.coverage = pruneOtherModes(state.coverage, coverage.modeSeq);
+  pruneAwaitedBatches(draft, height, lacking);
   for (const round of state.rounds.values()) {
     const proof = round.notarization ?? round.finalization;
     if (proof && state.blocks.get(proof.block)?.header.rootHeight === height) checkCertifiedRoot(draft, proof.block);
   }
-  reconsiderCoverage(draft);
+  reevaluateCoverage(draft);
 }
 
 /**

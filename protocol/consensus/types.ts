@@ -1,6 +1,6 @@
 /**
- * The vocabulary of consensus: what members sign and hold, and the core's inputs and effects. Every union here is
- * closed. `codec/` defines the bytes of each shape, `docs/reference/formats.md` documents them.
+ * Types of consensus: what members sign and hold, and the core's inputs and effects. Every union here is closed.
+ * `codec/` defines the encoding of each type, `docs/reference/formats.md` documents them.
  */
 
 declare const brand: unique symbol;
@@ -75,7 +75,7 @@ export interface Parameters {
 
 /** `(group, minimum power)` pairs over the signers of a finalization. */
 export interface CoverageRules {
-  /** Least power that must sign from each required region; every region of the set is required unless degraded. */
+  /** Minimum power that must sign from each required region; every region of the set is required unless degraded. */
   readonly requiredRegions: Readonly<Record<string, number>>;
 }
 
@@ -129,7 +129,7 @@ export interface CoverageChange {
   readonly certificate: RegionCertificate;
 }
 
-/** A signed governance transaction. The ledger reads its content (`ledger/governance.ts`). */
+/** A signed governance transaction. The ledger reads its content (`ledger/governance-transaction.ts`). */
 export interface GovernanceTransaction {
   readonly bytes: Uint8Array;
   /** True when it changes the validator set or governed parameters: the block that carries it closes its epoch. */
@@ -309,7 +309,7 @@ export type Input =
   | { readonly kind: "batch-partial"; readonly batch: BatchReference }
   /** These members claim to hold the batch. */
   | { readonly kind: "batch-hinted"; readonly digest: Digest; readonly holders: readonly SeatIndex[] }
-  /** A governance transaction that a block may grant now or when its number is next, and whose places it takes. */
+  /** A governance transaction that a block may grant now or when its number is next, and whose quota it uses. */
   | { readonly kind: "governance"; readonly transaction: GovernanceTransaction; readonly chargedTo: string }
   /** Transactions that no block can grant any more: stop waiting for them. */
   | { readonly kind: "governance-void"; readonly transactions: readonly GovernanceTransaction[] }
@@ -396,7 +396,7 @@ export type Effect =
   /** Every block up to this height is settled; `finalization` covers it. */
   | { readonly kind: "settle"; readonly height: Height; readonly finalization: Certificate }
   | { readonly kind: "report-evidence"; readonly evidence: Evidence; readonly offender: SeatIndex }
-  /** A quorum notarized another root than this validator's own: stop voting, keep the evidence, tell the operator. */
+  /** A quorum notarized a different root than this validator's: stop voting, keep the evidence, notify the operator. */
   | {
       readonly kind: "quarantine";
       readonly height: Height;
@@ -415,7 +415,7 @@ export type Observation =
   | { readonly kind: "nullified"; readonly view: View }
   | { readonly kind: "finalized"; readonly view: View; readonly height: Height; readonly block: Digest }
   | { readonly kind: "timed-out"; readonly view: View; readonly leader: SeatIndex }
-  /** The view ended without anybody delivering these batches of its leader's block. */
+  /** The view ended and no peer had delivered these batches of its leader's block. */
   | { readonly kind: "withheld"; readonly view: View; readonly leader: SeatIndex; readonly batches: number }
   /** The index of batches is full, and this member has the most in it, so its newest batch was dropped. */
   | { readonly kind: "batch-dropped"; readonly maker: string }
@@ -428,7 +428,7 @@ export interface DurableRecord {
   /** Own votes from the finalized view on, with signatures, as far as they are durable. */
   readonly votes: readonly Vote[];
   /** Own statements from there on, also those that are still being written. */
-  readonly said: readonly Omit<Statement, "signer" | "signature">[];
+  readonly statements: readonly Omit<Statement, "signer" | "signature">[];
   /** Own proposals above the finalized view, as far as they are held. */
   readonly proposals: readonly Verified<Proposal>[];
   /** Blocks above the finalized height that own votes rely on. */

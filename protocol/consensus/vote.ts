@@ -1,19 +1,20 @@
-/** Casts this member's votes (rules 1 to 5) and takes in the others'. */
-import { assembleIfQuorum, extendByHeld, fetchBlock, fetchViews } from "./certificates.ts";
-import { ancestry, judge } from "./chain.ts";
+/** Casts this member's votes (rules 1 to 5) and handles the others'. */
+
+import { arePaymentsHeld, fetchMissingBatches, isPayloadHeld, withoutRepeated } from "./batch-index.ts";
+import { ancestry, validateProposal } from "./block-tree.ts";
+import { assembleIfQuorum, extendWithHeldVotes, fetchBlock, fetchViews } from "./certificates.ts";
 import { addsCoverage } from "./coverage.ts";
-import { measureLateness } from "./gathering.ts";
-import { fetchMissing, payloadHeld, paymentsHeld, withoutRepeated } from "./payload.ts";
-import { allowedByOwnVotes, contradicted, type Round, withOwnVote } from "./round.ts";
-import { type Draft, earlyViews, ignore, lateViews, maySign, roundOf, type State, updateRound } from "./state.ts";
+import { allowedByOwnVotes, findConflictingVote, type Round, withOwnVote } from "./round.ts";
+import { type Draft, earlyViews, ignoreInput, lateViews, maySign, roundOf, type State, updateRound } from "./state.ts";
 import type { Ballot, Block, NullifyReason, SeatIndex, Verified, View, Vote, VoteKind } from "./types.ts";
 import { view as toView, zeroDigest } from "./types.ts";
+import { measureLateness } from "./vote-grace-period.ts";
 
-/** Most time that a finalize vote waits for payments of earlier blocks, ms. */
-const longestLack = 1_000;
+/** Maximum time that a finalize vote waits for payments of earlier blocks. */
+const maxPayloadWaitMs = 1_000;
 
 /** Casts the ballot if this member's own votes allow it. Votes of a view leave only from here. */
-function cast(draft: Draft, kind: VoteKind, view: View, block: Block | undefined, reason?: NullifyReason): boolean {
+function castVote(draft: Draft, kind: VoteKind, view: View, block: Block | undefined, reason?: NullifyReason): boolean {
   const { state, effects } = draft;
   const round = roundOf(state, view);
   const ballot: Ballot = { kind, epoch: state.config.epoch, view, block: block?.hash ?? zeroDigest };
@@ -29,22 +30,22 @@ export function notarizeCurrent(draft: Draft): void {
   const round = roundOf(state, state.view);
   const { proposal } = round;
   if (!proposal || round.own.notarize !== undefined || round.own.nullify || round.giveUp) return;
-  const judged = judge(state, proposal, time);
-  if (judged.kind === "invalid") return giveUp(draft, state.view, "invalid-proposal");
-  if (judged.kind === "wait") {
-    if (judged.for === "certificate") fetchViews(draft, round.leader, proposal.block.header.parentView);
-    if (judged.missing !== undefined) fetchBlock(draft, judged.missing, [round.leader]);
+  const validity = validateProposal(state, proposal, time);
+  if (validity.kind === "invalid") return abandonView(draft, state.view, "invalid-proposal");
+  if (validity.kind === "wait") {
+    if (validity.for === "certificate") fetchViews(draft, round.leader, proposal.block.header.parentView);
+    if (validity.missing !== undefined) fetchBlock(draft, validity.missing, [round.leader]);
     return;
   }
-  // Honest leaders order no batch twice, unless they forgot it in a restart. Perhaps nobody else has the block's other
-  // batches, and the leader's next blocks repeat the old one, too. So they are fetched, and others can order them.
+  // Honest leaders order no batch twice, unless they forgot it in a restart. Only the leader may have the block's other
+  // batches, and its next blocks repeat the old one too. So they are fetched, and other leaders can order them.
   const fresh = withoutRepeated(state, proposal.block);
-  if (!payloadHeld(state, fresh)) return fetchMissing(draft, fresh, [round.leader]);
-  if (fresh === proposal.block) cast(draft, "notarize", state.view, proposal.block);
+  if (!isPayloadHeld(state, fresh)) return fetchMissingBatches(draft, fresh, [round.leader]);
+  if (fresh === proposal.block) castVote(draft, "notarize", state.view, proposal.block);
 }
 
 /** Records that this member gives up on the view. The nullify vote follows where the rules allow it. */
-export function giveUp(draft: Draft, view: View, reason: NullifyReason): void {
+export function abandonView(draft: Draft, view: View, reason: NullifyReason): void {
   if (roundOf(draft.state, view).giveUp === undefined) updateRound(draft, view, { giveUp: reason });
 }
 
@@ -52,7 +53,7 @@ export function giveUp(draft: Draft, view: View, reason: NullifyReason): void {
 export function nullifyCurrent(draft: Draft): void {
   const { state } = draft;
   const { giveUp: reason } = roundOf(state, state.view);
-  if (reason !== undefined) cast(draft, "nullify", state.view, undefined, reason);
+  if (reason !== undefined) castVote(draft, "nullify", state.view, undefined, reason);
 }
 
 /**
@@ -72,9 +73,10 @@ export function finalizeNotarized(draft: Draft): void {
       if (v > state.finalized.view) fetchBlock(draft, proof.block, proof.signers);
       continue;
     }
-    const isHere = block.hash === state.finalized.hash || paymentsHeld(state, block);
-    if (!isHere) fetchMissing(draft, block, proof.signers);
-    else if (holdsUpTo(draft, block, proof.signers) || hasWaited(draft)) cast(draft, "finalize", round.view, block);
+    const isHere = block.hash === state.finalized.hash || arePaymentsHeld(state, block);
+    if (!isHere) fetchMissingBatches(draft, block, proof.signers);
+    else if (holdsPaymentsUpTo(draft, block, proof.signers) || hasPayloadWaitExpired(draft))
+      castVote(draft, "finalize", round.view, block);
   }
 }
 
@@ -86,7 +88,7 @@ function lacksPayments(state: State): boolean {
     if (!proof || proof.view <= state.finalized.view) continue;
     const chain = ancestry(state, proof.block);
     if (chain.kind === "missing") return true;
-    if (chain.kind === "whole" && !chain.blocks.every((each) => paymentsHeld(state, each))) return true;
+    if (chain.kind === "whole" && !chain.blocks.every((each) => arePaymentsHeld(state, each))) return true;
   }
   return false;
 }
@@ -95,13 +97,13 @@ function lacksPayments(state: State): boolean {
  * Returns whether every payment up to this block is durable here, because a region that signs counts as having them all.
  * Whatever is missing is fetched.
  */
-function holdsUpTo(draft: Draft, block: Block, from: readonly SeatIndex[]): boolean {
+function holdsPaymentsUpTo(draft: Draft, block: Block, from: readonly SeatIndex[]): boolean {
   const { state } = draft;
   const chain = ancestry(state, block.hash);
   if (chain.kind === "missing") fetchBlock(draft, chain.hash, from);
   if (chain.kind !== "whole") return false;
-  const lacking = chain.blocks.filter((each) => !paymentsHeld(state, each));
-  for (const each of lacking) fetchMissing(draft, each, from);
+  const lacking = chain.blocks.filter((each) => !arePaymentsHeld(state, each));
+  for (const each of lacking) fetchMissingBatches(draft, each, from);
   const isWhole = lacking.length === 0 && state.awaitedBatches.size === 0;
   if (isWhole) state.lackingSince = undefined;
   return isWhole;
@@ -112,26 +114,26 @@ function holdsUpTo(draft: Draft, block: Block, from: readonly SeatIndex[]): bool
  * a member that withholds them from a few others could stop the chain, and a region that is always one block behind would
  * never sign. Signing only now and then is not enough: a quorum and a zone need signatures of the same block.
  */
-function hasWaited({ state, time }: Draft): boolean {
+function hasPayloadWaitExpired({ state, time }: Draft): boolean {
   state.lackingSince ??= time.monotonic;
-  return time.monotonic - state.lackingSince >= longestLack;
+  return time.monotonic - state.lackingSince >= maxPayloadWaitMs;
 }
 
 /** Records a member's vote. `from` is the sender: a vote of another signer is refused. */
 export function receiveVote(draft: Draft, from: SeatIndex, vote: Vote): void {
   const { state } = draft;
-  if (vote.epoch !== state.config.epoch) return ignore(draft, "vote-of-another-epoch");
-  if (vote.signer !== from || !state.config.members[vote.signer]) return ignore(draft, "vote-not-by-its-sender");
-  hear(draft, from, vote.view);
-  if (vote.view > state.view + earlyViews) return ignore(draft, "vote-too-early");
+  if (vote.epoch !== state.config.epoch) return ignoreInput(draft, "vote-of-another-epoch");
+  if (vote.signer !== from || !state.config.members[vote.signer]) return ignoreInput(draft, "vote-not-by-its-sender");
+  recordActivity(draft, from, vote.view);
+  if (vote.view > state.view + earlyViews) return ignoreInput(draft, "vote-too-early");
   const tooLate =
     vote.kind === "finalize" ? vote.view < state.finalized.view - lateViews : vote.view <= state.finalized.view;
-  if (tooLate) return ignore(draft, "vote-too-late");
+  if (tooLate) return ignoreInput(draft, "vote-too-late");
   const round = roundOf(state, vote.view);
   const slot = round.votes[vote.kind];
   const held = slot.get(vote.signer);
-  if (held?.block === vote.block) return ignore(draft, "vote-duplicate");
-  const other = contradicted(round, vote);
+  if (held?.block === vote.block) return ignoreInput(draft, "vote-duplicate");
+  const other = findConflictingVote(round, vote);
   // The first vote stays: replacing it could let one round reach a quorum twice.
   if (other) return checkConflict(draft, round, other, vote);
   updateRound(draft, vote.view, { votes: { ...round.votes, [vote.kind]: new Map(slot).set(vote.signer, vote) } });
@@ -147,17 +149,17 @@ export function receiveVote(draft: Draft, from: SeatIndex, vote: Vote): void {
 
 /** Two votes that contradict each other are evidence once both signatures are verified. */
 function checkConflict(draft: Draft, round: Round, first: Vote, second: Vote): void {
-  if (round.conflicts.has(second.signer)) return ignore(draft, "conflict-known");
+  if (round.conflicts.has(second.signer)) return ignoreInput(draft, "conflict-known");
   const conflicts = new Map(round.conflicts).set(second.signer, { first, second, checked: 0 });
   updateRound(draft, round.view, { conflicts });
   draft.effects.push({ kind: "verify-vote", vote: first }, { kind: "verify-vote", vote: second });
 }
 
 /** Counts a verified signature of a conflict. Once both are genuine, the conflict is reported as evidence. */
-export function conflictingVoteVerified(draft: Draft, vote: Verified<Vote>): void {
+export function onConflictingVoteVerified(draft: Draft, vote: Verified<Vote>): void {
   const round = roundOf(draft.state, vote.view);
   const conflict = round.conflicts.get(vote.signer);
-  if (!conflict) return ignore(draft, "no-conflict");
+  if (!conflict) return ignoreInput(draft, "no-conflict");
   const checked = conflict.checked + 1;
   updateRound(draft, vote.view, { conflicts: new Map(round.conflicts).set(vote.signer, { ...conflict, checked }) });
   if (checked !== 2) return;
@@ -173,7 +175,7 @@ export function conflictingVoteVerified(draft: Draft, vote: Verified<Vote>): voi
  * Drops a forged vote of a conflict, and the conflict with it: a later double vote is examined anew. If the forged vote
  * was the recorded one, the genuine vote can take its place.
  */
-export function conflictingVoteRefused(draft: Draft, vote: Vote): void {
+export function onConflictingVoteRefused(draft: Draft, vote: Vote): void {
   const conflicts = new Map(roundOf(draft.state, vote.view).conflicts);
   conflicts.delete(vote.signer);
   updateRound(draft, vote.view, { conflicts });
@@ -199,20 +201,20 @@ export function dropVotes(
   });
   const { finalization } = round;
   if (ballot.kind === "finalize" && bad.length > 0 && finalization?.block === ballot.block)
-    extendByHeld(draft, finalization);
+    extendWithHeldVotes(draft, finalization);
   assembleIfQuorum(draft, ballot);
 }
 
 /** Records that the member signed something now, and the newest view that it signed for. */
-export function hear(draft: Draft, from: SeatIndex, view: View): void {
+export function recordActivity(draft: Draft, from: SeatIndex, view: View): void {
   const { state, time } = draft;
-  const last = state.heard.get(from);
-  // Who hears nobody, or is heard only through a faulty member, speaks of views long past.
-  const isHere = view + state.config.parameters.silentViews >= state.view;
-  if (isHere && last && from !== state.self) lookForReturn(draft, last.hereAt);
+  const last = state.activity.get(from);
+  // A member that receives nothing, or whose messages arrive only through a faulty member, votes in views long past.
+  const isCurrent = view + state.config.parameters.silentViews >= state.view;
+  if (isCurrent && last && from !== state.self) resetTimeoutOnRejoin(draft, last.currentAt);
   const newest = last !== undefined && last.view > view ? last.view : view;
-  const hereAt = isHere || !last ? time.monotonic : last.hereAt;
-  state.heard = new Map(state.heard).set(from, { at: time.monotonic, view: newest, hereAt });
+  const currentAt = isCurrent || !last ? time.monotonic : last.currentAt;
+  state.activity = new Map(state.activity).set(from, { at: time.monotonic, view: newest, currentAt });
 }
 
 /**
@@ -220,9 +222,9 @@ export function hear(draft: Draft, from: SeatIndex, view: View): void {
  * member must have been away for most of the time since the last finalization. So a member that comes and goes can do
  * this ever more rarely, and timeouts still grow as long as a slow network needs.
  */
-function lookForReturn({ state, time }: Draft, lastHere: number): void {
+function resetTimeoutOnRejoin({ state, time }: Draft, lastCurrentAt: number): void {
   const doubled = state.view - Math.max(state.finalized.view, state.pacedFrom) > 2;
-  if (!doubled || time.monotonic - lastHere < 0.75 * (time.monotonic - state.finalAt)) return;
+  if (!doubled || time.monotonic - lastCurrentAt < 0.75 * (time.monotonic - state.finalAt)) return;
   state.pacedFrom = state.view;
   state.enteredAt = time.monotonic;
   state.busyFrom = undefined;
@@ -234,9 +236,9 @@ function lookForReturn({ state, time }: Draft, lastHere: number): void {
  * Returns whether the current view's leader is known to be silent: it signed nothing for `silentViews` views and for a
  * timeout.
  */
-export function leaderIsSilent(state: State, now: number, timeout: number): boolean {
+export function isLeaderSilent(state: State, now: number, timeout: number): boolean {
   const { leader } = roundOf(state, state.view);
-  const last = state.heard.get(leader);
+  const last = state.activity.get(leader);
   if (leader === state.self || last === undefined) return false;
   return state.view - last.view > state.config.parameters.silentViews && now - last.at > timeout;
 }

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { counterLength, createSealer, keyLength, open, overhead } from "./aead.ts";
+import { counterLength, createSealer, keyLength, open, sealOverheadBytes } from "./aead.ts";
 
 const key = new Uint8Array(keyLength).fill(7);
 const context = new TextEncoder().encode("a sender");
@@ -10,7 +10,7 @@ test("what was sealed opens under its key and context", () => {
   const sealer = createSealer(key);
   const property = fc.property(plaintexts, (plaintext) => {
     const sealed = sealer.seal(plaintext, context);
-    expect(sealed.length).toBe(plaintext.length + overhead);
+    expect(sealed.length).toBe(plaintext.length + sealOverheadBytes);
     expect(Buffer.compare(open(key, sealed, context) ?? Buffer.from("none"), plaintext)).toBe(0);
   });
   fc.assert(property);

@@ -5,7 +5,7 @@ export const keyLength = 32;
 const tagLength = 16;
 export const counterLength = 8;
 /** Bytes that sealing adds: counter 8 ‖ ciphertext ‖ tag 16. */
-export const overhead = counterLength + tagLength;
+export const sealOverheadBytes = counterLength + tagLength;
 
 export interface Sealer {
   /**
@@ -44,7 +44,7 @@ function keyObject(key: Uint8Array): KeyObject {
 
 /** Returns the plaintext; undefined if it was not sealed with this key and context. The key must never change. */
 export function open(key: Uint8Array, sealed: Uint8Array, context: Uint8Array): Uint8Array | undefined {
-  if (sealed.length < overhead) return undefined;
+  if (sealed.length < sealOverheadBytes) return undefined;
   const nonce = new Uint8Array(12);
   nonce.set(sealed.subarray(0, counterLength), 4);
   const decipher = createDecipheriv("aes-256-gcm", keyObject(key), nonce);

@@ -7,7 +7,7 @@ import { hashOf } from "../consensus/testing/cluster.ts";
 import type { Ballot, Certificate, SeatIndex } from "../consensus/types.ts";
 import { seatIndex, view, zeroDigest } from "../consensus/types.ts";
 import { memberKeys, verifyPossession, verifyReveal } from "./bls.ts";
-import { assemble, extend, verifyCertificate, verifyVote } from "./certificates.ts";
+import { assembleCertificate, extendCertificate, verifyCertificate, verifyVote } from "./certificates.ts";
 import { sha256 } from "./hash.ts";
 import { testMembers } from "./testing/members.ts";
 
@@ -18,7 +18,7 @@ const ballot: Ballot = { kind: "finalize", epoch: config.epoch, view: view(7), b
 const seats = (...indexes: number[]) => indexes.map(seatIndex);
 
 function assembled(...signers: number[]): Certificate {
-  const made = assemble(
+  const made = assembleCertificate(
     members,
     ballot,
     signers.map((seat) => vote(seat, ballot)),
@@ -58,7 +58,7 @@ describe("certificates", () => {
   test("bisection names every bad signature and no other", () => {
     const wrongBallot = { ...vote(1, ballot), signature: vote(1, { ...ballot, view: view(8) }).signature };
     const garbage = { ...vote(3, ballot), signature: new Uint8Array(96) };
-    const made = assemble(members, ballot, [vote(0, ballot), wrongBallot, vote(2, ballot), garbage]);
+    const made = assembleCertificate(members, ballot, [vote(0, ballot), wrongBallot, vote(2, ballot), garbage]);
     expect(made.kind === "bad" && [...made.bad].sort()).toEqual([1, 3]);
   });
 
@@ -72,7 +72,7 @@ describe("certificates", () => {
       vote(2, ballot),
     ];
     for (const one of votes.slice(0, 2)) expect(verifyVote(members, one)).toBeUndefined();
-    const made = assemble(members, ballot, votes);
+    const made = assembleCertificate(members, ballot, votes);
     expect(made.kind === "assembled" && made.certificate).toEqual(assembled(0, 1, 2));
   });
 
@@ -95,7 +95,7 @@ describe("certificates", () => {
       [genuine.signature, outside].map((bytes) => blst.Signature.fromBytes(bytes, false)),
     );
     const votes = [vote(0, ballot), { ...genuine, signature: shifted.toBytes() }, vote(2, ballot)];
-    expect(assemble(members, ballot, votes)).toEqual({ kind: "bad", bad: [1] });
+    expect(assembleCertificate(members, ballot, votes)).toEqual({ kind: "bad", bad: [1] });
   });
 
   test("asking for one below the quorum, or with a member twice, is a bug of the caller", () => {
@@ -103,10 +103,10 @@ describe("certificates", () => {
     expect(() => assembled(0, 1, 1)).toThrow("a certificate is assembled from one vote a member");
   });
 
-  test("power counts, not heads", () => {
+  test("voting power counts, not the number of signers", () => {
     const weighted = testMembers([3, 3, 1, 1, 1]);
     const of = (...signers: number[]) =>
-      assemble(
+      assembleCertificate(
         weighted.members,
         ballot,
         signers.map((seat) => weighted.vote(seat, ballot)),
@@ -118,11 +118,11 @@ describe("certificates", () => {
   test("a late vote extends one; a bad late vote does not; a known one changes nothing", () => {
     const certificate = verifyCertificate(members, assembled(0, 1, 2));
     if (!certificate) throw new Error("it does not verify");
-    const made = extend(members, certificate, [vote(3, ballot)]);
+    const made = extendCertificate(members, certificate, [vote(3, ballot)]);
     expect(made.kind === "assembled" && made.certificate).toEqual(assembled(0, 1, 2, 3));
     const stolen = { ...vote(2, ballot), signer: seatIndex(3) };
-    expect(extend(members, certificate, [stolen])).toEqual({ kind: "bad", bad: [3] });
-    expect(extend(members, certificate, [vote(1, ballot)])).toEqual({ kind: "assembled", certificate });
+    expect(extendCertificate(members, certificate, [stolen])).toEqual({ kind: "bad", bad: [3] });
+    expect(extendCertificate(members, certificate, [vote(1, ballot)])).toEqual({ kind: "assembled", certificate });
   });
 
   const forgeries: readonly [string, (genuine: Certificate) => Certificate][] = [
@@ -200,7 +200,7 @@ test("a proof of possession is bound to both keys", () => {
   expect(verifyPossession(new Uint8Array(48), peer, proof)).toBe(false);
 });
 
-test("a set with a key that is none is not taken", () => {
+test("a set with an invalid key is rejected", () => {
   const broken = { ...config, members: config.members.map((member) => ({ ...member, blsKey: "c0".padEnd(96, "0") })) };
   expect(() => memberKeys(broken)).toThrow("is not a point of the group");
 });

@@ -30,7 +30,7 @@ export function blsSigner(entropy: Uint8Array): BlsSigner {
     signBallot({ chainId }, ballot) {
       const point = key.sign(ballotBytes(chainId, ballot));
       const signature = point.toBytes();
-      madeHere.set(signature, point);
+      ownSignaturePoints.set(signature, point);
       return signature;
     },
     signReveal: ({ chainId }, turn) => key.sign(revealBytes(chainId, turn)).toBytes(),
@@ -39,7 +39,7 @@ export function blsSigner(entropy: Uint8Array): BlsSigner {
 }
 
 /** Points of the ballots' signatures made here: a member adds its own to each finalization, and need not parse it. */
-const madeHere = new WeakMap<Uint8Array, blst.Signature>();
+const ownSignaturePoints = new WeakMap<Uint8Array, blst.Signature>();
 
 function possessionBytes(blsKey: Uint8Array, peerKey: Uint8Array): Uint8Array {
   return sha256(domain("possession"), blsKey, peerKey);
@@ -108,21 +108,21 @@ export function addAggregates(one: Uint8Array, other: Uint8Array): Uint8Array {
   return blst.aggregateSignatures([one, other].map((bytes) => blst.Signature.fromBytes(bytes))).toBytes();
 }
 
-/** One aggregate, who signed it, and what. */
-export interface SignedSum {
+/** An aggregate signature with its signers and message. */
+export interface SignedAggregate {
   readonly message: Uint8Array;
   readonly signers: readonly SeatIndex[];
   readonly signature: Uint8Array;
 }
 
-export function verifyAggregate(members: MemberKeys, { message, signers, signature }: SignedSum): boolean {
+export function verifyAggregate(members: MemberKeys, { message, signers, signature }: SignedAggregate): boolean {
   const point = parseSignature(signature);
   const keys = signers.map((seat) => keyOf(members, seat));
   return point !== undefined && blst.fastAggregateVerify(message, keys, point);
 }
 
 /** Verifies many aggregates together, at half the cost of one by one. */
-export function verifyAggregates(members: MemberKeys, sums: readonly SignedSum[]): boolean {
+export function verifyAggregates(members: MemberKeys, sums: readonly SignedAggregate[]): boolean {
   const sets = sums.flatMap(({ message, signers, signature }) => {
     const sig = parseSignature(signature);
     return sig
@@ -206,7 +206,7 @@ function parseSignature(bytes: Uint8Array): blst.Signature | undefined {
 
 /** Parses a point of the curve without checking the subgroup, for sums that are checked as a whole. */
 function parseUnchecked(bytes: Uint8Array): blst.Signature | undefined {
-  const known = madeHere.get(bytes);
+  const known = ownSignaturePoints.get(bytes);
   if (known) return known;
   if (bytes.length !== signatureLength) return undefined;
   try {

@@ -3,7 +3,13 @@ import { decodeCertificate, encodeCertificate } from "../codec/certificate.ts";
 import { hashOf } from "../consensus/testing/cluster.ts";
 import { type Ballot, seatIndex, type Vote, type VoteKind, view, zeroDigest } from "../consensus/types.ts";
 import { memberKeys } from "./bls.ts";
-import { assemble, memberSigners, verifyCertificate, verifyCertificates, verifyVote } from "./certificates.ts";
+import {
+  assembleCertificate,
+  memberSigners,
+  verifyCertificate,
+  verifyCertificates,
+  verifyVote,
+} from "./certificates.ts";
 import { testMembers } from "./testing/members.ts";
 
 const four = testMembers([1, 1, 1, 1]);
@@ -20,7 +26,7 @@ function vote(seat: number, kind: VoteKind, at = 7): Vote {
 function quorum(kind: VoteKind, at = 7) {
   const votes = [3, 0, 2].map((seat) => vote(seat, kind, at));
   const { signer: _, signature: __, ...ballot } = votes[0]!;
-  return { ballot, votes, made: assemble(members, ballot, votes) };
+  return { ballot, votes, made: assembleCertificate(members, ballot, votes) };
 }
 
 test.each([
@@ -48,7 +54,7 @@ test("every bad signature by a peer key is named, and no other", () => {
   const byBls = { ...vote(0, "notarize"), signature: four.bls(0).signBallot(config, ballot) };
   const ofAnotherView = { ...vote(1, "notarize"), signature: vote(1, "notarize", 8).signature };
   const ofAnother = { ...vote(3, "notarize"), signature: vote(2, "notarize").signature };
-  expect(assemble(members, ballot, [byBls, ofAnotherView, vote(2, "notarize"), ofAnother])).toEqual({
+  expect(assembleCertificate(members, ballot, [byBls, ofAnotherView, vote(2, "notarize"), ofAnother])).toEqual({
     kind: "bad",
     bad: [0, 1, 3],
   });

@@ -7,7 +7,6 @@
 import { type Ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { bytesEqual } from "../codec/bytes.ts";
 import { ballotBytes, peerSignatureLength } from "../codec/certificate.ts";
-import { powerOf, totals } from "../consensus/power.ts";
 import type {
   Ballot,
   Block,
@@ -18,6 +17,7 @@ import type {
   Verified,
   Vote,
 } from "../consensus/types.ts";
+import { computeThresholds, powerOf } from "../consensus/voting-power.ts";
 import {
   type Aggregate,
   addAggregates,
@@ -48,17 +48,17 @@ export function memberSigners(bls: BlsSigner, peer: Ed25519Signer): Signers {
       if (!isPeerSigned(config, ballot.kind)) return bls.signBallot(config, ballot);
       const message = ballotBytes(config.chainId, ballot);
       const signature = peer.sign(message);
-      signedHere.set(signature, { key: peer.publicKey, message });
+      ownSignatures.set(signature, { key: peer.publicKey, message });
       return signature;
     },
   };
 }
 
 /** What a peer key signed here, by signature: a member need not check its own vote in each certificate. */
-const signedHere = new WeakMap<Uint8Array, { readonly key: Uint8Array; readonly message: Uint8Array }>();
+const ownSignatures = new WeakMap<Uint8Array, { readonly key: Uint8Array; readonly message: Uint8Array }>();
 
-function isSignedHere({ peerKeys }: MemberKeys, message: Uint8Array, { signer, signature }: Signed): boolean {
-  const signed = signedHere.get(signature);
+function isOwnSignature({ peerKeys }: MemberKeys, message: Uint8Array, { signer, signature }: Signed): boolean {
+  const signed = ownSignatures.get(signature);
   const key = peerKeys[signer];
   if (signed === undefined || key === undefined) return false;
   return bytesEqual(signed.key, key) && bytesEqual(signed.message, message);
@@ -78,35 +78,40 @@ export type Assembly<B extends AnyBallot> =
  * Builds a certificate from a quorum's votes on one ballot. Throws if the votes are not of distinct members with a
  * quorum's power, which the core checks before it asks.
  */
-export function assemble<B extends AnyBallot>(members: MemberKeys, ballot: B, votes: readonly Signed[]): Assembly<B> {
+export function assembleCertificate<B extends AnyBallot>(
+  members: MemberKeys,
+  ballot: B,
+  votes: readonly Signed[],
+): Assembly<B> {
   const { config } = members;
   const sorted = votes.toSorted((a, b) => a.signer - b.signer);
   const signers = sorted.map((vote) => vote.signer);
-  if (!ascending(signers)) throw new Error("a certificate is assembled from one vote a member");
-  if (powerOf(config, signers) < totals(config.members, config.faultModel).quorum)
+  if (!isAscending(signers)) throw new Error("a certificate is assembled from one vote a member");
+  if (powerOf(config, signers) < computeThresholds(config.members, config.faultModel).quorum)
     throw new Error("a certificate is assembled from a quorum");
   const message = ballotBytes(config.chainId, ballot);
-  const joined = (isPeerSigned(config, ballot.kind) ? list : aggregate)(members, message, sorted);
+  const joined = (isPeerSigned(config, ballot.kind) ? concatPeerSignatures : aggregate)(members, message, sorted);
   if (joined.kind === "bad") return joined;
   return { kind: "assembled", certificate: verified({ ...ballot, signers, signature: joined.signature }) };
 }
 
 /** Joins signatures by the peer keys, in the order of the votes. */
-function list(members: MemberKeys, message: Uint8Array, votes: readonly Signed[]): Aggregate {
-  const isGood = (vote: Signed) => isSignedHere(members, message, vote) || isByPeerKey(members, message, vote);
+function concatPeerSignatures(members: MemberKeys, message: Uint8Array, votes: readonly Signed[]): Aggregate {
+  const isGood = (vote: Signed) =>
+    isOwnSignature(members, message, vote) || verifyPeerSignature(members, message, vote);
   const bad = votes.filter((vote) => !isGood(vote)).map((vote) => vote.signer);
   return bad.length > 0
     ? { kind: "bad", bad }
     : { kind: "good", signature: Buffer.concat(votes.map((vote) => vote.signature)) };
 }
 
-function isByPeerKey({ peerKeys }: MemberKeys, message: Uint8Array, { signer, signature }: Signed): boolean {
+function verifyPeerSignature({ peerKeys }: MemberKeys, message: Uint8Array, { signer, signature }: Signed): boolean {
   const key = peerKeys[signer];
   return key !== undefined && verifyEd25519(key, message, signature);
 }
 
 /** Adds late votes of members that have not signed yet to a verified finalization, and verifies these votes. */
-export function extend(
+export function extendCertificate(
   members: MemberKeys,
   finalization: Verified<Certificate>,
   votes: readonly Signed[],
@@ -114,7 +119,7 @@ export function extend(
   const fresh = votes.filter((vote) => !finalization.signers.includes(vote.signer));
   if (fresh.length === 0) return { kind: "assembled", certificate: finalization };
   const signers = [...finalization.signers, ...fresh.map((vote) => vote.signer)].sort((a, b) => a - b);
-  if (!ascending(signers)) throw new Error("a certificate is extended by one vote a member");
+  if (!isAscending(signers)) throw new Error("a certificate is extended by one vote a member");
   const added = aggregate(members, ballotBytes(members.config.chainId, finalization), fresh);
   if (added.kind === "bad") return added;
   const signature = addAggregates(finalization.signature, added.signature);
@@ -122,7 +127,7 @@ export function extend(
 }
 
 /** Returns whether the seats are strictly ascending, so that none occurs twice. */
-function ascending(signers: readonly SeatIndex[]): boolean {
+function isAscending(signers: readonly SeatIndex[]): boolean {
   return signers.every((seat, i) => i === 0 || (signers[i - 1] ?? 0) < seat);
 }
 
@@ -135,16 +140,16 @@ export function verifyCertificate<C extends AnyBallot & Quorum>(
   const { signers, signature } = certificate;
   const message = ballotBytes(members.config.chainId, certificate);
   const isGood = isPeerSigned(members.config, certificate.kind)
-    ? areByPeerKeys(members, message, certificate)
+    ? verifyPeerSignatures(members, message, certificate)
     : verifyAggregate(members, { message, signers, signature });
   return isGood ? verified(certificate) : undefined;
 }
 
-function areByPeerKeys(members: MemberKeys, message: Uint8Array, { signers, signature }: Quorum): boolean {
+function verifyPeerSignatures(members: MemberKeys, message: Uint8Array, { signers, signature }: Quorum): boolean {
   const signatureOf = (i: number) => signature.subarray(i * peerSignatureLength, (i + 1) * peerSignatureLength);
   return (
     signature.length === signers.length * peerSignatureLength &&
-    signers.every((signer, i) => isByPeerKey(members, message, { signer, signature: signatureOf(i) }))
+    signers.every((signer, i) => verifyPeerSignature(members, message, { signer, signature: signatureOf(i) }))
   );
 }
 
@@ -177,8 +182,8 @@ export function verifyCertificates(
 
 /** Returns whether the signers are distinct members of the epoch's set with a quorum's power. */
 function isQuorum({ config, keys }: MemberKeys, { signers, epoch }: Pick<Certificate, "signers" | "epoch">): boolean {
-  if (epoch !== config.epoch || !ascending(signers) || signers.some((seat) => seat >= keys.length)) return false;
-  return powerOf(config, signers) >= totals(config.members, config.faultModel).quorum;
+  if (epoch !== config.epoch || !isAscending(signers) || signers.some((seat) => seat >= keys.length)) return false;
+  return powerOf(config, signers) >= computeThresholds(config.members, config.faultModel).quorum;
 }
 
 export function verifyVote(members: MemberKeys, vote: Vote): Verified<Vote> | undefined {
@@ -186,7 +191,7 @@ export function verifyVote(members: MemberKeys, vote: Vote): Verified<Vote> | un
   if (!keys[vote.signer] || vote.epoch !== config.epoch) return undefined;
   const message = ballotBytes(config.chainId, vote);
   const isGood = isPeerSigned(config, vote.kind)
-    ? isByPeerKey(members, message, vote)
+    ? verifyPeerSignature(members, message, vote)
     : verifyAggregate(members, { message, signers: [vote.signer], signature: vote.signature });
   return isGood ? verified(vote) : undefined;
 }

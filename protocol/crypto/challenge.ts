@@ -7,12 +7,12 @@ import { sha256 } from "./hash.ts";
 /** Length of a challenge in bytes. */
 export const challengeLength = 32;
 
-const signed = (blsKey: Uint8Array, peerKey: Uint8Array, challenge: Uint8Array) =>
+const challengeDigest = (blsKey: Uint8Array, peerKey: Uint8Array, challenge: Uint8Array) =>
   sha256(domain("identity"), challenge, blsKey, peerKey);
 
 /** Returns a signature of 64 bytes. Its domain keeps a chosen challenge from passing for another signed message. */
 export function signChallenge(peer: Ed25519Signer, blsKey: Uint8Array, challenge: Uint8Array): Uint8Array {
-  return peer.sign(signed(blsKey, peer.publicKey, challenge));
+  return peer.sign(challengeDigest(blsKey, peer.publicKey, challenge));
 }
 
 /** Returns whether the holder of the peer key signed this challenge for these keys; false for malformed keys. */
@@ -23,5 +23,5 @@ export function verifyChallenge(
 ): boolean {
   const { blsKey, peerKey } = keys;
   if (blsKey.length !== 48 || peerKey.length !== 32 || challenge.length !== challengeLength) return false;
-  return verifyEd25519(peerKey, signed(blsKey, peerKey, challenge), signature);
+  return verifyEd25519(peerKey, challengeDigest(blsKey, peerKey, challenge), signature);
 }

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { atOnce } from "../../lib/async/cooperative-scheduler.ts";
+import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { sealBlock } from "../codec/block.ts";
 import { regionDigest } from "../consensus/coverage.ts";
 import type { Body, CoverageChange, Header, Proposal, RegionBallot, RegionCertificate } from "../consensus/types.ts";
 import { epoch, height, seatIndex, view } from "../consensus/types.ts";
-import { assemble } from "./certificates.ts";
+import { assembleCertificate } from "./certificates.ts";
 import { type BlockRules, signProposal, verifyProposal } from "./proposals.ts";
 import { testMembers } from "./testing/members.ts";
 
@@ -42,16 +42,16 @@ function proposal({ header: change, body, reveal, signer = leader }: Draft = {})
   return signProposal(set.peer(signer), config, { block, finalization: undefined });
 }
 
-const rules: BlockRules = { isGoverned: () => true, anchorsTrails: () => true };
+const rules: BlockRules = { isAdmissibleInBlock: () => true, anchorsTrails: () => true };
 
 function check(given: Proposal, change: Partial<BlockRules> = {}): string {
-  const result = atOnce(verifyProposal(members, given, { ...rules, ...change }));
+  const result = runToCompletion(verifyProposal(members, given, { ...rules, ...change }));
   return result.kind === "verified" ? "verified" : `${result.kind}: ${result.reason}`;
 }
 
 function certified(kind: "suspect" | "sight", region: string): RegionCertificate {
   const ballot: RegionBallot = { kind, epoch: config.epoch, modeSeq: 0, region: regionDigest(region) };
-  const made = assemble(
+  const made = assembleCertificate(
     members,
     ballot,
     [0, 1, 3].map((seat) => ({ signer: seatIndex(seat), signature: set.bls(seat).signBallot(config, ballot) })),
@@ -69,7 +69,7 @@ const change = (fields: Partial<CoverageChange> = {}): CoverageChange => ({
 
 test("a leader's proposal is verified as it is", () => {
   const given = proposal();
-  expect(atOnce(verifyProposal(members, given, rules))).toEqual({ kind: "verified", proposal: given });
+  expect(runToCompletion(verifyProposal(members, given, rules))).toEqual({ kind: "verified", proposal: given });
 });
 
 describe("forged: nothing is held against the leader it names", () => {
@@ -106,7 +106,7 @@ describe("reveals", () => {
 
 describe("coverage changes", () => {
   const bearing = (one: CoverageChange) => check(proposal({ body: { coverage: [one] } }));
-  test("need a quorum that says just that", () => {
+  test("need a quorum certificate for exactly that change", () => {
     expect(bearing(change())).toBe("verified");
     expect(bearing(change({ kind: "restore-region", certificate: certified("sight", "region-2") }))).toBe("verified");
   });
@@ -119,14 +119,14 @@ describe("coverage changes", () => {
   ])("refused: %s", (_, one) => expect(bearing(one)).toBe("invalid: a coverage change without its quorum"));
 });
 
-test("every governance transaction is asked about", () => {
+test("every governance transaction is checked for admissibility", () => {
   const transactions = [1, 2].map((i) => ({ bytes: Uint8Array.of(i), closesEpoch: false }));
   const given = proposal({ body: { governance: transactions } });
   const asked: number[] = [];
-  const isGoverned: BlockRules["isGoverned"] = ({ bytes }) => asked.push(bytes[0] ?? 0) > 0;
-  const result = atOnce(verifyProposal(members, given, { ...rules, isGoverned }));
+  const isAdmissibleInBlock: BlockRules["isAdmissibleInBlock"] = ({ bytes }) => asked.push(bytes[0] ?? 0) > 0;
+  const result = runToCompletion(verifyProposal(members, given, { ...rules, isAdmissibleInBlock }));
   expect([result.kind, asked]).toEqual(["verified", [1, 2]]);
-  expect(check(given, { isGoverned: () => false })).toBe(
+  expect(check(given, { isAdmissibleInBlock: () => false })).toBe(
     "invalid: a governance transaction that no block may carry now",
   );
 });

@@ -45,7 +45,7 @@ export function verifyStatement(members: MemberKeys, statement: Statement): bool
 
 /** The ledger's current rules for a block. */
 export interface BlockRules {
-  isGoverned(transaction: GovernanceTransaction, at: Height): boolean;
+  isAdmissibleInBlock(transaction: GovernanceTransaction, at: Height): boolean;
   anchorsTrails(at: Height): boolean;
 }
 
@@ -77,7 +77,7 @@ export function* verifyProposal(
   }
   for (const transaction of body.governance) {
     yield;
-    if (!rules.isGoverned(transaction, header.height))
+    if (!rules.isAdmissibleInBlock(transaction, header.height))
       return { kind: "invalid", reason: "a governance transaction that no block may carry now" };
   }
   if (header.trail && !rules.anchorsTrails(header.height))

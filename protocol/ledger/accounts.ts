@@ -45,7 +45,7 @@ export interface Accounts extends AccountColumns {
   open(fields: AccountFields): number;
   fields(index: number): AccountFields;
   /** Returns an account as of the newest root, without changes by the current block. */
-  underRoot(index: number): AccountFields;
+  committed(index: number): AccountFields;
   /** Hashes the touched leaves and returns the root, 32 bytes. */
   root(): Uint8Array;
 }
@@ -163,7 +163,7 @@ export function createAccounts(initial: readonly AccountFields[]): Accounts {
     touch,
     open,
     fields: (index) => fieldsOf(columns, index),
-    underRoot(index) {
+    committed(index) {
       const fields = readAccount(leaves.subarray(accountLength * index, accountLength * (index + 1)));
       if (!fields) throw new RangeError(`no root has account ${index}`);
       return fields;

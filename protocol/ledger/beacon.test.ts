@@ -1,8 +1,15 @@
 import { describe, expect, test } from "vitest";
-import { leader } from "../consensus/leader.ts";
+import { electLeader } from "../consensus/leader-election.ts";
 import type { EpochConfig, Header } from "../consensus/types.ts";
 import { view, zeroDigest } from "../consensus/types.ts";
-import { type BeaconRules, type BeaconState, beaconOfEpoch, beaconOfViews, firstBeacon, leastDraws } from "./beacon.ts";
+import {
+  type BeaconRules,
+  type BeaconState,
+  beaconOfEpoch,
+  beaconOfViews,
+  firstBeacon,
+  minBeaconViews,
+} from "./beacon.ts";
 import { testChain } from "./testing/chain.ts";
 
 const { epochConfig } = testChain().ledger;
@@ -12,7 +19,7 @@ const drawing = ({ current, drawn = 0 }: BeaconState): EpochConfig => ({ ...epoc
 /** Returns the number of views, counted from this one, until the member leads again. */
 function wait(config: EpochConfig, from: number): number {
   let views = 0;
-  while (leader(config, view(from + views)) !== planner) views += 1;
+  while (electLeader(config, view(from + views)) !== planner) views += 1;
   return views;
 }
 
@@ -35,21 +42,21 @@ function shareOfPlanner({ turn }: BeaconRules, views: number): number {
 }
 
 describe("a leader who plans when epochs end", () => {
-  test("leads as often as its power says, where an early end goes on with the same draws", () => {
+  test("leads in proportion to its power, because an early end continues the same draws", () => {
     expect(shareOfPlanner(beaconOfEpoch, 3_000)).toBeGreaterThan(0.3);
-    const share = shareOfPlanner(beaconOfViews, 2 * leastDraws);
+    const share = shareOfPlanner(beaconOfViews, 2 * minBeaconViews);
     expect(Math.abs(share - 0.25)).toBeLessThan(0.02);
   });
 
   test("does not choose what the next beacon is made of", () => {
     const reveal = (byte: number, at: number) => ({ view: view(at), reveal: new Uint8Array(96).fill(byte) }) as Header;
     const { mix, turn } = beaconOfViews;
-    const full = mix(firstBeacon(zeroDigest), reveal(1, leastDraws));
+    const full = mix(firstBeacon(zeroDigest), reveal(1, minBeaconViews));
     expect(full.reveals).toBe(1);
-    expect(mix(full, reveal(2, leastDraws + 1))).toBe(full);
+    expect(mix(full, reveal(2, minBeaconViews + 1))).toBe(full);
     const ended = (at: number) => turn(full, { view: view(at) } as Header, 1);
-    expect(ended(leastDraws - 1)).toMatchObject({ current: full.current, drawn: leastDraws - 1 });
-    expect(ended(leastDraws)).toEqual(ended(2 * leastDraws));
-    expect(ended(leastDraws)).toMatchObject({ current: full.next, drawn: 0, reveals: 0 });
+    expect(ended(minBeaconViews - 1)).toMatchObject({ current: full.current, drawn: minBeaconViews - 1 });
+    expect(ended(minBeaconViews)).toEqual(ended(2 * minBeaconViews));
+    expect(ended(minBeaconViews)).toMatchObject({ current: full.next, drawn: 0, reveals: 0 });
   });
 });

@@ -49,21 +49,23 @@ export const beaconOfEpoch: BeaconRules = {
 };
 
 /**
- * Least number of views for one beacon. Otherwise a member that can end epochs could choose again and again between its
- * remaining turns in this epoch and its first ones in the next. Once in this many views the choice gains it less than a
- * hundredth of them.
+ * Minimum number of views for one beacon. Otherwise a member that can end epochs could repeatedly choose between its
+ * remaining views as leader in this epoch and its first ones in the next. Once in this many views, the choice gains it
+ * less than a hundredth of them.
  */
-export const leastDraws = 4_096;
+export const minBeaconViews = 4_096;
 
 /**
- * A beacon serves several epochs if they end early, continuing its draws. Only reveals of the first `leastDraws` views
- * count, so ending an epoch does not influence which reveals are used.
+ * A beacon serves several epochs if they end early, continuing its draws. Only reveals of the first `minBeaconViews`
+ * views count, so ending an epoch does not influence which reveals are used.
  */
 export const beaconOfViews: BeaconRules = {
   mix: (beacon, header) =>
-    (beacon.drawn ?? 0) + header.view > leastDraws ? beacon : beaconOfEpoch.mix(beacon, header),
+    (beacon.drawn ?? 0) + header.view > minBeaconViews ? beacon : beaconOfEpoch.mix(beacon, header),
   turn(beacon, closing, minReveals) {
     const drawn = (beacon.drawn ?? 0) + closing.view;
-    return drawn < leastDraws ? { ...beacon, drawn } : { ...beaconOfEpoch.turn(beacon, closing, minReveals), drawn: 0 };
+    return drawn < minBeaconViews
+      ? { ...beacon, drawn }
+      : { ...beaconOfEpoch.turn(beacon, closing, minReveals), drawn: 0 };
   },
 };

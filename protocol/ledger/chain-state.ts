@@ -3,7 +3,7 @@ import type { z } from "zod";
 import type { CoverageChange, CoverageState, Digest, FaultModel, Member, Parameters } from "../consensus/types.ts";
 import { type BeaconState, firstBeacon } from "./beacon.ts";
 import type { delegateSchema, Genesis } from "./genesis.ts";
-import type { Governance, SeatOwner } from "./governance.ts";
+import type { Governance, SeatOwner } from "./governance-transaction.ts";
 
 export interface InstitutionState {
   readonly bic: string;
@@ -30,7 +30,10 @@ export interface Learner {
   readonly seat?: string | undefined;
 }
 
-/** Keys (hexadecimal) for which the seat `id` still answers: evidence against them counts against the seat. */
+/**
+ * Former keys (hexadecimal) for which the seat `id` is still accountable: evidence against them counts against the
+ * seat.
+ */
 export interface RotatedKeys extends Pick<Member, "id" | "blsKey" | "peerKey"> {
   readonly height: number;
 }
@@ -60,8 +63,8 @@ export interface ValidatorSet {
   readonly rotated?: readonly RotatedKeys[] | undefined;
 }
 
-/** Returns whose keys evidence may be against: the members', and those that seats gave up lately. */
-export const answeredKeys = ({ members, rotated = [] }: Pick<ValidatorSet, "members" | "rotated">) => [
+/** Returns the keys that evidence may name: the members', and those that seats recently rotated out. */
+export const accountableKeys = ({ members, rotated = [] }: Pick<ValidatorSet, "members" | "rotated">) => [
   ...members,
   ...rotated,
 ];

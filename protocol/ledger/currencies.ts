@@ -18,8 +18,8 @@ const TABLE = `
   WST8822 XAD3962 XAF9500 XCD9512 XCG5322 XOF9520 XPF9530 YER8862 ZAR7102 ZMW9672 ZWG9242`;
 
 /**
- * Currencies removed from ISO 4217. Chains may still have accounts in them, but nobody can pay from or to these. BGN
- * became EUR on 2026-01-01.
+ * Currencies removed from ISO 4217. Chains may still have accounts in them, but these cannot send or receive payments.
+ * BGN became EUR on 2026-01-01.
  */
 const FORMER = "BGN9752";
 
@@ -35,7 +35,7 @@ export interface Currency {
   readonly isFormer: boolean;
 }
 
-const read =
+const parseEntry =
   (isFormer: boolean) =>
   (entry: string): Currency => ({
     code: entry.slice(0, 3),
@@ -45,9 +45,9 @@ const read =
   });
 
 /** Currencies in which an account may be opened. */
-export const currencies: readonly Currency[] = TABLE.trim().split(/\s+/).map(read(false));
+export const currencies: readonly Currency[] = TABLE.trim().split(/\s+/).map(parseEntry(false));
 
-const known = [...currencies, ...FORMER.split(" ").map(read(true))];
+const known = [...currencies, ...FORMER.split(" ").map(parseEntry(true))];
 const byCode = new Map(known.map((currency) => [currency.code, currency]));
 const byNumeric = new Map(known.map((currency) => [currency.numeric, currency]));
 

@@ -9,8 +9,8 @@ import { blsSigner, verifyBls, verifyPossession } from "../crypto/bls.ts";
 import { sha256 } from "../crypto/hash.ts";
 import { encodeEvidence, evidenceTransaction, parseEvidence } from "./evidence.ts";
 import { restoreLedger } from "./execute.ts";
-import { buildTransaction } from "./governance.ts";
-import { disempower } from "./membership.ts";
+import { buildTransaction } from "./governance-transaction.ts";
+import { slashOffenders } from "./membership.ts";
 import { createMemoryKeys } from "./memory-keys.ts";
 import { type TestChain, testChain } from "./testing/chain.ts";
 
@@ -96,7 +96,7 @@ describe("evidence in a block", () => {
     const chain = chainOf();
     const evidence = evidenceTransaction(chain.chainId, memberOf(chain, 3), kinds[name]!(chain))!;
     expect(evidence.closesEpoch).toBe(false);
-    expect(chain.ledger.isGoverned(evidence)).toBe(true);
+    expect(chain.ledger.isAdmissibleInBlock(evidence)).toBe(true);
     const before = chain.ledger.executed.root;
     expect(chain.execute([], { governance: [evidence] }).governance).toMatchObject([{ granted: true }]);
     expect(chain.ledger.executed.root).not.toBe(before);
@@ -122,10 +122,10 @@ describe("evidence in a block", () => {
       { granted: false, reason: "it was proven before" },
     ]);
     // The evidence is still valid in a proposal, because members that have executed less cannot know.
-    expect(chain.ledger.isGoverned(other!)).toBe(true);
+    expect(chain.ledger.isAdmissibleInBlock(other!)).toBe(true);
   });
 
-  test("of votes that go together, of another's or a bad signature, or of another chain proves nothing", () => {
+  test("of compatible votes, with a wrong or bad signature, or of another chain proves nothing", () => {
     const chain = chainOf();
     const { chainId } = chain;
     const member = memberOf(chain, 3);
@@ -144,7 +144,7 @@ describe("evidence in a block", () => {
       evidenceTransaction(chainId, { blsKey: "ab".repeat(48) }, doubleVote(chain)),
     ];
     for (const transaction of wrong) {
-      expect(chain.ledger.isGoverned(transaction!)).toBe(false);
+      expect(chain.ledger.isAdmissibleInBlock(transaction!)).toBe(false);
       expect(chain.execute([], { governance: [transaction!] }).governance).toMatchObject([{ granted: false }]);
     }
     chain.execute([], {}, { closing: true });
@@ -157,7 +157,7 @@ describe("evidence in a block", () => {
     expect(bytes.length).toBe(368);
     for (let at = 0; at < bytes.length; at += 3) {
       const flipped = bytes.map((byte, i) => (i === at ? byte ^ (1 << (at % 8)) : byte));
-      expect(chain.ledger.isGoverned({ bytes: flipped, closesEpoch: false }), `byte ${at}`).toBe(false);
+      expect(chain.ledger.isAdmissibleInBlock({ bytes: flipped, closesEpoch: false }), `byte ${at}`).toBe(false);
     }
     expect(parseEvidence(bytes.subarray(0, 367)).kind).toBe("refused");
     expect(parseEvidence(Uint8Array.of(...bytes, 0)).kind).toBe("refused");
@@ -206,10 +206,10 @@ describe("a seat that lost its power", () => {
     const { set } = chain.ledger.state;
     // F is 3, and the block that ends the epoch gives another seat new keys.
     const members = set.members.with(0, { ...set.members[0]!, blsKey: "ab".repeat(48) });
-    const next = disempower({ ...set, members, offenders: ["seat-3"] }, set);
+    const next = slashOffenders({ ...set, members, offenders: ["seat-3"] }, set);
     expect(next.members.map((member) => member.power)).toEqual([3, 3, 3, 1].map(power));
     expect(next.offenders).toEqual(["seat-3"]);
-    const after = disempower(next, next);
+    const after = slashOffenders(next, next);
     expect(after.members.map((member) => member.power)).toEqual([3, 3, 3, 0]);
     expect(after.offenders).toEqual([]);
   });
@@ -235,15 +235,15 @@ test.each([
   };
   // A second rotation does not help either.
   for (const n of [1, 2]) rotate(n);
-  expect(chain.ledger.isGoverned(evidence)).toBe(reason === "");
-  expect(chain.ledger.standing(evidence).kind).toBe(reason === "" ? "waits" : "void");
-  expect(restored(chain).isGoverned(evidence)).toBe(reason === "");
+  expect(chain.ledger.isAdmissibleInBlock(evidence)).toBe(reason === "");
+  expect(chain.ledger.admissionStatus(evidence).kind).toBe(reason === "" ? "waits" : "void");
+  expect(restored(chain).isAdmissibleInBlock(evidence)).toBe(reason === "");
   expect(chain.execute([], { governance: [evidence] }).governance[0]?.reason).toBe(reason);
   chain.execute([], {}, { closing: true });
   expect(powers(chain)).toEqual([1, 1, 1, left]);
   while (chain.ledger.executed.height < 70) chain.execute([]);
   chain.execute([], {}, { closing: true });
-  expect(chain.ledger.isGoverned(evidence)).toBe(false);
+  expect(chain.ledger.isAdmissibleInBlock(evidence)).toBe(false);
 });
 
 test.each([
@@ -257,6 +257,6 @@ test.each([
     return { ...given, signature: seats[3]!.peer.sign(signedBytes("notarize", chainId, given)) };
   };
   const evidence = evidenceTransaction(chainId, memberOf(chain, 3), votes(byPeerKey(a), byPeerKey(b)))!;
-  expect(chain.ledger.isGoverned(evidence)).toBe(reason === "");
+  expect(chain.ledger.isAdmissibleInBlock(evidence)).toBe(reason === "");
   expect(chain.execute([], { governance: [evidence] }).governance[0]?.reason).toBe(reason);
 });

@@ -1,10 +1,10 @@
 /**
- * Builds and checks evidence of equivocation: two statements of one member about one view that the rules never allow
- * together, each with its signature (docs/reference/formats.md, Evidence). Nobody signs the transaction itself, because the
- * statements are signed.
+ * Builds and checks evidence of equivocation: two signed statements of one member about one view that the rules never
+ * allow together (docs/reference/formats.md, Evidence). The transaction itself is unsigned, because the statements are
+ * signed.
  */
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { bytesEqual, reader, toHex, type Writer, writer } from "../codec/bytes.ts";
+import { bytesEqual, createReader, createWriter, toHex, type Writer } from "../codec/bytes.ts";
 import {
   peerCodes,
   peerSignatureLength,
@@ -14,7 +14,7 @@ import {
   statementCode,
   statementKindOf,
 } from "../codec/certificate.ts";
-import { type Decoded, decoded, parsedOnce, refused } from "../codec/result.ts";
+import { type Decoded, decoded, memoizeParser, refused } from "../codec/decode-result.ts";
 import { evidenceMagic } from "../consensus/transaction-head.ts";
 import type {
   Digest,
@@ -27,11 +27,11 @@ import type {
   View,
 } from "../consensus/types.ts";
 import { epoch, view, zeroDigest } from "../consensus/types.ts";
-import { answeredKeys, type ValidatorSet } from "./chain-state.ts";
+import { accountableKeys, type ValidatorSet } from "./chain-state.ts";
 import type { Rules } from "./rules.ts";
 
 /** A statement without epoch, view and signer, which the whole proof shares. */
-type Said = Pick<Statement, "kind" | "block" | "signature">;
+type EvidenceStatement = Pick<Statement, "kind" | "block" | "signature">;
 
 export interface EquivocationProof {
   readonly chainId: Digest;
@@ -40,7 +40,7 @@ export interface EquivocationProof {
   /** The member's BLS key, hexadecimal, because seats get new numbers in each epoch. */
   readonly blsKey: string;
   /** Ascending by kind, then by block. */
-  readonly statements: readonly [Said, Said];
+  readonly statements: readonly [EvidenceStatement, EvidenceStatement];
 }
 
 /** Checks single signatures with `crypto/`. Keys and signatures are bytes; the result is false for malformed ones. */
@@ -65,46 +65,49 @@ export function evidenceTransaction(
     evidence.kind === "conflicting-votes"
       ? [evidence.first, evidence.second]
       : [statementOfProposal(evidence.first), statementOfProposal(evidence.second)];
-  return evidenceOf(chainId, offender, first, second);
+  return buildEvidence(chainId, offender, first, second);
 }
 
 /** Returns the same for two statements of the offender. */
-export function evidenceOf(
+export function buildEvidence(
   chainId: Digest,
   { blsKey }: Pick<Member, "blsKey">,
   first: Statement,
   second: Statement,
 ): GovernanceTransaction | undefined {
   if (!areContradictory(first, second)) return undefined;
-  const { epoch: at, view: turn } = first;
-  const bytes = encodeEvidence({ chainId, epoch: at, view: turn, blsKey, statements: inOrder(first, second) });
+  const { epoch: at, view: viewNumber } = first;
+  const bytes = encodeEvidence({ chainId, epoch: at, view: viewNumber, blsKey, statements: sortPair(first, second) });
   return { bytes, closesEpoch: false };
 }
 
 export function statementOfProposal({ block: { hash, header }, signature }: Proposal): Statement {
-  const { epoch: at, view: turn, proposer } = header;
-  return { kind: "proposal", epoch: at, view: turn, block: hash, signer: proposer, signature };
+  const { epoch: at, view: viewNumber, proposer } = header;
+  return { kind: "proposal", epoch: at, view: viewNumber, block: hash, signer: proposer, signature };
 }
 
 /** Returns whether the rules never allow one member to sign both. */
 export function areContradictory(one: Statement, other: Statement): boolean {
-  return one.view === other.view && one.epoch === other.epoch && contradicts(...inOrder(one, other));
+  return one.view === other.view && one.epoch === other.epoch && contradicts(...sortPair(one, other));
 }
 
-function inOrder<S extends Pick<Said, "kind" | "block">>(one: S, other: S): readonly [S, S] {
-  return ranked(one) < ranked(other) ? [one, other] : [other, one];
+function sortPair<S extends Pick<EvidenceStatement, "kind" | "block">>(one: S, other: S): readonly [S, S] {
+  return sortKey(one) < sortKey(other) ? [one, other] : [other, one];
 }
 
-const ranked = ({ kind, block }: Pick<Said, "kind" | "block">) => `${statementCode(kind)} ${block}`;
+const sortKey = ({ kind, block }: Pick<EvidenceStatement, "kind" | "block">) => `${statementCode(kind)} ${block}`;
 
 /** Returns true for two blocks in one view, and for nullify with finalize (rules 0, 1 and 2). */
-function contradicts(first: Pick<Said, "kind" | "block">, second: Pick<Said, "kind" | "block">): boolean {
+function contradicts(
+  first: Pick<EvidenceStatement, "kind" | "block">,
+  second: Pick<EvidenceStatement, "kind" | "block">,
+): boolean {
   if (first.kind === second.kind) return first.kind !== "nullify" && first.block !== second.block;
   return first.kind === "nullify" && second.kind === "finalize";
 }
 
 export function encodeEvidence(proof: EquivocationProof): Uint8Array {
-  const out = writer(384);
+  const out = createWriter(384);
   out.bytes(evidenceMagic);
   out.u16(1);
   out.u16(0);
@@ -116,7 +119,7 @@ export function encodeEvidence(proof: EquivocationProof): Uint8Array {
   return out.finish();
 }
 
-function writeStatement(out: Writer, { kind, block, signature }: Said): void {
+function writeStatement(out: Writer, { kind, block, signature }: EvidenceStatement): void {
   out.u32(signedCode(kind, signature.length === peerSignatureLength));
   out.digest(block);
   const padded = new Uint8Array(signatureBytes);
@@ -124,16 +127,16 @@ function writeStatement(out: Writer, { kind, block, signature }: Said): void {
   out.bytes(padded);
 }
 
-export const parseEvidence = parsedOnce(parse);
+export const parseEvidence = memoizeParser(parse);
 
 function parse(bytes: Uint8Array): Decoded<EquivocationProof> {
-  const input = reader(bytes);
+  const input = createReader(bytes);
   if (!bytesEqual(input.bytes(4), evidenceMagic) || input.u16() !== 1 || input.u16() !== 0)
     return refused("evidence: magic or version");
   const chainId = input.digest();
   const [epochNumber, viewNumber] = [input.u64(), input.u64()];
   const blsKey = toHex(input.bytes(48));
-  const read = (): Said | undefined => {
+  const read = (): EvidenceStatement | undefined => {
     const code = input.u32();
     const kind = statementKindOf(code) ?? peerCodes.get(code);
     const block = input.digest();
@@ -143,7 +146,7 @@ function parse(bytes: Uint8Array): Decoded<EquivocationProof> {
     return { kind, block, signature: padded.slice(0, isShort ? peerSignatureLength : signatureBytes) };
   };
   const [first, second] = [read(), read()];
-  if (input.failed || input.left > 0 || !first || !second) return refused("evidence: not its layout");
+  if (input.failed || input.remaining > 0 || !first || !second) return refused("evidence: not its layout");
   const proof: EquivocationProof = {
     chainId,
     epoch: epoch(epochNumber),
@@ -151,25 +154,25 @@ function parse(bytes: Uint8Array): Decoded<EquivocationProof> {
     blsKey,
     statements: [first, second],
   };
-  if (ranked(first) >= ranked(second) || !bytesEqual(encodeEvidence(proof), bytes))
+  if (sortKey(first) >= sortKey(second) || !bytesEqual(encodeEvidence(proof), bytes))
     return refused("evidence: not canonical", "not-canonical");
   const nullified = proof.statements.some(({ kind, block }) => kind === "nullify" && block !== zeroDigest);
-  if (nullified || !contradicts(first, second)) return refused("evidence: the two statements go together");
+  if (nullified || !contradicts(first, second)) return refused("evidence: the two statements do not conflict");
   return decoded(proof);
 }
 
 /** Returns why the evidence proves nothing against a seat of this set; "" if it does. */
-export function unproven(
-  { chainId, epoch: at, view: turn, blsKey, statements }: EquivocationProof,
+export function checkEvidence(
+  { chainId, epoch: at, view: viewNumber, blsKey, statements }: EquivocationProof,
   chain: { readonly chainId: Digest } & Pick<ValidatorSet, "epoch" | "members" | "rotated">,
   { peerVotes }: Pick<Rules, "peerVotes">,
   crypto: EvidenceCrypto,
 ): string {
   if (chainId !== chain.chainId || at > chain.epoch) return "it is of another chain or of an epoch to come";
-  const member = answeredKeys(chain).find((other) => other.blsKey === blsKey);
+  const member = accountableKeys(chain).find((other) => other.blsKey === blsKey);
   if (!member) return "its key is of no member";
   for (const { kind, block, signature } of statements) {
-    const message = signedBytes(kind, chainId, { epoch: at, view: turn, block });
+    const message = signedBytes(kind, chainId, { epoch: at, view: viewNumber, block });
     const isByPeerKey = kind === "proposal" || (peerVotes && signature.length === peerSignatureLength);
     const good = isByPeerKey
       ? crypto.verifyEd25519(hexToBytes(member.peerKey), message, signature)

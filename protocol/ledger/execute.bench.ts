@@ -4,7 +4,7 @@
  * settles. Only apply and end are timed, not building the messages. `--cpu-prof` shows where the time goes.
  */
 import { randomFillSync } from "node:crypto";
-import { atOnce } from "../../lib/async/cooperative-scheduler.ts";
+import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { type Batch, buildBatch } from "../codec/batch.ts";
 import { sealBlock } from "../codec/block.ts";
 import { buildMessage, checkMessage, creditTransfer, messageKey, recordLength } from "../codec/payment-message.ts";
@@ -102,7 +102,7 @@ for (let i = 1; i <= blocks; i++) {
   const block = sealBlock(header, body, undefined);
   const start = performance.now();
   ledger.begin(block);
-  for (const batch of batches) atOnce(ledger.apply(batch, () => true));
+  for (const batch of batches) runToCompletion(ledger.apply(batch, () => true));
   const applied = performance.now();
   const { messages } = ledger.end();
   const done = performance.now();

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { atOnce } from "../../lib/async/cooperative-scheduler.ts";
+import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { openLedger } from "./execute.ts";
-import { buildTransaction } from "./governance.ts";
+import { buildTransaction } from "./governance-transaction.ts";
 import { createMemoryKeys } from "./memory-keys.ts";
 import { type ReceiptName, receiptCode } from "./receipts.ts";
 import { decodeSnapshot } from "./snapshot.ts";
-import { batchOf, delegating, message, type PaymentFields, sheet, testChain } from "./testing/chain.ts";
+import { batchOf, bundle, delegating, message, type PaymentFields, testChain } from "./testing/chain.ts";
 
 const codesOf = (codes: Uint8Array | undefined) => [...(codes ?? [])];
 const named = (...names: ReceiptName[]) => names.map(receiptCode);
@@ -114,7 +114,7 @@ describe("a message", () => {
     expect(run(message(chain, "f", one))).toEqual([0]);
   });
 
-  test("all or none: one failure takes everything back, and no key is consumed", () => {
+  test("atomic: one failure rolls everything back, and no key is consumed", () => {
     const chain = testChain();
     const bad = message(chain, "m1", [{ id: 1 }, { id: 2, amount: 0 }, { id: 3 }], { atomic: true });
     const { messages } = chain.execute([batchOf(bad)]);
@@ -135,7 +135,7 @@ test.each([
   const chain = testChain({ ...delegating(), protocolVersion });
   const suspend = buildTransaction(chain.chainId, 0, { kind: "suspend-institution", bic: "QSWADEFFXXX" }, [signer]);
   chain.execute([], { governance: [suspend] });
-  const both = [message(chain, "m1", [{ id: 1 }]), sheet(chain, [{ id: 2, message: "m2" }])];
+  const both = [message(chain, "m1", [{ id: 1 }]), bundle(chain, [{ id: 2, message: "m2" }])];
   const { messages } = chain.execute([batchOf(...both)], {}, { minutes: 120 });
   expect(messages.map(({ codes }) => codesOf(codes))).toEqual([named(reason), named(reason)]);
 });
@@ -170,7 +170,7 @@ describe("governance", () => {
       [signer],
     );
     expect(chain.execute([], { governance: [fund] }).governance).toMatchObject([{ granted: false }]);
-    expect(chain.ledger.isGoverned(fund)).toBe(false);
+    expect(chain.ledger.isAdmissibleInBlock(fund)).toBe(false);
   });
 
   test("a change of the set moves at most F power and reuses no key; it takes effect with the next epoch", () => {
@@ -238,7 +238,7 @@ describe("snapshots", () => {
     const block = chain.blocks.at(-1);
     if (!block) throw new Error("no block");
     restored.begin(block);
-    atOnce(restored.apply(next, () => true));
+    runToCompletion(restored.apply(next, () => true));
     expect(restored.end().root).toBe(expected.root);
   });
 

@@ -1,28 +1,28 @@
 /** Executes final blocks in order on accounts and chain state, and computes the state root after each. */
-import { type Decoded, decoded, refused } from "../codec/result.ts";
+import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import type { Block, Digest, EpochConfig } from "../consensus/types.ts";
 import { epoch, height as toHeight, zeroDigest } from "../consensus/types.ts";
 import { type AccountFields, type Accounts, createAccounts } from "./accounts.ts";
-import { anchorHash } from "./anchor.ts";
 import { type ChainState, changeCoverage, initialChainState } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
 import type { EvidenceCrypto } from "./evidence.ts";
 import type { Genesis } from "./genesis.ts";
-import { limitsOf } from "./govern.ts";
+import { anchorHash } from "./genesis-anchor.ts";
+import { limitsOf } from "./governance-actions.ts";
+import { createGovernanceAdmission, type GovernanceAdmission } from "./governance-admission.ts";
 import { executeGovernance } from "./governance-execution.ts";
 import { createHistory, eraBlocks, type History, historyLeaf } from "./history.ts";
 import { checkCounts, checkInvariants } from "./invariants.ts";
 import { receiptsRootKind } from "./key-kinds.ts";
 import type { ProvesPossession } from "./membership.ts";
 import { openPayments, type Payments } from "./payments.ts";
-import type { StateProof } from "./proof-bytes.ts";
+import type { StateProof } from "./proof-codec.ts";
 import type { CertifiedComponents } from "./proof-report.ts";
 import { protocolOf, versionAt } from "./protocol.ts";
 import { keysDigest, receiptLeaves, receiptsRoot } from "./receipt-tree.ts";
 import { createRecentStates } from "./recent-states.ts";
 import { type RuleBook, type Rules, ruleBook } from "./rules.ts";
 import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
-import { createStandings, type Standings } from "./standing.ts";
 import { rootOf, stateTree } from "./state-root.ts";
 import type { ExecutedBlock, ExecutedKeys, Ledger } from "./types.ts";
 
@@ -34,7 +34,7 @@ export interface LedgerCrypto {
 }
 
 /** The ledger's interface to drivers, services and proofs, in addition to executing. */
-export interface SettlementLedger extends Ledger, Standings {
+export interface SettlementLedger extends Ledger, GovernanceAdmission {
   readonly state: ChainState;
   readonly accounts: Accounts;
   readonly history: History;
@@ -59,7 +59,7 @@ export interface SettlementLedger extends Ledger, Standings {
 }
 
 /** Number of (height, time) pairs recorded in one window, from which `forget` gets its height. */
-const notesPerWindow = 256;
+const timeSamplesPerWindow = 256;
 
 export interface LedgerOptions {
   readonly genesis: Genesis;
@@ -127,24 +127,24 @@ export function openLedger(
   let times = content.times;
   let { height, time, anchor } = content;
   const recent = createRecentStates(history);
-  function rootNow(): Digest {
+  function computeRoot(): Digest {
     const tree = stateTree(state, { height, time, times, anchor }, accounts.root(), history.root());
-    recent.note(height, tree, state);
+    recent.record(height, tree, state);
     return rootOf(tree);
   }
   const executedNow = (): Ledger["executed"] => {
     const { coverage, governance } = state;
-    return { height: toHeight(height), root: rootNow(), coverage, sequence: governance.sequence };
+    return { height: toHeight(height), root: computeRoot(), coverage, sequence: governance.sequence };
   };
   let executed = executedNow();
   // The anchor contains the root of its own height, which cannot be part of that root.
   if (anchor.height === height) anchor = { ...anchor, root: executed.root };
-  let config: EpochConfig = configOf(state, anchor, book);
+  let config: EpochConfig = buildEpochConfig(state, anchor, book);
 
   /** The block being executed. */
   let current: { readonly block: Block; readonly rules: Rules; readonly payments: Payments } | undefined;
 
-  function under() {
+  function requireCurrent() {
     if (!current) throw new Error("no block is being executed");
     return current;
   }
@@ -154,15 +154,16 @@ export function openLedger(
     if (next.header.height !== executed.height + 1)
       throw new Error(`block ${next.header.height} does not follow ${executed.height}`);
     const { header } = next;
-    const rules = takeRules(header.height);
-    // Only a ledger that executes says this, and again after a restart. Others are opened to check a peer's state.
-    const forgotten = forgottenOf(times, time, state.expiryWindow);
+    const rules = activateRules(header.height);
+    // Only an executing ledger prunes keys, and does so again after a restart. Others are opened to check a peer's
+    // state.
+    const forgotten = computePruneHeight(times, time, state.expiryWindow);
     if (forgotten > 0) keys.forget(forgotten, rules.forgetsAtOnce);
     current = { block: next, rules, payments: openPayments({ header, rules, state, accounts, keys }) };
   }
 
   /** Returns the rules in force at the height. Throws if this release lacks them: the root would be wrong. */
-  function takeRules(at: number): Rules {
+  function activateRules(at: number): Rules {
     const version = versionAt(state.governance, at);
     const rules = book.get(version);
     if (!rules) throw new Error(`the rules of protocol version ${version} are not known to this release`);
@@ -176,7 +177,7 @@ export function openLedger(
   }
 
   function end(): ExecutedBlock {
-    const { block, rules, payments } = under();
+    const { block, rules, payments } = requireCurrent();
     const { header, body, hash } = block;
     const { sources, outcomes } = payments;
     const { set } = state;
@@ -200,21 +201,21 @@ export function openLedger(
     if (sources.length + governance.length > 0)
       for (const half of [0, 1]) keys.add(receiptsRootKind, 0, receipts, 16 * half, header.height, half);
     ({ height, time } = header);
-    times = noteTime(times, { height, time }, state.expiryWindow);
+    times = recordBlockTime(times, { height, time }, state.expiryWindow);
     checkInvariants(state, accounts);
     checkCounts(body.batches, sources, outcomes);
     if (header.closing) anchor = { hash, height: header.height, time, rootHeight: header.height, root: zeroDigest };
     executed = executedNow();
     if (header.closing) {
       anchor = { ...anchor, root: executed.root };
-      config = configOf(state, anchor, book);
+      config = buildEpochConfig(state, anchor, book);
     }
     current = undefined;
     return { ...executed, receiptsRoot: receipts, messages: outcomes, governance };
   }
 
   return {
-    ...createStandings({ book, accounts, crypto, state: () => state, height: () => executed.height }),
+    ...createGovernanceAdmission({ book, accounts, crypto, state: () => state, height: () => executed.height }),
     get executed() {
       return executed;
     },
@@ -232,12 +233,12 @@ export function openLedger(
       return book.get(versionAt(state.governance, height + 1));
     },
     get forgotten() {
-      return forgottenOf(times, time, state.expiryWindow);
+      return computePruneHeight(times, time, state.expiryWindow);
     },
     accounts,
     history,
     begin,
-    apply: (batch, authentic) => under().payments.apply(batch, authentic),
+    apply: (batch, authentic) => requireCurrent().payments.apply(batch, authentic),
     end,
     nextEpoch(closing) {
       if (config.anchor.hash !== closing.hash)
@@ -262,13 +263,13 @@ export function openLedger(
 }
 
 /** Adds the time of this height, and drops entries that the window has left behind. */
-function noteTime(
+function recordBlockTime(
   times: SnapshotContent["times"],
   { height, time }: SnapshotContent["times"][number],
   window: number,
 ): SnapshotContent["times"] {
   const last = times.at(-1);
-  const noted = !last || time >= last.time + window / notesPerWindow ? [...times, { height, time }] : times;
+  const noted = !last || time >= last.time + window / timeSamplesPerWindow ? [...times, { height, time }] : times;
   const from = noted.findIndex((note) => note.time >= time - window);
   // The newest entry outside the window stays, because the state itself must say what may be forgotten.
   return from > 1 ? noted.slice(from - 1) : noted;
@@ -278,22 +279,23 @@ function noteTime(
  * Returns the height up to which keys may be forgotten: all messages with such keys have expired. Whole eras of the
  * history are forgotten together, so that the remaining keys can always be checked against the eras' roots.
  */
-function forgottenOf(times: SnapshotContent["times"], time: number, window: number): number {
+function computePruneHeight(times: SnapshotContent["times"], time: number, window: number): number {
   const [oldest] = times;
   if (!oldest || oldest.time >= time - window) return 0;
   return Math.floor(oldest.height / eraBlocks) * eraBlocks;
 }
 
 /** Largest set in which checking a quorum's ed25519 signatures one by one costs less than one sum of BLS signatures. */
-const mostPeerVoters = 16;
+const maxPeerVoters = 16;
 
-function configOf(state: ChainState, anchor: EpochConfig["anchor"], book: RuleBook): EpochConfig {
+function buildEpochConfig(state: ChainState, anchor: EpochConfig["anchor"], book: RuleBook): EpochConfig {
   const { members, faultModel, requiredRegions, parameters } = state.set;
   const { current: beacon, drawn = 0 } = state.beacon;
   const { version, peerVotesFrom = 0 } = protocolOf(state.governance);
-  // A version that came into force within the epoch changes no votes before the next: members must sign alike.
+  // A version activated within the epoch changes no votes before the next: all members must use the same signature
+  // scheme.
   const peerVotes =
-    book.get(version)?.peerVotes === true && peerVotesFrom <= anchor.height && members.length <= mostPeerVoters;
+    book.get(version)?.peerVotes === true && peerVotesFrom <= anchor.height && members.length <= maxPeerVoters;
   return {
     chainId: state.chainId,
     epoch: epoch(state.set.epoch),

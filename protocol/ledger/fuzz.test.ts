@@ -3,7 +3,7 @@ import { sealBlock } from "../codec/block.ts";
 import type { Certificate } from "../consensus/types.ts";
 import { epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { restoreLedger } from "./execute.ts";
-import { buildTransaction, parseTransaction } from "./governance.ts";
+import { buildTransaction, parseTransaction } from "./governance-transaction.ts";
 import { createMemoryKeys } from "./memory-keys.ts";
 import { buildProof, decodeProof, encodeProof, genesisAnchor, verifyProof } from "./proof.ts";
 import { receiptSource } from "./receipt-tree.ts";
@@ -80,7 +80,7 @@ function proof(handovers: number): Uint8Array {
   return bytes;
 }
 
-describe("frames that nobody honest sends", () => {
+describe("hostile frames", () => {
   test("proofs: refused, or the very bytes that were read", () => {
     const next = random(1);
     for (const [handovers, share] of [
@@ -101,7 +101,7 @@ describe("frames that nobody honest sends", () => {
     }
   });
 
-  test("proofs that a verifier with credulous signatures sees: settled only by the good one", () => {
+  test("with signature checks stubbed out, only the genuine proof verifies", () => {
     const good = proof(0);
     const uetr = paid.records.subarray(2 * 64, 2 * 64 + 16);
     // The certificate's signature is the only part that hashes do not protect.

@@ -15,7 +15,7 @@ function faults(change: (document: GenesisDocument) => unknown): readonly string
 }
 
 describe("a genesis document", () => {
-  test("is taken as it is, fills in defaults, and names the chain by its content alone", () => {
+  test("is accepted, gets defaults, and determines the chain id by its content alone", () => {
     const parsed = parseGenesis(document());
     expect(parsed).toMatchObject({ kind: "ok", rotatable: true, chainId: testGenesis().chainId });
     const renamed = parseGenesis({ ...document(), chainName: "other" });
@@ -95,7 +95,7 @@ describe("a genesis document", () => {
   });
 });
 
-test("canonical JSON has one spelling", () => {
+test("canonical JSON has one encoding", () => {
   const bytes = (text: string) => new TextEncoder().encode(text);
   expect(parseCanonicalJson(bytes('{"a":1,"b":[true,null,"é"]}'))).toEqual({ a: 1, b: [true, null, "é"] });
   for (const text of [

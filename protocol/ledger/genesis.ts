@@ -4,8 +4,8 @@ import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
 import { bytesEqual, toHex } from "../codec/bytes.ts";
 import { defaultParameters, parameterTable } from "../consensus/parameters.ts";
-import { isRotatable } from "../consensus/power.ts";
 import { type Digest, digest, type Parameters, power } from "../consensus/types.ts";
+import { isRotatable } from "../consensus/voting-power.ts";
 import { currencyOf } from "./currencies.ts";
 import { protocolSchema } from "./protocol.ts";
 
@@ -76,7 +76,7 @@ const currency = z
   .string()
   .refine((alpha) => currencyOf(alpha) !== undefined, "must be an ISO 4217 code that the ledger knows");
 
-/** A delegate that may also sign payments for an institution, with limits, in sheets for many institutions. */
+/** A delegate that may also sign payments for an institution, with limits, in bundles for many institutions. */
 export const delegateSchema = z.strictObject({
   /** ed25519 public key. */
   key: hex(32),
@@ -117,7 +117,7 @@ export const accountSchema = z.strictObject({
   debitCap: amount.default(0),
   /** Largest single payment. Absent if there is no limit. */
   perPaymentLimit: amount.optional(),
-  /** Most that may be paid in one day (UTC) of block time. Absent if there is no limit. */
+  /** Maximum that may be paid in one day (UTC) of block time. Absent if there is no limit. */
   perDayLimit: amount.optional(),
 });
 
@@ -156,7 +156,7 @@ export const operatorsSchema = z.array(hex(32)).max(maxOperators);
 
 const governanceSchema = z.strictObject({
   threshold: z.int().min(1),
-  /** ed25519 public keys. Any `threshold` of them together may ask for anything. Empty: nobody governs money. */
+  /** ed25519 public keys. Any `threshold` of them together may request any action. Empty: no governance over money. */
   keys: z.array(hex(32)).max(maxGovernanceKeys),
   operators: operatorsSchema.optional(),
 });
@@ -170,7 +170,7 @@ export const genesisSchema = z
     members: z.array(memberSchema).min(1).max(1_024),
     /** Processes that may connect to the members and follow without a vote. */
     learners: z.array(learnerSchema).max(maxLearners).optional(),
-    /** Least power that must sign from each region; regions not named are not required. Absent: every region, 1. */
+    /** Minimum power that must sign from each region; regions not named are not required. Absent: every region, 1. */
     requiredRegions: z.record(name, z.int().min(1)).optional(),
     parameters: parametersSchema(true).prefault({}),
     governance: governanceSchema,
@@ -248,9 +248,9 @@ export const genesisSchema = z
         if (!genesis.zones.includes(zone))
           issue(["members", i, "zones"], `names ${zone}, which is not among the zones`);
     }
-    for (const [region, least] of Object.entries(genesis.requiredRegions ?? {})) {
+    for (const [region, minPower] of Object.entries(genesis.requiredRegions ?? {})) {
       const held = genesis.members.reduce((sum, member) => (member.region === region ? sum + member.power : sum), 0);
-      if (held < least)
+      if (held < minPower)
         issue(["requiredRegions", region], `holds ${held} power, less than required: settlement would wait for ever`);
     }
     const { keys, threshold, operators = [] } = genesis.governance;
@@ -295,7 +295,7 @@ export function chainId(genesis: Genesis): Digest {
   return digest(toHex(sha256(utf8ToBytes(canonicalJson(genesis)))));
 }
 
-/** Returns JSON with sorted keys and no spaces, so that each value has one spelling. */
+/** Returns JSON with sorted keys and no spaces, so that each value has one encoding. */
 export function canonicalJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonicalJson).join(",")}]`;
   if (value === null || typeof value !== "object") return JSON.stringify(value);

@@ -2,8 +2,8 @@ import { hash } from "@chainsafe/hashtree";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
 import { sha256 } from "../crypto/hash.ts";
-import { anchorHash } from "./anchor.ts";
-import { buildTransaction } from "./governance.ts";
+import { anchorHash } from "./genesis-anchor.ts";
+import { buildTransaction } from "./governance-transaction.ts";
 import { receiptLeaves, receiptSource } from "./receipt-tree.ts";
 import { batchOf, message, testChain } from "./testing/chain.ts";
 

@@ -10,13 +10,13 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { blockHash } from "../codec/block.ts";
-import { totals } from "../consensus/power.ts";
 import type { Certificate, Digest, EpochConfig, Header, Member } from "../consensus/types.ts";
 import { epoch, height, zeroDigest } from "../consensus/types.ts";
+import { computeThresholds } from "../consensus/voting-power.ts";
 import type { ValidatorSet } from "./chain-state.ts";
 import { type Genesis, parseCanonicalJson } from "./genesis.ts";
 import { type ProvesPossession, possessionHolds } from "./membership.ts";
-import { type Handover, maxHandovers } from "./proof-bytes.ts";
+import { type Handover, maxHandovers } from "./proof-codec.ts";
 import { provesComponent } from "./state-root.ts";
 import { parseValidatorSet } from "./state-schema.ts";
 
@@ -34,7 +34,7 @@ export interface TrustAnchor {
 
 export type Refused = { readonly kind: "refused"; readonly reason: string };
 
-const no = (reason: string): Refused => ({ kind: "refused", reason });
+const refuse = (reason: string): Refused => ({ kind: "refused", reason });
 
 /** Returns the anchor with the set of epoch 0 from genesis. */
 export function genesisAnchor(
@@ -84,42 +84,42 @@ function powerIn(trusted: readonly Member[], members: readonly Member[]): (seat:
 }
 
 /**
- * Returns the power of the trusted set that signers must exceed to prove anything. In the crash model nobody lies, so
- * one signer is enough.
+ * Returns the power of the trusted set that signers must exceed to prove anything. The crash model has no Byzantine
+ * members, so one signer is enough.
  */
-function doubtful({ members, faultModel }: Pick<EpochConfig, "members" | "faultModel">): number {
-  return faultModel === "Byzantine" ? totals(members, faultModel).fault : 0;
+function trustThreshold({ members, faultModel }: Pick<EpochConfig, "members" | "faultModel">): number {
+  return faultModel === "Byzantine" ? computeThresholds(members, faultModel).fault : 0;
 }
 
 type TrustedSet = Pick<EpochConfig, "members" | "faultModel"> & { readonly epoch: number };
 
 /** Returns the validator set to which a handover passes trust. */
-export function setOf({ set }: Pick<Handover, "set">): ValidatorSet | undefined {
+export function parseHandoverSet({ set }: Pick<Handover, "set">): ValidatorSet | undefined {
   return parseValidatorSet(parseCanonicalJson(set));
 }
 
 /**
- * Selects few handovers that lead from a trusted set to the last one, because the reader checks the signatures of each.
- * `known`: ascending by epoch, read only when needed. Returns undefined if `most` of them are not enough.
+ * Selects few handovers that lead from a trusted set to the last one, because the verifier checks the signatures of
+ * each. `known`: ascending by epoch, read only when needed. Returns undefined if `limit` of them are not enough.
  */
-export function bridge(
+export function selectHandoverPath(
   from: TrustedSet,
   known: readonly (() => Handover | undefined)[],
   last: Handover,
-  most = maxHandovers,
+  limit = maxHandovers,
 ): readonly Handover[] | undefined {
   const all = [...known, () => last];
-  const way: Handover[] = [];
+  const path: Handover[] = [];
   let trusted = from;
   let at = -1;
   while (trusted.epoch < last.header.epoch) {
-    const step = farthest(trusted, all, at + 1, last.header.epoch);
+    const step = findFarthestHandover(trusted, all, at + 1, last.header.epoch);
     if (!step) return undefined;
     ({ at, set: trusted } = step);
-    if (step.handover !== last) way.push(step.handover);
-    if (way.length > most) return undefined;
+    if (step.handover !== last) path.push(step.handover);
+    if (path.length > limit) return undefined;
   }
-  return way;
+  return path;
 }
 
 /**
@@ -127,20 +127,25 @@ export function bridge(
  * by bisection. Members leave over time, so nearer ones qualify too; if some do not, a nearer one is found and the way
  * gets slightly longer.
  */
-function farthest(trusted: TrustedSet, all: readonly (() => Handover | undefined)[], from: number, epoch: number) {
-  const look = (at: number) => {
+function findFarthestHandover(
+  trusted: TrustedSet,
+  all: readonly (() => Handover | undefined)[],
+  from: number,
+  epoch: number,
+) {
+  const probe = (at: number) => {
     const handover = all[at]?.();
-    const set = handover && setOf(handover);
+    const set = handover && parseHandoverSet(handover);
     if (!set || set.epoch <= trusted.epoch || set.epoch > epoch) return undefined;
     const power = powerIn(trusted.members, set.members);
     const signed = handover.finalization.signers.reduce((sum, seat) => sum + power(seat), 0);
-    return signed > doubtful(trusted) ? { at, handover, set } : undefined;
+    return signed > trustThreshold(trusted) ? { at, handover, set } : undefined;
   };
-  let found = look(all.length - 1);
+  let found = probe(all.length - 1);
   if (found) return found;
   for (let [low, high] = [from, all.length - 2]; low <= high; ) {
     const middle = Math.ceil((low + high) / 2);
-    const here = look(middle);
+    const here = probe(middle);
     if (here) [found, low] = [here, middle + 1];
     else high = middle - 1;
   }
@@ -148,37 +153,37 @@ function farthest(trusted: TrustedSet, all: readonly (() => Handover | undefined
 }
 
 /** Passes trust from `trusted` to a later epoch's set. */
-export function handOver(
+export function verifyHandover(
   anchor: TrustAnchor,
   trusted: EpochConfig,
   handover: Handover,
 ): { readonly kind: "trusted"; readonly config: EpochConfig } | Refused {
   const { header, finalization } = handover;
-  if (header.chainId !== trusted.chainId) return no("it is of another chain");
+  if (header.chainId !== trusted.chainId) return refuse("it is of another chain");
   if (header.epoch <= trusted.epoch)
-    return no(`it is of epoch ${header.epoch}, the trust anchor of epoch ${trusted.epoch}`);
+    return refuse(`it is of epoch ${header.epoch}, the trust anchor of epoch ${trusted.epoch}`);
   if (!anchor.provesPossession)
-    return no(`it is of epoch ${header.epoch}, the trust anchor of epoch ${trusted.epoch} alone`);
-  if (!setIsUnderRoot(handover)) return no("the validator set is not under the header's root");
+    return refuse(`it is of epoch ${header.epoch}, the trust anchor of epoch ${trusted.epoch} alone`);
+  if (!setIsUnderRoot(handover)) return refuse("the validator set is not under the header's root");
   const set = parseValidatorSet(parseCanonicalJson(handover.set));
   if (!set || set.epoch !== header.epoch || set.faultModel !== trusted.faultModel)
-    return no("the validator set is not that of the header's epoch");
+    return refuse("the validator set is not that of the header's epoch");
 
   const trustedPower = powerIn(trusted.members, set.members);
   const signed = finalization.signers.reduce((sum, seat) => sum + trustedPower(seat), 0);
-  if (signed <= doubtful(trusted))
-    return no(`${signed} power of the set trusted before signed for epoch ${header.epoch}`);
+  if (signed <= trustThreshold(trusted))
+    return refuse(`${signed} power of the set trusted before signed for epoch ${header.epoch}`);
   for (const seat of finalization.signers) {
     const member = set.members[seat];
-    if (!member) return no("a signer is not in the set");
+    if (!member) return refuse("a signer is not in the set");
     if (trustedPower(seat) > 0) continue;
     if (!possessionHolds(member, set.possession[seat] ?? "", anchor.provesPossession))
-      return no(`the proof of possession of ${member.id} is not its key's`);
+      return refuse(`the proof of possession of ${member.id} is not its key's`);
   }
   const { members, requiredRegions, parameters } = set;
   const config = { ...trusted, epoch: header.epoch, members, coverage: { requiredRegions }, parameters };
-  if (!finalizes(header, finalization)) return no("the certificate does not finalize the header's block");
+  if (!finalizes(header, finalization)) return refuse("the certificate does not finalize the header's block");
   if (!anchor.verifyCertificate(finalization, config))
-    return no(`the finalization is not signed by a quorum of the set of epoch ${header.epoch}`);
+    return refuse(`the finalization is not signed by a quorum of the set of epoch ${header.epoch}`);
   return { kind: "trusted", config };
 }

@@ -3,16 +3,16 @@
  * So any later root proves any earlier block with 25 hashes, and memory holds only a few eras.
  */
 import { hash, hashInto } from "@chainsafe/hashtree";
-import { bytesEqual, concat, reader, writer } from "../codec/bytes.ts";
+import { bytesEqual, concat, createReader, createWriter } from "../codec/bytes.ts";
 import {
+  buildMerkleTree,
   type MerkleTree,
   merklePath,
   merkleRoot,
-  merkleTree,
   mixedRoot,
-  provesLeaf,
   rootFromPath,
   treeRoot,
+  verifyMerklePath,
 } from "../codec/merkle.ts";
 
 export const eraBlocks = 4_096;
@@ -77,7 +77,7 @@ export function createHistory(encoded?: Uint8Array): History {
     const kept = era === closed.length / 32 ? nodes.subarray(0, eraBlocks * 32) : (leaves.get(era) ?? given);
     const present = Math.min(eraBlocks, at - era * eraBlocks);
     if (!kept || present < 0) return undefined;
-    return { count: eraBlocks, width: eraBlocks, nodes: eraOf(kept.subarray(0, present * 32)) };
+    return { count: eraBlocks, width: eraBlocks, nodes: buildEraTree(kept.subarray(0, present * 32)) };
   }
 
   const currentRoot = () => nodes.subarray(nodes.length - 32);
@@ -99,17 +99,17 @@ export function createHistory(encoded?: Uint8Array): History {
       if (!eraTree || !openTree) return undefined;
       const inside = merklePath(eraTree, index % eraBlocks);
       const current = era === erasThen;
-      const eras = current ? new Uint8Array(0) : merklePath(merkleTree(closedThen), era);
+      const eras = current ? new Uint8Array(0) : merklePath(buildMerkleTree(closedThen), era);
       const other = current ? merkleRoot(closedThen) : treeRoot(openTree).slice();
       return { era: inside, current, eras, other, count: at };
     },
     hasEra(era, given) {
       if (era === closed.length / 32) return bytesEqual(given, nodes.subarray(0, (count % eraBlocks) * 32));
       if (given.length !== eraBlocks * 32) return false;
-      return bytesEqual(treeRoot(merkleTree(given.slice())), closed.subarray(32 * era, 32 * era + 32));
+      return bytesEqual(treeRoot(buildMerkleTree(given.slice())), closed.subarray(32 * era, 32 * era + 32));
     },
     encode() {
-      const out = writer(64 + closed.length + (count % eraBlocks) * 32);
+      const out = createWriter(64 + closed.length + (count % eraBlocks) * 32);
       out.u64(count);
       out.bytes(closed);
       out.bytes(nodes.subarray(0, (count % eraBlocks) * 32));
@@ -119,24 +119,24 @@ export function createHistory(encoded?: Uint8Array): History {
 
   /** Restores closed eras as roots alone. Only members that kept the leaves can prove their blocks. */
   function restore(bytes: Uint8Array): void {
-    const input = reader(bytes);
+    const input = createReader(bytes);
     const total = input.u64();
     closed = input.bytes(32 * Math.floor(total / eraBlocks)).slice();
     closedRoot = merkleRoot(closed);
     count = (closed.length / 32) * eraBlocks;
-    nodes = eraOf(input.bytes(32 * (total - count)));
+    nodes = buildEraTree(input.bytes(32 * (total - count)));
     count = total;
   }
 }
 
-const emptyNodes = merkleTree(new Uint8Array(eraBlocks * 32)).nodes;
+const emptyNodes = buildMerkleTree(new Uint8Array(eraBlocks * 32)).nodes;
 
 function emptyEra(): Uint8Array {
   return emptyNodes.slice();
 }
 
 /** Returns the nodes of an era with these first leaves. Only nodes above them are hashed: most eras are mostly empty. */
-function eraOf(leaves: Uint8Array): Uint8Array {
+function buildEraTree(leaves: Uint8Array): Uint8Array {
   const nodes = emptyEra();
   nodes.set(leaves);
   let from = 0;
@@ -152,11 +152,11 @@ function eraOf(leaves: Uint8Array): Uint8Array {
 
 /** Decodes a history written by `encode`; undefined if the bytes are none. */
 export function decodeHistory(bytes: Uint8Array): History | undefined {
-  const input = reader(bytes);
+  const input = createReader(bytes);
   const count = input.u64();
   const closed = Math.floor(count / eraBlocks);
   const current = count % eraBlocks;
-  if (input.failed || input.left !== 32 * (closed + current)) return undefined;
+  if (input.failed || input.remaining !== 32 * (closed + current)) return undefined;
   return createHistory(bytes);
 }
 
@@ -190,7 +190,7 @@ export function historyRootOf(leaf: Uint8Array, index: number, path: HistoryPath
   const eraRoot = rootFromPath(leaf, index % eraBlocks, path.era);
   if (path.current) return path.eras.length === 0 ? historyRoot(path.other, eraRoot, path.count) : undefined;
   const closedRoot = mixedRoot(rootFromPath(eraRoot, era, path.eras), closedCount);
-  return provesLeaf(closedRoot, closedCount, eraRoot, era, path.eras)
+  return verifyMerklePath(closedRoot, closedCount, eraRoot, era, path.eras)
     ? historyRoot(closedRoot, path.other, path.count)
     : undefined;
 }

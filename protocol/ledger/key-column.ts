@@ -1,7 +1,7 @@
 import type { ColumnKeys, ExecutedKeys, KeyColumn } from "./types.ts";
 
 /** Returns the keys of a message's payments, which the store looks up one by one if it has no faster way. */
-export function columnOf(keys: ExecutedKeys, column: KeyColumn): ColumnKeys {
+export function openKeyColumn(keys: ExecutedKeys, column: KeyColumn): ColumnKeys {
   const { kind, institutions, source, offset, stride } = column;
   const institution = (i: number) => institutions[i] as number;
   return (

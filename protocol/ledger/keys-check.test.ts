@@ -2,11 +2,11 @@ import { describe, expect, test } from "vitest";
 import { eraBlocks } from "./history.ts";
 import { checkKeys, exportedKeyBytes } from "./keys-check.ts";
 import { createMemoryKeys } from "./memory-keys.ts";
-import { batchOf, delegating, message, sheet, testChain } from "./testing/chain.ts";
+import { batchOf, bundle, delegating, message, testChain } from "./testing/chain.ts";
 import type { ExecutedKeys } from "./types.ts";
 
 /** Creates a chain and records its keys as a peer's export gives them. */
-function recorded() {
+function createRecordingChain() {
   const exported: Uint8Array[] = [];
   const inner = createMemoryKeys();
   const keys: ExecutedKeys = {
@@ -27,16 +27,16 @@ function recorded() {
   return { chain: testChain(delegating(), { keys }), exported };
 }
 
-/** Runs settled and rejected payments, alone and in sheets, an empty block, and two institutions in one block. */
-function lived() {
-  const { chain, exported } = recorded();
+/** Runs settled and rejected payments, alone and in bundles, an empty block, and two institutions in one block. */
+function runSampleChain() {
+  const { chain, exported } = createRecordingChain();
   const amount = 900_000_000;
   chain.execute([batchOf(message(chain, "a", [{ id: 1 }, { id: 2, amount }, { id: 3 }]))]);
   chain.execute([]);
   const other = message(chain, "a", [{ id: 1, debtor: 2, creditor: 0 }], { institution: 1 });
   chain.execute([batchOf(message(chain, "poor", [{ id: 4, amount }])), batchOf(other)]);
   const rows = [{ id: 5 }, { id: 5 }, { id: 6, amount }, { id: 7, institution: 1, debtor: 2, creditor: 0 }, { id: 8 }];
-  const five = sheet(
+  const five = bundle(
     chain,
     rows.map((row, i) => ({ message: `row ${i}`, ...row })),
   );
@@ -55,7 +55,7 @@ const parts = (keys: readonly Uint8Array[]) =>
 
 describe("executed keys of a peer", () => {
   test("are certified when they are all of the chain's, in any order, with any memory that holds a block's", async () => {
-    const { history, exported } = lived();
+    const { history, exported } = runSampleChain();
     const shuffled = exported.toReversed();
     for (const keysInMemory of [24, 25, 40, 100, 1_000]) {
       expect(await checkKeys({ history, above: 0, scan: parts(shuffled), keysInMemory })).toEqual({
@@ -68,7 +68,7 @@ describe("executed keys of a peer", () => {
   });
 
   test("are wrong with any one left out, added, doubled, moved to another block or changed in any byte", async () => {
-    const { history, exported } = lived();
+    const { history, exported } = runSampleChain();
     const refused = async (keys: readonly Uint8Array[], what: string) =>
       expect((await checkKeys({ history, above: 0, scan: parts(keys) })).kind, what).toBe("wrong");
     for (const [i, key] of exported.entries()) {
@@ -88,7 +88,7 @@ describe("executed keys of a peer", () => {
   });
 
   test("are compared era by era once the oldest eras are forgotten", async () => {
-    const { chain, exported } = recorded();
+    const { chain, exported } = createRecordingChain();
     const minutes = 0.01;
     for (let i = 1; i <= eraBlocks + 10; i++)
       chain.execute(i % 512 === 7 ? [batchOf(message(chain, `m${i}`, [{ id: i }]))] : [], {}, { minutes });

@@ -16,7 +16,7 @@ const words = exportedKeyBytes / 4;
 const tagWord = 4;
 const heightWord = 5;
 const positionWord = 6;
-const mostKeys = 2 ** 22;
+const maxKeys = 2 ** 22;
 
 export type KeysCheck = { readonly kind: "certified" } | { readonly kind: "wrong"; readonly reason: string };
 
@@ -29,32 +29,32 @@ export interface KeysCheckOptions {
   readonly scan: () => AsyncIterable<Uint8Array>;
   /** Receives the leaves of each closed era once they are certified. */
   readonly closed?: ((era: number, leaves: Uint8Array) => Promise<void>) | undefined;
-  /** Most keys in memory, and more than any block has. Default and maximum 4,194,304. */
+  /** Maximum keys in memory; more than any block has. Default and upper bound 4,194,304. */
   readonly keysInMemory?: number;
 }
 
 /** Checks the keys above `above` against the history: none is missing, added, or in another block. */
 export async function checkKeys(options: KeysCheckOptions): Promise<KeysCheck> {
-  const { history, above, scan, keysInMemory = mostKeys } = options;
+  const { history, above, scan, keysInMemory = maxKeys } = options;
   let leaves: Uint8Array[] = [];
   let era = above / eraBlocks;
   let next = above + 1;
   do {
-    const range = await collect(scan(), next, history.count + 1, keysInMemory);
+    const range = await collectKeys(scan(), next, history.count + 1, keysInMemory);
     if (range === undefined) return { kind: "wrong", reason: "more keys than a block can have, or keys of no block" };
     for (; next < range.to; next++) {
       const leaf = leafOf(range, next);
       if (leaf === undefined) return { kind: "wrong", reason: `the keys of block ${next} make no block` };
       leaves.push(leaf);
       if (next % eraBlocks !== 0) continue;
-      const all = joined(leaves);
+      const all = concatLeaves(leaves);
       if (!history.hasEra(era, all)) return wrongEra(era);
       await options.closed?.(era, all);
       leaves = [];
       era += 1;
     }
   } while (next <= history.count);
-  return history.hasEra(era, joined(leaves)) ? { kind: "certified" } : wrongEra(era);
+  return history.hasEra(era, concatLeaves(leaves)) ? { kind: "certified" } : wrongEra(era);
 }
 
 function wrongEra(era: number): KeysCheck {
@@ -62,7 +62,7 @@ function wrongEra(era: number): KeysCheck {
   return { kind: "wrong", reason: `the keys of blocks from ${first} on are not those under the certified root` };
 }
 
-function joined(leaves: readonly Uint8Array[]): Uint8Array {
+function concatLeaves(leaves: readonly Uint8Array[]): Uint8Array {
   const all = new Uint8Array(32 * leaves.length);
   for (const [i, leaf] of leaves.entries()) all.set(leaf, 32 * i);
   return all;
@@ -83,11 +83,11 @@ interface Range {
  * Collects the keys of as many whole blocks from `from` on, below `end`, as fit. Returns undefined if not even one
  * fits, or if a key is of no block.
  */
-async function collect(
+async function collectKeys(
   parts: AsyncIterable<Uint8Array>,
   from: number,
   end: number,
-  most: number,
+  capacity: number,
 ): Promise<Range | undefined> {
   let keys = new Uint32Array(words * 1_024);
   let count = 0;
@@ -98,8 +98,8 @@ async function collect(
       const height = view.getUint32(at + 4 * heightWord, true);
       if (height >= end) return undefined;
       if (height < from || height >= to) continue;
-      if (count === most) {
-        to = middleOf(keys, count, from);
+      if (count === capacity) {
+        to = medianHeight(keys, count, from);
         if (to <= from) return undefined;
         count = keepBelow(keys, count, to);
         if (height >= to) continue;
@@ -130,7 +130,7 @@ async function collect(
 }
 
 /** Returns a height with about half of the keys below it; `from` if all keys are of one block. */
-function middleOf(keys: Uint32Array, count: number, from: number): number {
+function medianHeight(keys: Uint32Array, count: number, from: number): number {
   const heights = new Uint32Array(count);
   for (let key = 0; key < count; key++) heights[key] = keys[key * words + heightWord] as number;
   heights.sort();
@@ -158,14 +158,14 @@ function leafOf({ from, keys, starts, order }: Range, height: number): Uint8Arra
     const own = ((keys[slot + tagWord] as number) >>> 24) & (messageKeyKind | messageHashKind);
     const position = keys[slot + positionWord] as number;
     if (position >= 2 ** 30) return undefined;
-    sorted[i] = (2 * position + (own ? 0 : 1)) * mostKeys + i;
+    sorted[i] = (2 * position + (own ? 0 : 1)) * maxKeys + i;
   }
   sorted.sort();
   const halves: (Uint8Array | undefined)[] = [undefined, undefined];
   const messages: { readonly tag: number; readonly key: Uint8Array; readonly uetrs: Uint8Array[] }[] = [];
   let last = -1;
   for (const rank of sorted) {
-    const slot = slots[rank % mostKeys] as number;
+    const slot = slots[rank % maxKeys] as number;
     const tag = keys[slot + tagWord] as number;
     const position = keys[slot + positionWord] as number;
     const kind = tag >>> 24;

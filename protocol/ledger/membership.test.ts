@@ -9,7 +9,7 @@ import {
   closesEpoch,
   delegateKey,
   ownerKey,
-} from "./governance.ts";
+} from "./governance-transaction.ts";
 import { movedPower } from "./membership.ts";
 import { type TestChain, testChain } from "./testing/chain.ts";
 
@@ -35,7 +35,7 @@ const membersOf = ({ ledger }: TestChain): Members =>
   }));
 
 /** Executes the actions in one closing block. Returns the reasons in its receipts, "" for granted ones. */
-function ask(chain: TestChain, ...actions: readonly ActionDocument[]): readonly string[] {
+function executeActions(chain: TestChain, ...actions: readonly ActionDocument[]): readonly string[] {
   const { sequence } = chain.ledger.state.governance;
   const governance = actions.map((action, i) => buildTransaction(chain.chainId, sequence + i, action, [governor]));
   const closing = governance.some((transaction) => transaction.closesEpoch);
@@ -67,7 +67,7 @@ const rotate = (chain: TestChain, n: number, more: { readonly epoch?: number; re
 };
 
 describe("the power that moves", () => {
-  test("is the larger of what came and what went; a key is a hand", () => {
+  test("is the larger of power gained and lost, counted by key", () => {
     const of = (...members: readonly (readonly [string, number])[]) =>
       members.map(([blsKey, power]) => ({ ...fresh(1), blsKey, power })) as never;
     expect(movedPower(of(["a", 3], ["b", 3]), of(["a", 3], ["b", 3]))).toBe(0);
@@ -83,13 +83,12 @@ describe("the power that moves", () => {
     const one = membersOf(chain).with(0, fresh(1, first.region));
     const two = one.with(1, fresh(2, second.region));
     const refused = "the change would move 2 power, above F = 1";
-    expect(ask(chain, { kind: "set-members", members: one }, { kind: "set-members", members: two })).toEqual([
-      "",
-      refused,
-    ]);
-    expect(ask(chain, { kind: "set-members", members: two })).toEqual([""]);
+    expect(executeActions(chain, { kind: "set-members", members: one }, { kind: "set-members", members: two })).toEqual(
+      ["", refused],
+    );
+    expect(executeActions(chain, { kind: "set-members", members: two })).toEqual([""]);
     const third = testChain();
-    expect(ask(third, rotate(third, 0), rotate(third, 1))).toEqual(["", refused]);
+    expect(executeActions(third, rotate(third, 0), rotate(third, 1))).toEqual(["", refused]);
     expect(third.ledger.epochConfig.members.map(({ blsKey }) => blsKey)).toContain(hex(700, 48));
   });
 });
@@ -100,33 +99,35 @@ describe("a set", () => {
     const members = membersOf(chain);
     const [first] = members;
     if (!first) throw new Error("no members");
-    expect(ask(chain, { kind: "set-members", members: members.slice(1) })).toEqual([
+    expect(executeActions(chain, { kind: "set-members", members: members.slice(1) })).toEqual([
       // Three members tolerate no fault, so F = 0.
       "the change would move 1 power, above F = 0",
     ]);
-    expect(ask(chain, { kind: "set-members", members: members.with(0, fresh(1, "us-east")) })).toEqual([
+    expect(executeActions(chain, { kind: "set-members", members: members.with(0, fresh(1, "us-east")) })).toEqual([
       "region eu-west would hold 0 power, settlement requires 1",
     ]);
-    expect(ask(chain, { kind: "set-members", members: [...members, { ...fresh(1), zones: ["US"] }] })).toEqual([
-      "the chain has no zone US",
+    expect(
+      executeActions(chain, { kind: "set-members", members: [...members, { ...fresh(1), zones: ["US"] }] }),
+    ).toEqual(["the chain has no zone US"]);
+    expect(executeActions(chain, { kind: "set-members", members: members.with(0, { ...first, power: 2 }) })).toEqual([
+      "a member would hold more than F power: no member could be replaced any more",
     ]);
-    expect(ask(chain, { kind: "set-members", members: members.with(0, { ...first, power: 2 }) })).toEqual([
-      "a member would hold more than F power: nobody could be replaced any more",
-    ]);
-    expect(ask(chain, { kind: "set-members", members: members.with(0, { ...first, peerKey: hex(5, 32) }) })).toEqual([
-      `${first.id}: a key pair changes as a whole`,
-    ]);
-    expect(ask(chain, { kind: "set-members", members: [...members, { ...fresh(1), id: first.id }] })).toEqual([
-      "two members share a name or a key",
-    ]);
+    expect(
+      executeActions(chain, { kind: "set-members", members: members.with(0, { ...first, peerKey: hex(5, 32) }) }),
+    ).toEqual([`${first.id}: a key pair changes as a whole`]);
+    expect(
+      executeActions(chain, { kind: "set-members", members: [...members, { ...fresh(1), id: first.id }] }),
+    ).toEqual(["two members share a name or a key"]);
   });
 
   test("admits only keys whose possession is proven", () => {
     const crypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => false };
     const chain = testChain({}, { crypto });
     const members = [...membersOf(chain), fresh(1)];
-    expect(ask(chain, { kind: "set-members", members })).toEqual(["new-1: the proof of possession is not the key's"]);
-    expect(ask(chain, rotate(chain, 0))).toEqual(["the proof of possession is not the key's"]);
+    expect(executeActions(chain, { kind: "set-members", members })).toEqual([
+      "new-1: the proof of possession is not the key's",
+    ]);
+    expect(executeActions(chain, rotate(chain, 0))).toEqual(["the proof of possession is not the key's"]);
   });
 });
 
@@ -134,11 +135,11 @@ describe("a rotation", () => {
   test("names seat, key and epoch; an old one is refused", () => {
     const chain = testChain();
     const stale = rotate(chain, 0);
-    expect(ask(chain, { ...stale, seat: "nobody" })).toEqual(["no seat nobody"]);
+    expect(executeActions(chain, { ...stale, seat: "nobody" })).toEqual(["no seat nobody"]);
     const again = { ...stale, epoch: 1 };
-    expect(ask(chain, again)).toEqual([""]);
-    expect(ask(chain, again)).toEqual(["it is for epoch 1, the chain is in 2"]);
-    expect(ask(chain, { ...again, epoch: 3 })).toEqual([`${stale.seat} has another key now`]);
+    expect(executeActions(chain, again)).toEqual([""]);
+    expect(executeActions(chain, again)).toEqual(["it is for epoch 1, the chain is in 2"]);
+    expect(executeActions(chain, { ...again, epoch: 3 })).toEqual([`${stale.seat} has another key now`]);
   });
 
   test("may go back to the recorded predecessor, and to no other key that was used", () => {
@@ -146,24 +147,24 @@ describe("a rotation", () => {
     const first = chain.ledger.state.set.members[0];
     const other = chain.ledger.state.set.members[1];
     if (!first || !other) throw new Error("no members");
-    expect(ask(chain, rotate(chain, 0))).toEqual([""]);
+    expect(executeActions(chain, rotate(chain, 0))).toEqual([""]);
     const keys = (of: typeof first) => ({ blsKey: of.blsKey, peerKey: of.peerKey });
-    expect(ask(chain, { ...rotate(chain, 0), ...keys(other) })).toEqual(["a key is never used again"]);
-    expect(ask(chain, { ...rotate(chain, 0), ...keys(first) })).toEqual([""]);
+    expect(executeActions(chain, { ...rotate(chain, 0), ...keys(other) })).toEqual(["a key is never used again"]);
+    expect(executeActions(chain, { ...rotate(chain, 0), ...keys(first) })).toEqual([""]);
     expect(chain.ledger.state.set.members[0]?.blsKey).toBe(first.blsKey);
     // The seat's recorded predecessor is now the key from which it was rolled back.
-    expect(ask(chain, rotate(chain, 0))).toEqual([""]);
+    expect(executeActions(chain, rotate(chain, 0))).toEqual([""]);
   });
 });
 
 test("a seat's owner cannot make the set grow without end: only the newest former keys are refused", () => {
   const chain = testChain({ protocolVersion: 7 });
-  for (let key = 1_000; key < 1_400; key++) expect(ask(chain, rotate(chain, 0, { key }))).toEqual([""]);
+  for (let key = 1_000; key < 1_400; key++) expect(executeActions(chain, rotate(chain, 0, { key }))).toEqual([""]);
   const { usedKeys } = chain.ledger.state.set;
   expect(usedKeys.length).toBeLessThan(420);
   for (const key of [1_399, 1_398, 1_300])
-    expect(ask(chain, rotate(chain, 1, { key }))).toEqual(["a key is never used again"]);
-  expect(ask(chain, rotate(chain, 1, { key: 1_000 }))).toEqual([""]);
+    expect(executeActions(chain, rotate(chain, 1, { key }))).toEqual(["a key is never used again"]);
+  expect(executeActions(chain, rotate(chain, 1, { key: 1_000 }))).toEqual([""]);
 });
 
 describe("in a seat's name", () => {
@@ -192,7 +193,7 @@ describe("in a seat's name", () => {
     seat: ledger.state.set.members[n]?.id ?? "",
   });
 
-  test("its owner and the owner's delegate rotate it, nobody else does, and nothing beyond F at once", () => {
+  test("only its owner and the owner's delegate rotate it, and never more than F at once", () => {
     const chain = owned();
     const [first] = membersOf(chain);
     expect(act(chain, rotate(chain, 0), ownerKey, ownerOf(0))).toBe("");
@@ -209,7 +210,7 @@ describe("in a seat's name", () => {
     expect(reasons).toEqual(["", "the change would move 2 power, above F = 1"]);
   });
 
-  test("the owner names the delegate, and takes the name away", () => {
+  test("the owner names and revokes the delegate", () => {
     const chain = owned();
     const delegate = (by: string, key: number, more: { delegate?: string }) =>
       act(chain, { kind: "delegate-seat", ...named(chain, 0), ...more }, key, by);
@@ -223,7 +224,7 @@ describe("in a seat's name", () => {
     expect(act(chain, old, ownerKey, ownerOf(0))).toContain("it is for epoch 0");
   });
 
-  test("two processes at most follow for it, and one that takes the seat follows no more", () => {
+  test("it has at most two learners, and one that takes the seat is no longer a learner", () => {
     const chain = owned();
     const add = (n: number) => act(chain, addLearner(named(chain, 0), n), delegateKey, operator);
     const { seat } = named(chain, 0);
@@ -239,7 +240,7 @@ describe("in a seat's name", () => {
     );
   });
 
-  test("of several seats all come and go, or none", () => {
+  test("learner changes for several seats are atomic", () => {
     const chain = owned();
     const [first, second, foreign] = [0, 1, 3].map((n) => named(chain, n).seat);
     const come = (seat = "", n: number) => ({ seat, learner: `next-${n}`, peerKey: hex(n, 32) });
@@ -267,7 +268,7 @@ describe("in a seat's name", () => {
     );
   });
 
-  test("who held it follows on when the rotation says so", () => {
+  test("the previous holder stays as a learner if the rotation says so", () => {
     const chain = owned();
     const before = chain.ledger.state.set.members[0];
     const keep = (keepAs: string) => ({ ...rotate(chain, 0), keepAs });
@@ -285,7 +286,7 @@ describe("in a seat's name", () => {
     expect(chain.ledger.state.set.learners).toEqual([]);
   });
 
-  test("nothing else is asked for", () => {
+  test("no other action is permitted", () => {
     const chain = owned();
     const [first] = chain.ledger.state.institutions;
     const reason = act(chain, { kind: "suspend-institution", bic: first?.bic ?? "" }, ownerKey, ownerOf(0));
@@ -312,28 +313,30 @@ describe("what governance may not do", () => {
     const most = Number.MAX_SAFE_INTEGER - 400_000_000;
     const fund = (institution: string, amount: number) =>
       ({ kind: "fund", institution, currency: "EUR", amount }) as const;
-    expect(ask(chain, fund("QSWADEFFXXX", most))).toEqual([""]);
-    expect(ask(chain, fund("QSWBUS33XXX", 1))).toEqual(["the money in this currency would not fit"]);
-    expect(ask(chain, { kind: "withdraw", institution: "QSWADEFFXXX", currency: "EUR", amount: most })).toEqual([""]);
-    expect(ask(chain, fund("QSWBUS33XXX", 1))).toEqual([""]);
+    expect(executeActions(chain, fund("QSWADEFFXXX", most))).toEqual([""]);
+    expect(executeActions(chain, fund("QSWBUS33XXX", 1))).toEqual(["the money in this currency would not fit"]);
+    expect(
+      executeActions(chain, { kind: "withdraw", institution: "QSWADEFFXXX", currency: "EUR", amount: most }),
+    ).toEqual([""]);
+    expect(executeActions(chain, fund("QSWBUS33XXX", 1))).toEqual([""]);
     const account = { institution: "QSWADEFFXXX", currency: "CHF", openingBalance: Number.MAX_SAFE_INTEGER };
-    expect(ask(chain, { kind: "open-account", account })).toEqual([""]);
-    expect(ask(chain, { kind: "open-account", account: { ...account, institution: "QSWBUS33XXX" } })).toEqual([
-      "the money in this currency would not fit",
-    ]);
+    expect(executeActions(chain, { kind: "open-account", account })).toEqual([""]);
+    expect(
+      executeActions(chain, { kind: "open-account", account: { ...account, institution: "QSWBUS33XXX" } }),
+    ).toEqual(["the money in this currency would not fit"]);
   });
 
   test("withdraw below the debit cap, or set a cap above what is owed", () => {
     const chain = testChain();
     const at = { institution: "QSWADEFFXXX", currency: "USD" };
-    expect(ask(chain, { kind: "withdraw", ...at, amount: 100_050_001 })).toEqual([
+    expect(executeActions(chain, { kind: "withdraw", ...at, amount: 100_050_001 })).toEqual([
       "the balance would fall below its debit cap",
     ]);
-    expect(ask(chain, { kind: "withdraw", ...at, amount: 100_050_000 })).toEqual([""]);
-    expect(ask(chain, { kind: "relimit", ...at, debitCap: 49_999 })).toEqual([
+    expect(executeActions(chain, { kind: "withdraw", ...at, amount: 100_050_000 })).toEqual([""]);
+    expect(executeActions(chain, { kind: "relimit", ...at, debitCap: 49_999 })).toEqual([
       "the balance is already below the new debit cap",
     ]);
-    expect(ask(chain, { kind: "relimit", ...at, debitCap: 50_000, perPaymentLimit: 1 })).toEqual([""]);
+    expect(executeActions(chain, { kind: "relimit", ...at, debitCap: 50_000, perPaymentLimit: 1 })).toEqual([""]);
     expect(chain.ledger.accounts.fields(1)).toMatchObject({ balance: -50_000, perPaymentLimit: 1 });
   });
 
@@ -343,10 +346,10 @@ describe("what governance may not do", () => {
     expect(chain.execute([], { governance: [transaction] }).governance[0]?.reason).toBe(
       "only a block that closes its epoch may carry it",
     );
-    expect(ask(chain, { kind: "set-parameters", parameters: { epochBlocks: 1 } })[0]).toMatch(
+    expect(executeActions(chain, { kind: "set-parameters", parameters: { epochBlocks: 1 } })[0]).toMatch(
       /^parameters: epochBlocks/,
     );
-    expect(ask(chain, { kind: "set-parameters", parameters: { epochBlocks: 50 } })).toEqual([""]);
+    expect(executeActions(chain, { kind: "set-parameters", parameters: { epochBlocks: 50 } })).toEqual([""]);
     expect(chain.ledger.epochConfig.parameters.epochBlocks).toBe(50);
   });
 });
@@ -384,7 +387,7 @@ describe("coverage", () => {
     const chain = testChain();
     chain.execute([], { coverage: [change("degrade-region", "us-east", 0)] });
     const requiredRegions = { "eu-west": 1, "ap-south": 1, "eu-north": 1 };
-    expect(ask(chain, { kind: "set-members", members: membersOf(chain), requiredRegions })).toEqual([""]);
+    expect(executeActions(chain, { kind: "set-members", members: membersOf(chain), requiredRegions })).toEqual([""]);
     expect(chain.ledger.executed.coverage).toEqual({ modeSeq: 2, degraded: [] });
   });
 });
@@ -415,17 +418,19 @@ describe("learners", () => {
     const chain = testChain({ learners: [learner(1)] });
     expect(chain.ledger.state.set.learners).toEqual([learner(1)]);
     expect(closesEpoch({ kind: "set-learners" })).toBe(true);
-    expect(ask(chain, { kind: "set-learners", learners: [learner(2), learner(3)] })).toEqual([""]);
+    expect(executeActions(chain, { kind: "set-learners", learners: [learner(2), learner(3)] })).toEqual([""]);
     expect(chain.ledger.state.set.learners).toEqual([learner(2), learner(3)]);
     const twice = [learner(2), { ...learner(4), peerKey: learner(2).peerKey }];
     const member = chain.ledger.state.set.members[0]?.peerKey ?? "";
     for (const learners of [twice, [{ ...learner(5), peerKey: member }]])
-      expect(ask(chain, { kind: "set-learners", learners })).toEqual(["two of the swarm share a name or a key"]);
+      expect(executeActions(chain, { kind: "set-learners", learners })).toEqual([
+        "two of the swarm share a name or a key",
+      ]);
   });
 
   test("are learners no more once their key is a member's", () => {
     const chain = testChain({ learners: [{ id: "next", peerKey: hex(700, 32) }, learner(1)] });
-    expect(ask(chain, rotate(chain, 0))).toEqual([""]);
+    expect(executeActions(chain, rotate(chain, 0))).toEqual([""]);
     expect(chain.ledger.state.set.learners).toEqual([learner(1)]);
   });
 });

@@ -1,18 +1,18 @@
 /** Changes the validator set: at most F power moves, required regions keep their power, no key is used twice. */
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { isRotatable, totals } from "../consensus/power.ts";
 import type { Member } from "../consensus/types.ts";
 import { power } from "../consensus/types.ts";
+import { computeThresholds, isRotatable } from "../consensus/voting-power.ts";
 import { type ChainState, type Learner, memberOf, ownersOf, type ValidatorSet } from "./chain-state.ts";
 import { maxLearners, maxLearnersOfSeat } from "./genesis.ts";
-import type { Action } from "./governance.ts";
+import type { Action } from "./governance-transaction.ts";
 
-export type Granted =
+export type ActionResult =
   | { readonly kind: "granted"; readonly state: ChainState }
   | { readonly kind: "refused"; readonly reason: string };
 
-export const grant = (state: ChainState): Granted => ({ kind: "granted", state });
-export const refuse = (reason: string): Granted => ({ kind: "refused", reason });
+export const grant = (state: ChainState): ActionResult => ({ kind: "granted", state });
+export const refuse = (reason: string): ActionResult => ({ kind: "refused", reason });
 
 export type ProvesPossession = (blsKey: Uint8Array, peerKey: Uint8Array, proof: Uint8Array) => boolean;
 
@@ -39,7 +39,7 @@ export function setMembers(
   action: Extract<Action, { kind: "set-members" }>,
   before: ValidatorSet,
   possesses: ProvesPossession,
-): Granted {
+): ActionResult {
   const { set } = state;
   const known = new Map(set.members.map((member, i) => [member.blsKey, { member, proof: set.possession[i] ?? "" }]));
   const members = action.members.map(memberOf);
@@ -65,7 +65,7 @@ export function setMembers(
     requiredRegions: action.requiredRegions ?? set.requiredRegions,
     owners: ownersOf(action.members, set.owners),
     usedKeys: [...set.usedKeys, ...fresh.flatMap((member) => [member.blsKey, member.peerKey])],
-    // Whoever takes a seat over does not answer for its former holder.
+    // A seat's new holder is not accountable for its former holder.
     rotated: set.rotated?.filter(({ id }) => !fresh.some((member) => member.id === id)),
   });
 }
@@ -76,9 +76,9 @@ export function rotateSeat(
   action: Extract<Action, { kind: "rotate-seat" }>,
   before: ValidatorSet,
   possesses: ProvesPossession,
-): Granted {
+): ActionResult {
   const { set } = state;
-  const stale = staleness(set, action);
+  const stale = checkSeatAndEpoch(set, action);
   const index = set.members.findIndex((member) => member.id === action.seat);
   const seat = set.members[index];
   if (stale !== "" || !seat) return refuse(stale);
@@ -93,7 +93,7 @@ export function rotateSeat(
   const kept: readonly Learner[] =
     action.keepAs === undefined ? [] : [{ id: action.keepAs, peerKey: seat.peerKey, seat: action.seat }];
   const learners = [...set.learners.filter(({ peerKey }) => peerKey !== action.peerKey), ...kept];
-  const full = crowded(learners, kept);
+  const full = checkLearnerLimits(learners, kept);
   if (full !== "") return refuse(full);
   const granted = changeSet(state, before, {
     ...set,
@@ -112,9 +112,9 @@ export function rotateSeat(
 type OfSeat<Kind> = Extract<Action, { kind: Kind }>;
 
 /** Names the delegate that may act for the seat beside its owner. */
-export function delegateSeat(state: ChainState, action: OfSeat<"delegate-seat">): Granted {
+export function delegateSeat(state: ChainState, action: OfSeat<"delegate-seat">): ActionResult {
   const { set } = state;
-  const stale = staleness(set, action);
+  const stale = checkSeatAndEpoch(set, action);
   if (stale !== "") return refuse(stale);
   const seat = set.owners[action.seat];
   if (!seat) return refuse(`${action.seat} has no owner`);
@@ -124,10 +124,12 @@ export function delegateSeat(state: ChainState, action: OfSeat<"delegate-seat">)
 }
 
 /** Admits learners for seats and dismisses others. All changes are granted or none. */
-export function changeLearners(state: ChainState, action: Extract<Action, { kind: "change-learners" }>): Granted {
+export function changeLearners(state: ChainState, action: Extract<Action, { kind: "change-learners" }>): ActionResult {
   const { set } = state;
   const { epoch, admit, dismiss } = action;
-  const stale = [...admit, ...dismiss].map(({ seat }) => staleness(set, { epoch, seat })).find((why) => why !== "");
+  const stale = [...admit, ...dismiss]
+    .map(({ seat }) => checkSeatAndEpoch(set, { epoch, seat }))
+    .find((why) => why !== "");
   if (stale !== undefined) return refuse(stale);
   const named = (learner: Learner) =>
     dismiss.some(({ learner: id, seat }) => learner.id === id && learner.seat === seat);
@@ -135,21 +137,21 @@ export function changeLearners(state: ChainState, action: Extract<Action, { kind
     ({ learner, seat }) => !set.learners.some((each) => each.id === learner && each.seat === seat),
   );
   if (missing) return refuse(`${missing.seat} has no learner ${missing.learner}`);
-  const come = admit.map(({ learner: id, peerKey, seat }): Learner => ({ id, peerKey, seat }));
-  const learners = [...set.learners.filter((learner) => !named(learner)), ...come];
-  const full = crowded(learners, come);
+  const admitted = admit.map(({ learner: id, peerKey, seat }): Learner => ({ id, peerKey, seat }));
+  const learners = [...set.learners.filter((learner) => !named(learner)), ...admitted];
+  const full = checkLearnerLimits(learners, admitted);
   return full === "" ? setLearners(state, learners) : refuse(full);
 }
 
 /** Returns why there would be too many learners, on the chain or for a seat that gets new ones; "" otherwise. */
-function crowded(learners: readonly Learner[], come: readonly Learner[]): string {
+function checkLearnerLimits(learners: readonly Learner[], admitted: readonly Learner[]): string {
   if (learners.length > maxLearners) return "the chain's table of learners is full";
   const of = (seat: string | undefined) => learners.filter((learner) => learner.seat === seat).length;
-  const seat = come.map((learner) => learner.seat).find((id) => id !== undefined && of(id) > maxLearnersOfSeat);
+  const seat = admitted.map((learner) => learner.seat).find((id) => id !== undefined && of(id) > maxLearnersOfSeat);
   return seat === undefined ? "" : `${seat} would have more than ${maxLearnersOfSeat} learners`;
 }
 
-export function setLearners(state: ChainState, learners: readonly Learner[]): Granted {
+export function setLearners(state: ChainState, learners: readonly Learner[]): ActionResult {
   const peers = [...state.set.members, ...learners];
   const names = [peers.map(({ id }) => id), peers.map(({ peerKey }) => peerKey)];
   if (names.some((each) => new Set(each).size !== each.length)) return refuse("two of the swarm share a name or a key");
@@ -159,7 +161,7 @@ export function setLearners(state: ChainState, learners: readonly Learner[]): Gr
 }
 
 /** Returns why an action on a seat does not fit the current epoch or set; "" if it does. */
-function staleness(set: ValidatorSet, action: { readonly epoch: number; readonly seat: string }): string {
+function checkSeatAndEpoch(set: ValidatorSet, action: { readonly epoch: number; readonly seat: string }): string {
   if (action.epoch !== set.epoch) return `it is for epoch ${action.epoch}, the chain is in ${set.epoch}`;
   return set.members.some(({ id }) => id === action.seat) ? "" : `no seat ${action.seat}`;
 }
@@ -169,13 +171,13 @@ function staleness(set: ValidatorSet, action: { readonly epoch: number; readonly
  * much power wait for the epoch after. `before`: the set of the ending epoch. An offender keeps its seat: its owner may
  * give it new keys, and governance new power.
  */
-export function disempower(set: ValidatorSet, before: ValidatorSet): ValidatorSet {
+export function slashOffenders(set: ValidatorSet, before: ValidatorSet): ValidatorSet {
   let { members } = set;
   const waiting: string[] = [];
-  const { fault } = totals(before.members, before.faultModel);
+  const { fault } = computeThresholds(before.members, before.faultModel);
   for (const offender of set.offenders) {
     const without = members.map((member) => (member.id === offender ? { ...member, power: power(0) } : member));
-    const powerless = totals(without, set.faultModel).total === 0;
+    const powerless = computeThresholds(without, set.faultModel).total === 0;
     if (powerless || movedPower(before.members, without) > Math.max(fault, movedPower(before.members, members)))
       waiting.push(offender);
     else members = without;
@@ -184,33 +186,33 @@ export function disempower(set: ValidatorSet, before: ValidatorSet): ValidatorSe
 }
 
 /**
- * Number of blocks after which the next epoch's end frees a seat from answering for the keys that it gave up. Every
- * honest member leads in that time.
+ * Number of blocks after which the next epoch's end frees a seat from accountability for its former keys. Every honest
+ * member leads in that time.
  */
-const answeredBlocks = 64;
+const accountabilityBlocks = 64;
 
 /**
  * The same from version 7 on. Seats answer for the keys that they gave up lately, `height` being the epoch's last:
  * otherwise a member could equivocate in the view of the block that gives it new keys, and go free.
  */
-export function disempowerRotated(set: ValidatorSet, before: ValidatorSet, height: number): ValidatorSet {
-  const { rotated: known = [], ...next } = disempower(set, before);
+export function slashAndTrackRotations(set: ValidatorSet, before: ValidatorSet, height: number): ValidatorSet {
+  const { rotated: known = [], ...next } = slashOffenders(set, before);
   const given = before.members.filter(({ id, blsKey }) => set.predecessors[id]?.blsKey === blsKey);
   const rotated = [...known, ...given.map(({ id, blsKey, peerKey }) => ({ id, blsKey, peerKey, height }))].filter(
-    (keys) => keys.height > height - answeredBlocks && next.members.some(({ id }) => id === keys.id),
+    (keys) => keys.height > height - accountabilityBlocks && next.members.some(({ id }) => id === keys.id),
   );
   return rotated.length > 0 ? { ...next, rotated } : next;
 }
 
-/** Most keys of the past that a set remembers, the newest ones: 42 KB in each proof that leads to the set. */
-const mostFormerKeys = 256;
+/** Maximum former keys that a set remembers, the newest ones: 42 KB in each proof that leads to the set. */
+const maxFormerKeys = 256;
 
 /**
- * Forgets who held seats that are gone, and the oldest keys that no seat has, answers for or may go back to. Without an
- * end a seat's owner could change keys until the set fits no message. Only a seat's owner or governance can bring back
- * a forgotten key, and they could as well choose a new one.
+ * Prunes predecessors of removed seats, and the oldest keys that no seat holds, is accountable for or may roll back to.
+ * Without a bound a seat's owner could rotate keys until the set fits no message. Only a seat's owner or governance can
+ * reuse a pruned key, and they could as well choose a new one.
  */
-export function forgetFormer(set: ValidatorSet): ValidatorSet {
+export function pruneFormerKeys(set: ValidatorSet): ValidatorSet {
   const { members, rotated = [], usedKeys } = set;
   const predecessors = Object.fromEntries(
     Object.entries(set.predecessors).filter(([seat]) => members.some(({ id }) => id === seat)),
@@ -218,12 +220,12 @@ export function forgetFormer(set: ValidatorSet): ValidatorSet {
   const counting = new Set(
     [...members, ...rotated, ...Object.values(predecessors)].flatMap(({ blsKey, peerKey }) => [blsKey, peerKey]),
   );
-  const forgotten = new Set(usedKeys.filter((key) => !counting.has(key)).slice(0, -mostFormerKeys));
+  const forgotten = new Set(usedKeys.filter((key) => !counting.has(key)).slice(0, -maxFormerKeys));
   return { ...set, predecessors, usedKeys: usedKeys.filter((key) => !forgotten.has(key)) };
 }
 
-/** Returns the member that has the BLS key, or whose seat still answers for it. */
-export function answeringFor(key: string, { members, rotated }: Pick<ValidatorSet, "members" | "rotated">) {
+/** Returns the member that has the BLS key, or whose seat is still accountable for it. */
+export function findAccountableMember(key: string, { members, rotated }: Pick<ValidatorSet, "members" | "rotated">) {
   const former = rotated?.find(({ blsKey }) => blsKey === key);
   return members.find(({ id, blsKey }) => blsKey === key || id === former?.id);
 }
@@ -235,9 +237,9 @@ function restoredPower(from: readonly Member[], to: readonly Member[]): number {
 }
 
 /** Checks the rules for every new set, whatever action asked for it. `before`: the set of the current epoch. */
-function changeSet(state: ChainState, before: ValidatorSet, set: ValidatorSet): Granted {
+function changeSet(state: ChainState, before: ValidatorSet, set: ValidatorSet): ActionResult {
   const { members, faultModel, requiredRegions } = set;
-  const [was, will] = [totals(before.members, faultModel), totals(members, faultModel)];
+  const [was, will] = [computeThresholds(before.members, faultModel), computeThresholds(members, faultModel)];
   const fault = Math.min(was.fault, will.fault);
   const restored = restoredPower(before.members, members);
   const moved = movedPower(before.members, members) - restored;
@@ -246,10 +248,10 @@ function changeSet(state: ChainState, before: ValidatorSet, set: ValidatorSet): 
   if (restored >= will.quorum - was.fault) return refuse(`the change would restore ${restored} power at once`);
   if (moved > fault) return refuse(`the change would move ${moved} power, above F = ${fault}`);
   if (isRotatable(before.members, faultModel) && !isRotatable(members, faultModel))
-    return refuse("a member would hold more than F power: nobody could be replaced any more");
-  for (const [region, least] of Object.entries(requiredRegions)) {
+    return refuse("a member would hold more than F power: no member could be replaced any more");
+  for (const [region, minPower] of Object.entries(requiredRegions)) {
     const held = members.reduce((sum, member) => (member.region === region ? sum + member.power : sum), 0);
-    if (held < least) return refuse(`region ${region} would hold ${held} power, settlement requires ${least}`);
+    if (held < minPower) return refuse(`region ${region} would hold ${held} power, settlement requires ${minPower}`);
   }
   const { modeSeq, degraded } = state.coverage;
   const still = degraded.filter((region) => requiredRegions[region] !== undefined);

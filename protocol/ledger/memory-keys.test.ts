@@ -19,7 +19,7 @@ const mix = (hash: number, word: number) => {
   return product ^ (product >>> 15);
 };
 
-test("UETRs that collide under factors that everybody knows take no longer than others", () => {
+test("UETRs that collide under publicly known factors take no longer than others", () => {
   const uetrOf = (words: readonly number[]) => new Uint8Array(Uint32Array.from(words).buffer);
   const plain = Array.from({ length: count }, (_, i) => [i, i * 7, i * 13, i]);
   // The last word cancels what the words before it did to the hash.

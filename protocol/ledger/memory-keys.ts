@@ -110,7 +110,7 @@ export function createMemoryKeys(capacity = 1_024): ExecutedKeys {
   };
 }
 
-/** Secret odd factors, so that nobody can choose UETRs that collide. No result depends on them. */
+/** Secret odd factors, so that an attacker cannot choose UETRs that collide. No result depends on them. */
 const factors = crypto.getRandomValues(new Uint32Array(institutionWord + 1)).map((factor) => factor | 1);
 
 function hashOf(key: Uint32Array): number {

@@ -74,8 +74,8 @@ function createModel() {
       });
       keys.clear();
       for (const key of before.keys) keys.add(key);
-      // The ledger checks for duplicates before it judges a payment, so the first failure may have another name here,
-      // but not another position.
+      // The ledger checks for duplicates before it validates a payment, so the first failure may have another name
+      // here, but not another position.
       return names.map((_, i) => (i === failed ? "failed" : "atomic-abort"));
     },
   };
@@ -129,7 +129,7 @@ test("random messages end as the plain model says, money is conserved, and a sec
   );
 });
 
-describe("what was answered stays answered", () => {
+describe("outcomes are final", () => {
   test("a rejected message never executes later, even when money has come; another of its id may", () => {
     const chain = testChain();
     const poor = message(chain, "m", [{ id: 1, amount: 100_000_001 }]);
@@ -140,7 +140,7 @@ describe("what was answered stays answered", () => {
     expect(chain.execute([batchOf(again)]).messages).toMatchObject([{ settled: 1 }]);
   });
 
-  test("somebody else's forgery of a message does not use it up", () => {
+  test("a forged copy of a message does not consume it", () => {
     const chain = testChain();
     const one = message(chain, "m", [{ id: 1 }]);
     expect(chain.execute([batchOf(one)], {}, { authentic: false }).messages).toMatchObject([{ settled: 0 }]);

@@ -1,10 +1,10 @@
 /** The outcome of executing a block, as kept on disk for settlement streams. */
 
-import { bytesEqual, isZero, type Reader, reader, toHex, type Writer, writer } from "../codec/bytes.ts";
-import { type Decoded, decoded, refused } from "../codec/result.ts";
+import { bytesEqual, createReader, createWriter, isZero, type Reader, toHex, type Writer } from "../codec/bytes.ts";
+import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import type { Digest, Height } from "../consensus/types.ts";
 import { height as toHeight } from "../consensus/types.ts";
-import { isOpen, rowOutcomeLength } from "./rows.ts";
+import { entryOutcomeLength, isUndecided } from "./bundle-entries.ts";
 import type { MessageOutcome } from "./types.ts";
 
 /** Results of one executed block. */
@@ -20,13 +20,13 @@ export interface BlockOutcome {
 
 /** Returns the hashes, hexadecimal, of the messages whose outcome in this block stands. Clients ask only for these. */
 export const decidedMessages = ({ messages }: Pick<BlockOutcome, "messages">): readonly string[] =>
-  messages.filter((message) => !isOpen(message)).map(({ messageHash }) => toHex(messageHash));
+  messages.filter((message) => !isUndecided(message)).map(({ messageHash }) => toHex(messageHash));
 
 /**
  * Returns a function that has to be called with the hash of each message that the block ordered, in order. It returns
  * the message's outcome; undefined if the message was executed earlier, in this block or one before.
  */
-export function inOrder(messages: readonly MessageOutcome[]) {
+export function createOutcomeMatcher(messages: readonly MessageOutcome[]) {
   let at = 0;
   return (hash: Uint8Array): MessageOutcome | undefined => {
     const next = messages[at];
@@ -39,12 +39,12 @@ export function inOrder(messages: readonly MessageOutcome[]) {
 const magic = 0x314f5356;
 
 const hasCodes = 1;
-const hasRows = 2;
+const hasEntries = 2;
 
 /** Encodes an outcome. Codes are written only if one of them is not 0, so settled payments take no space. */
 export function encodeOutcome(outcome: BlockOutcome): Uint8Array {
   const { messages, granted } = outcome;
-  const out = writer(messages.reduce((sum, message) => sum + messageLength(message), 82 + granted.length));
+  const out = createWriter(messages.reduce((sum, message) => sum + messageLength(message), 82 + granted.length));
   out.u32(magic);
   out.u64(outcome.height);
   out.digest(outcome.root);
@@ -66,7 +66,7 @@ function writeMessage(out: Writer, message: MessageOutcome): void {
   out.u32(message.payments);
   out.u32(message.settled);
   const plain = isZero(message.codes);
-  out.u8((plain ? 0 : hasCodes) | (message.rows ? hasRows : 0));
+  out.u8((plain ? 0 : hasCodes) | (message.rows ? hasEntries : 0));
   if (!plain) out.bytes(message.codes);
   if (message.rows) out.bytes(message.rows);
   out.u32(message.creditors.length);
@@ -74,7 +74,7 @@ function writeMessage(out: Writer, message: MessageOutcome): void {
 }
 
 export function decodeOutcome(bytes: Uint8Array): Decoded<BlockOutcome> {
-  const input = reader(bytes);
+  const input = createReader(bytes);
   if (input.u32() !== magic) return refused("outcome: magic");
   const height = toHeight(input.u64());
   const root = input.digest();
@@ -85,7 +85,7 @@ export function decodeOutcome(bytes: Uint8Array): Decoded<BlockOutcome> {
   const count = input.u32();
   const messages: MessageOutcome[] = [];
   for (let i = 0; i < count && !input.failed; i++) messages.push(readMessage(input));
-  if (input.failed || input.left > 0) return refused("outcome: not its layout");
+  if (input.failed || input.remaining > 0) return refused("outcome: not its layout");
   return decoded({ height, root, receiptsRoot, messages, granted });
 }
 
@@ -99,7 +99,7 @@ function readMessage(input: Reader): MessageOutcome {
   const plain = (has & hasCodes) === 0;
   // If the bytes cannot hold this many codes, the read below fails before anything of that size is allocated.
   const codes = plain ? new Uint8Array(input.failed || payments > maxPayments ? 0 : payments) : input.bytes(payments);
-  const rows = has & hasRows ? input.bytes(rowOutcomeLength * payments) : undefined;
+  const rows = has & hasEntries ? input.bytes(entryOutcomeLength * payments) : undefined;
   const creditors: number[] = [];
   const count = input.u32();
   for (let i = 0; i < count && !input.failed; i++) creditors.push(input.u32());

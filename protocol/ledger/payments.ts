@@ -1,14 +1,14 @@
 /** Executes the payment messages of one block, each once, and collects their receipts and outcomes. */
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { bytesEqual } from "../codec/bytes.ts";
-import { creditSheet, idOf, namesOf, type PaymentMessage } from "../codec/payment-message.ts";
+import { creditBundle, entryHashesOf, messageIdOf, type PaymentMessage } from "../codec/payment-message.ts";
 import type { Header } from "../consensus/types.ts";
 import type { Accounts } from "./accounts.ts";
+import { type Delegations, delegationsOf, encodeEntryOutcomes } from "./bundle-entries.ts";
 import type { ChainState } from "./chain-state.ts";
 import { messageHashKind, messageKeyKind } from "./key-kinds.ts";
-import { consumption, type ReceiptSource, receiptSource } from "./receipt-tree.ts";
+import { consumedKeyKind, type ReceiptSource, receiptSource } from "./receipt-tree.ts";
 import { receiptCode } from "./receipts.ts";
-import { type Delegations, delegationsOf, rowOutcomes } from "./rows.ts";
 import type { Rules } from "./rules.ts";
 import { dayOf, recordWords } from "./transfers.ts";
 import type { ExecutedKeys, Ledger, MessageOutcome } from "./types.ts";
@@ -29,21 +29,21 @@ export interface PaymentsOptions {
   readonly keys: ExecutedKeys;
 }
 
-interface JudgedBy {
+interface InstitutionTables {
   /** 1 for each suspended institution, by index. */
   readonly suspended: Uint8Array;
   readonly delegations: Delegations;
 }
 
 /** Rebuilt only after governance changed an institution, because the state then has a new array. */
-const known = new WeakMap<ChainState["institutions"], JudgedBy>();
+const tablesCache = new WeakMap<ChainState["institutions"], InstitutionTables>();
 
-function judgedBy(institutions: ChainState["institutions"]): JudgedBy {
-  const before = known.get(institutions);
+function getInstitutionTables(institutions: ChainState["institutions"]): InstitutionTables {
+  const before = tablesCache.get(institutions);
   if (before) return before;
   const suspended = Uint8Array.from(institutions, (institution) => (institution.suspended ? 1 : 0));
   const made = { suspended, delegations: delegationsOf(institutions) };
-  known.set(institutions, made);
+  tablesCache.set(institutions, made);
   return made;
 }
 
@@ -51,7 +51,15 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
   const { height, time } = header;
   const { institutions, zones, expiryWindow } = state;
   const chainId = hexToBytes(state.chainId);
-  const common = { accounts, keys, day: dayOf(time), height, time, expiryWindow, ...judgedBy(institutions) };
+  const common = {
+    accounts,
+    keys,
+    day: dayOf(time),
+    height,
+    time,
+    expiryWindow,
+    ...getInstitutionTables(institutions),
+  };
   const sources: ReceiptSource[] = [];
   const outcomes: MessageOutcome[] = [];
   let nextPosition = 0;
@@ -69,10 +77,10 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
       const transfer = atomic ? rules.transferAll : rules.transferEach;
       transfer({ ...common, credited }, message, recordWords(message), nextPosition, codes);
     }
-    const consumed = consumption(codes);
+    const consumed = consumedKeyKind(codes);
     if (consumed === "id") keys.add(kind | messageKeyKind, institution, messageKey, 0, height, nextPosition);
     if (consumed === "bytes") keys.add(kind | messageHashKind, institution, messageHash, 0, height, nextPosition);
-    conclude(message, messageHash, codes, credited);
+    recordOutcome(message, messageHash, codes, credited);
   }
 
   function wasExecuted({ header: { kind, institution, messageKey } }: PaymentMessage, messageHash: Uint8Array) {
@@ -82,7 +90,7 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
     );
   }
 
-  /** Returns why the whole message is rejected; undefined if its payments are to be judged. */
+  /** Returns why the whole message is rejected; undefined if its payments are to be validated one by one. */
   function refusalOf({ header: message }: PaymentMessage, authentic: () => boolean): number | undefined {
     const institution = institutions[message.institution];
     if (!institution || message.zone > zones.length) return receiptCode("unknown-institution");
@@ -92,27 +100,27 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
     return isExpired ? receiptCode("expired") : undefined;
   }
 
-  function* executeSheet(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean) {
+  function* executeBundle(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean) {
     const codes = new Uint8Array(message.header.count);
     const credited = new Uint8Array(institutions.length);
-    const names = namesOf(message);
-    if (!rules.transferRows || message.header.zone > zones.length) codes.fill(receiptCode("unknown-institution"));
+    const names = entryHashesOf(message);
+    if (!rules.transferEntries || message.header.zone > zones.length) codes.fill(receiptCode("unknown-institution"));
     else if (!authentic() || !bytesEqual(message.header.chainId, chainId)) codes.fill(receiptCode("bad-signature"));
     else
-      yield* rules.transferRows(
+      yield* rules.transferEntries(
         { ...common, credited, expiryFirst: rules.expiryFirst },
         message,
         names,
         nextPosition,
         codes,
       );
-    // A sheet of repeated rows alone gets no second receipts, like any message that was executed before.
+    // A bundle with only repeated entries gets no second receipts, like any message that was executed before.
     if (codes.every((code) => code === receiptCode("repeated-message"))) return;
     const institutionOf = (account: number) => accounts.institution[account] as number;
-    conclude(message, messageHash, codes, credited, rowOutcomes(message, names, codes, institutionOf));
+    recordOutcome(message, messageHash, codes, credited, encodeEntryOutcomes(message, names, codes, institutionOf));
   }
 
-  function conclude(
+  function recordOutcome(
     message: PaymentMessage,
     messageHash: Uint8Array,
     codes: Uint8Array,
@@ -126,16 +134,16 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
     sources.push(receiptSource(message, messageHash, codes));
     const creditors: number[] = [];
     for (let i = 0; i < credited.length; i++) if (credited[i] === 1) creditors.push(i);
-    const told = {
+    const outcome = {
       institution,
-      messageKey: idOf(message.header, messageHash).slice(),
+      messageKey: messageIdOf(message.header, messageHash).slice(),
       messageHash,
       payments: count,
       settled,
       codes,
       creditors,
     };
-    outcomes.push(rows ? { ...told, rows } : told);
+    outcomes.push(rows ? { ...outcome, rows } : outcome);
   }
 
   return {
@@ -144,7 +152,7 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
     *apply({ messages, hashes }, authentic) {
       for (const [i, message] of messages.entries()) {
         const given = [message, hashes[i] as Uint8Array, () => authentic(i)] as const;
-        if (message.header.kind === creditSheet) yield* executeSheet(...given);
+        if (message.header.kind === creditBundle) yield* executeBundle(...given);
         else executeMessage(...given);
         yield;
       }

@@ -6,16 +6,23 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
 import { decodeHeader } from "../codec/block.ts";
-import { bytesEqual, reader, writer } from "../codec/bytes.ts";
+import { bytesEqual, createReader, createWriter } from "../codec/bytes.ts";
 import { decodeCertificate } from "../codec/certificate.ts";
-import { merklePath, merkleTree, mixedRoot, provesLeaf, rootFromPath } from "../codec/merkle.ts";
+import { buildMerkleTree, merklePath, mixedRoot, rootFromPath, verifyMerklePath } from "../codec/merkle.ts";
 import type { Certificate, CoverageState, Digest, EpochConfig, Header } from "../consensus/types.ts";
 import { initialChainState, type ValidatorSet } from "./chain-state.ts";
 import { type Genesis, genesisSchema, parseCanonicalJson } from "./genesis.ts";
-import type { Governance } from "./governance.ts";
-import { finalizes, genesisAnchor, handOver, type Refused, setOf, type TrustAnchor } from "./handover.ts";
+import type { Governance } from "./governance-transaction.ts";
+import {
+  finalizes,
+  genesisAnchor,
+  parseHandoverSet,
+  type Refused,
+  type TrustAnchor,
+  verifyHandover,
+} from "./handover.ts";
 import { type HistoryPath, historyLeaf, historyRootOf } from "./history.ts";
-import { decodeHandover, encodeHandover, readHistory, readPath, writeHistory, writePath } from "./proof-bytes.ts";
+import { decodeHandover, encodeHandover, readHistory, readPath, writeHistory, writePath } from "./proof-codec.ts";
 import { protocolSchema } from "./protocol.ts";
 import {
   type GovernanceReceipt,
@@ -43,31 +50,31 @@ export interface TrustedSet {
   readonly set: ValidatorSet;
 }
 
-/** Checks signatures. `verifyCertificate` is called with sets that nobody has vouched for yet, and must not throw. */
+/** Checks signatures. `verifyCertificate` is called with unverified sets, and must not throw. */
 export type ReportCrypto = Required<Pick<TrustAnchor, "verifyCertificate" | "provesPossession">>;
 
-const no = (reason: string): Refused => ({ kind: "refused", reason });
+const refuse = (reason: string): Refused => ({ kind: "refused", reason });
 
 /** Returns the set that genesis names, which the reader trusts without proof. */
 export function genesisSet(genesis: Genesis, chainId: Digest, crypto: ReportCrypto): TrustedSet {
   return { config: genesisAnchor(genesis, chainId, crypto).config, set: initialChainState(genesis, chainId).set };
 }
 
-export type Trusting =
+export type TrustUpdate =
   | { readonly kind: "trusted"; readonly next: TrustedSet }
   /** The handover leads to an epoch that is not after the trusted one. */
   | { readonly kind: "passed" }
   | Refused;
 
 /** Passes trust to the set of a handover. Refused, with the reason, if it does not follow from the trusted one. */
-export function trustNext({ config }: TrustedSet, bytes: Uint8Array, crypto: ReportCrypto): Trusting {
+export function advanceTrust({ config }: TrustedSet, bytes: Uint8Array, crypto: ReportCrypto): TrustUpdate {
   const handover = decodeHandover(bytes);
-  if (!handover || !bytesEqual(encodeHandover(handover), bytes)) return no("the handover is not its layout");
+  if (!handover || !bytesEqual(encodeHandover(handover), bytes)) return refuse("the handover is not its layout");
   if (handover.header.epoch <= config.epoch) return { kind: "passed" };
-  const result = handOver({ ...crypto, config }, config, handover);
+  const result = verifyHandover({ ...crypto, config }, config, handover);
   if (result.kind === "refused") return result;
-  const set = setOf(handover);
-  return set ? { kind: "trusted", next: { config: result.config, set } } : no("the handover has no set");
+  const set = parseHandoverSet(handover);
+  return set ? { kind: "trusted", next: { config: result.config, set } } : refuse("the handover has no set");
 }
 
 /** Decodes a header and the certificate that is to finalize its own block. Signatures are not checked here. */
@@ -76,10 +83,11 @@ export function readFinalHeader(
   certificateBytes: Uint8Array,
 ): { readonly kind: "read"; readonly header: Header; readonly finalization: Certificate } | Refused {
   const header = decodeHeader(headerBytes);
-  if (header.kind === "refused") return no(header.error.reason);
+  if (header.kind === "refused") return refuse(header.error.reason);
   const certificate = decodeCertificate(certificateBytes);
-  if (certificate.kind === "refused") return no(certificate.error.reason);
-  if (!finalizes(header.value, certificate.value)) return no("the certificate does not finalize the header's block");
+  if (certificate.kind === "refused") return refuse(certificate.error.reason);
+  if (!finalizes(header.value, certificate.value))
+    return refuse("the certificate does not finalize the header's block");
   return { kind: "read", header: header.value, finalization: certificate.value };
 }
 
@@ -94,7 +102,7 @@ export function provenGovernance(
   header: Header,
   { governance, governancePath }: Pick<CertifiedComponents, "governance" | "governancePath">,
 ): Governance | undefined {
-  if (!isUnder(header, "governance", sha256(governance), governancePath)) return undefined;
+  if (!isUnderRoot(header, "governance", sha256(governance), governancePath)) return undefined;
   return governanceState.safeParse(parseCanonicalJson(governance)).data;
 }
 
@@ -104,11 +112,11 @@ export function provenCoverage(
   { coverage, coveragePath }: Pick<CertifiedComponents, "coverage" | "coveragePath">,
 ): CoverageState | undefined {
   const proven = decodeCoverage(coverage);
-  if (!proven || !isUnder(header, "coverage", sha256(coverage), coveragePath)) return undefined;
+  if (!proven || !isUnderRoot(header, "coverage", sha256(coverage), coveragePath)) return undefined;
   return bytesEqual(coverageLeaf(proven), sha256(coverage)) ? proven.coverage : undefined;
 }
 
-function isUnder(
+function isUnderRoot(
   { root }: Header,
   component: "governance" | "coverage" | "history",
   leaf: Uint8Array,
@@ -133,12 +141,12 @@ export interface GovernanceReceiptSource extends ReceiptBlock {
 export function buildGovernanceReceipt(source: GovernanceReceiptSource, index: number): Uint8Array {
   const leaves = receiptLeaves(source.messages, source.governance, source);
   const leaf = source.messages.length + index;
-  const out = writer(1_024);
+  const out = createWriter(1_024);
   out.u64(source.height);
   out.u64(source.time);
   out.u32(leaf);
   out.u32(leaves.length / 32);
-  writePath(out, merklePath(merkleTree(leaves), leaf));
+  writePath(out, merklePath(buildMerkleTree(leaves), leaf));
   out.bytes(keysDigest(source.messages));
   writeHistory(out, source.history);
   out.bytes(source.historyPath);
@@ -151,16 +159,16 @@ export function provesOutcome(
   { hash, granted }: Pick<GovernanceReceipt, "hash" | "granted">,
   receipt: Uint8Array,
 ): boolean {
-  const input = reader(receipt);
+  const input = createReader(receipt);
   const [height, time, leaf, leaves] = [input.u64(), input.u64(), input.u32(), input.u32()];
   const path = readPath(input);
   const keys = input.bytes(32);
   const history = readHistory(input);
   const historyPath = input.bytes(componentPathLength);
-  if (input.failed || input.left > 0 || hash.length !== 32 || history.count !== header.rootHeight) return false;
+  if (input.failed || input.remaining > 0 || hash.length !== 32 || history.count !== header.rootHeight) return false;
   const own = governanceLeaf({ hash, granted }, { height, time });
   const receiptsRoot = mixedRoot(rootFromPath(own, leaf, path), leaves);
-  if (!provesLeaf(receiptsRoot, leaves, own, leaf, path)) return false;
+  if (!verifyMerklePath(receiptsRoot, leaves, own, leaf, path)) return false;
   const historyRoot = historyRootOf(historyLeaf(receiptsRoot, keys), height - 1, history);
-  return historyRoot !== undefined && isUnder(header, "history", historyRoot, historyPath);
+  return historyRoot !== undefined && isUnderRoot(header, "history", historyRoot, historyPath);
 }

@@ -4,15 +4,31 @@ import { sealBlock } from "../codec/block.ts";
 import type { Block, Certificate, EpochConfig, Header } from "../consensus/types.ts";
 import { epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { type BlsSigner, blsSigner, memberKeys, verifyPossession } from "../crypto/bls.ts";
-import { assemble, verifyCertificate } from "../crypto/certificates.ts";
+import { assembleCertificate, verifyCertificate } from "../crypto/certificates.ts";
 import { sha256 } from "../crypto/hash.ts";
 import type { GenesisDocument } from "./genesis.ts";
-import { buildTransaction } from "./governance.ts";
-import { bridge, setOf } from "./handover.ts";
-import { buildProof, covers, decodeProof, encodeProof, genesisAnchor, type Handover, verifyProof } from "./proof.ts";
-import { decodeHandover, encodeHandover, maxHandovers } from "./proof-bytes.ts";
+import { buildTransaction } from "./governance-transaction.ts";
+import { parseHandoverSet, selectHandoverPath } from "./handover.ts";
+import {
+  buildProof,
+  decodeProof,
+  encodeProof,
+  genesisAnchor,
+  type Handover,
+  satisfiesCoverage,
+  verifyProof,
+} from "./proof.ts";
+import { decodeHandover, encodeHandover, maxHandovers } from "./proof-codec.ts";
 import { type ReceiptSource, receiptSource } from "./receipt-tree.ts";
-import { batchOf, delegating, message, type PaymentFields, sheet, type TestChain, testChain } from "./testing/chain.ts";
+import {
+  batchOf,
+  bundle,
+  delegating,
+  message,
+  type PaymentFields,
+  type TestChain,
+  testChain,
+} from "./testing/chain.ts";
 import type { ExecutedBlock } from "./types.ts";
 
 const signers = new Map<string, BlsSigner>();
@@ -47,13 +63,13 @@ function finalize(config: EpochConfig, header: Header, block: Block, seats: read
     if (!signer) throw new Error(`no key of seat ${seat}`);
     return { ...ballot, signer: seatIndex(seat), signature: signer.signBallot(config, ballot) };
   });
-  const made = assemble(memberKeys(config), ballot, votes);
+  const made = assembleCertificate(memberKeys(config), ballot, votes);
   if (made.kind === "bad") throw new Error("the votes do not verify");
   return made.certificate;
 }
 
 /** Returns a finalized block above the executed height that names its root. */
-function naming({ ledger, chainId }: TestChain, seats: readonly number[] = [0, 1, 2, 3]) {
+function finalizeRoot({ ledger, chainId }: TestChain, seats: readonly number[] = [0, 1, 2, 3]) {
   const config = ledger.epochConfig;
   const block = sealBlock(
     {
@@ -96,15 +112,15 @@ interface Paid {
   readonly executed: ExecutedBlock;
 }
 
-/** Executes three messages and a sheet in one block. The second message and the sheet each have a rejected payment. */
-function paid(changes: Parameters<typeof message>[3] = {}): Paid {
+/** Executes three messages and a bundle in one block. The second message and the bundle each have a rejected payment. */
+function executePayments(changes: Parameters<typeof message>[3] = {}): Paid {
   const chain = chainOf();
   const many = Array.from({ length: 70 }, (_, i): PaymentFields => ({ id: 100 + i, amount: i === 40 ? 0 : 1 + i }));
   const messages = [
     message(chain, "a", [{ id: 1 }, { id: 2 }], changes),
     message(chain, "b", many, changes),
     message(chain, "c", [{ id: 3 }], changes),
-    sheet(
+    bundle(
       chain,
       [
         { message: "d", id: 4, amount: 5 },
@@ -128,7 +144,7 @@ function proofOf(
   const time = chain.blocks[executed.height - 1]?.header.time ?? 0;
   const { handovers = [] } = more;
   const source = { height: executed.height, time, position, messages: sourcesOf(messages, executed), governance: [] };
-  return buildProof({ ...source, state, handovers, ...naming(chain, more.seats) });
+  return buildProof({ ...source, state, handovers, ...finalizeRoot(chain, more.seats) });
 }
 
 function provenOf(...args: Parameters<typeof proofOf>): Uint8Array {
@@ -139,7 +155,7 @@ function provenOf(...args: Parameters<typeof proofOf>): Uint8Array {
 
 describe("a settled payment's proof", () => {
   test("is verified offline from genesis, for every payment of the block", () => {
-    const block = paid();
+    const block = executePayments();
     const anchor = anchorOf(block.chain);
     for (const [position, amount] of [
       [0, 100],
@@ -156,8 +172,8 @@ describe("a settled payment's proof", () => {
     }
   });
 
-  test("is the same for a row of a sheet, and says whose it is", () => {
-    const block = paid();
+  test("works for a bundle entry too, and names its institution", () => {
+    const block = executePayments();
     const anchor = anchorOf(block.chain);
     const verdicts = [73, 75].map((position) => verifyProof(provenOf(block, position), anchor));
     expect(verdicts).toMatchObject([
@@ -167,14 +183,14 @@ describe("a settled payment's proof", () => {
   });
 
   test("is not made for a rejected payment, nor for a position without one", () => {
-    const block = paid();
+    const block = executePayments();
     expect(proofOf(block, 42)).toBeUndefined();
     expect(proofOf(block, 74)).toBeUndefined();
     expect(proofOf(block, 76)).toBeUndefined();
   });
 
   test("does not verify when a rejected payment is put in a settled one's place", () => {
-    const block = paid();
+    const block = executePayments();
     const decoded = decodeProof(provenOf(block, 41));
     if (decoded.kind === "refused") throw new Error(decoded.error.reason);
     const [, second] = block.messages;
@@ -185,9 +201,9 @@ describe("a settled payment's proof", () => {
 
   test.each([
     ["message", 41],
-    ["sheet", 75],
+    ["bundle", 75],
   ])("fails when any byte is changed, cut or added: of a %s", (_, position) => {
-    const block = paid();
+    const block = executePayments();
     const bytes = provenOf(block, position);
     const anchor = anchorOf(block.chain);
     const keys = memberKeys(anchor.config);
@@ -204,7 +220,7 @@ describe("a settled payment's proof", () => {
   });
 
   test("of another chain, or under too few signatures or regions, is refused with the reason", () => {
-    const block = paid();
+    const block = executePayments();
     const other = anchorOf(testChain({ members: genesisMembers, chainName: "other" }));
     expect(verifyProof(provenOf(block, 0), other)).toEqual({ kind: "refused", reason: "it is of another chain" });
     expect(verifyProof(provenOf(block, 0, { seats: [0, 1, 3] }), anchorOf(block.chain))).toEqual({
@@ -214,16 +230,19 @@ describe("a settled payment's proof", () => {
   });
 
   test("of a residency zone needs more than 2/3 of the zone's power", () => {
-    const block = paid({ zone: 1 });
+    const block = executePayments({ zone: 1 });
     expect(verifyProof(provenOf(block, 0), anchorOf(block.chain)).kind).toBe("settled");
     const { config } = anchorOf(block.chain);
     const state = { coverage: { modeSeq: 1, degraded: ["eu-north"] }, zones: ["EU"] };
     const seats = [0, 1, 2].map(seatIndex);
-    expect([covers(config, state, 0, seats), covers(config, state, 1, seats)]).toEqual([true, false]);
+    expect([satisfiesCoverage(config, state, 0, seats), satisfiesCoverage(config, state, 1, seats)]).toEqual([
+      true,
+      false,
+    ]);
   });
 
   test("serves older payments too: any later root leads to them", () => {
-    const block = paid();
+    const block = executePayments();
     for (let i = 0; i < 20; i++) block.chain.execute([]);
     expect(verifyProof(provenOf(block, 72), anchorOf(block.chain)).kind).toBe("settled");
   });
@@ -246,7 +265,7 @@ describe("trust passes to later sets", () => {
   }
 
   test("a payment of a later epoch is proven from genesis while more than F of its members still sign", () => {
-    const block = paid();
+    const block = executePayments();
     replaceMember(block.chain, 0, "new-0");
     replaceMember(block.chain, 1, "new-1");
     expect(block.chain.ledger.epochConfig.epoch).toBe(epoch(2));
@@ -257,12 +276,12 @@ describe("trust passes to later sets", () => {
   });
 
   test("when too few are left a handover in between leads there; without it the proof is refused", () => {
-    const block = paid();
+    const block = executePayments();
     replaceMember(block.chain, 0, "new-0");
     replaceMember(block.chain, 1, "new-1");
     const then = block.chain.ledger.stateProof(1, block.chain.ledger.executed.height);
     if (!then) throw new Error("no state");
-    const handover: Handover = { set: then.set, setPath: then.setPath, ...naming(block.chain) };
+    const handover: Handover = { set: then.set, setPath: then.setPath, ...finalizeRoot(block.chain) };
     replaceMember(block.chain, 2, "new-2");
     const anchor = anchorOf(block.chain);
     expect(verifyProof(provenOf(block, 41), anchor)).toMatchObject({
@@ -277,15 +296,15 @@ describe("trust passes to later sets", () => {
     }
   });
 
-  test("from many epochs ago the way is found by looking at few of them", () => {
-    const block = paid();
+  test("a path across many epochs is found by probing few of them", () => {
+    const block = executePayments();
     const { chain } = block;
     const kept: Handover[] = [];
     for (let i = 0; i < 40; i++) {
       replaceMember(chain, i % 4, `member-${i}`);
       const state = chain.ledger.stateProof(1, chain.ledger.executed.height);
       if (!state) throw new Error("no state");
-      kept.push({ set: state.set, setPath: state.setPath, ...naming(chain) });
+      kept.push({ set: state.set, setPath: state.setPath, ...finalizeRoot(chain) });
     }
     const last = kept.pop();
     let looked = 0;
@@ -293,7 +312,7 @@ describe("trust passes to later sets", () => {
       looked += 1;
       return each;
     });
-    const way = last && bridge(anchorOf(chain).config, known, last);
+    const way = last && selectHandoverPath(anchorOf(chain).config, known, last);
     // Two epochs replace two of the four members, so every second handover is needed.
     expect(way?.map(({ header }) => header.epoch)).toEqual(Array.from({ length: 19 }, (_, i) => 2 * i + 2));
     expect(looked).toBeLessThan(20 * Math.log2(40) + 20);
@@ -302,15 +321,15 @@ describe("trust passes to later sets", () => {
     });
   });
 
-  test("of the handovers kept the fewest are taken that lead from the reader's set; none when they do not", () => {
-    const block = paid();
+  test("the fewest handovers that lead from the verifier's set are selected; none if there is no path", () => {
+    const block = executePayments();
     const { chain } = block;
     const kept: Handover[] = [];
     const handover = (): Handover => {
       const state = chain.ledger.stateProof(1, chain.ledger.executed.height);
       if (!state) throw new Error("no state");
       const { set, setPath } = state;
-      return { set, setPath, ...naming(chain) };
+      return { set, setPath, ...finalizeRoot(chain) };
     };
     for (let i = 0; i < 4; i++) {
       replaceMember(chain, i, `next-${i}`);
@@ -320,17 +339,17 @@ describe("trust passes to later sets", () => {
     const epochsOf = (way: readonly Handover[] | undefined) => way?.map(({ header }) => header.epoch);
     const genesis = { ...anchorOf(chain).config };
     const known = kept.map((each) => () => each);
-    expect(epochsOf(bridge(genesis, known, last))).toEqual([2]);
-    expect(epochsOf(bridge(setOf(kept[1]!)!, known, last))).toEqual([]);
-    expect(bridge(genesis, known.slice(2), last)).toBeUndefined();
+    expect(epochsOf(selectHandoverPath(genesis, known, last))).toEqual([2]);
+    expect(epochsOf(selectHandoverPath(parseHandoverSet(kept[1]!)!, known, last))).toEqual([]);
+    expect(selectHandoverPath(genesis, known.slice(2), last)).toBeUndefined();
     for (const each of kept) expect(decodeHandover(encodeHandover(each))).toEqual(each);
     expect(decodeHandover(encodeHandover(last).subarray(1))).toBeUndefined();
-    const handovers = bridge(genesis, known, last) ?? [];
+    const handovers = selectHandoverPath(genesis, known, last) ?? [];
     expect(verifyProof(provenOf(block, 41, { handovers }), anchorOf(chain))).toMatchObject({ kind: "settled" });
   });
 
-  test("a key without a proof of possession cancels nobody out of an aggregate", () => {
-    const block = paid();
+  test("a rogue key without a proof of possession cannot cancel others out of an aggregate", () => {
+    const block = executePayments();
     replaceMember(block.chain, 0, "new-0");
     const bytes = provenOf(block, 41);
     const anchor = { ...anchorOf(block.chain), provesPossession: () => false };
@@ -339,7 +358,7 @@ describe("trust passes to later sets", () => {
 });
 
 test("a set that was not asked for is checked like everything else", () => {
-  const block = paid();
+  const block = executePayments();
   const decoded = decodeProof(provenOf(block, 0));
   const state = block.chain.ledger.stateProof(1, 1);
   if (decoded.kind === "refused" || !state) throw new Error("no proof");
@@ -355,7 +374,7 @@ test("a set that was not asked for is checked like everything else", () => {
 });
 
 test("a proof may have all its handovers when each set remembers many former keys", () => {
-  const decoded = decodeProof(provenOf(paid(), 0));
+  const decoded = decodeProof(provenOf(executePayments(), 0));
   if (decoded.kind === "refused") throw new Error(decoded.error.reason);
   const { header, finalization } = decoded.value;
   const handover: Handover = { set: new Uint8Array(42_000), setPath: new Uint8Array(96), header, finalization };

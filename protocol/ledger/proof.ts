@@ -5,22 +5,22 @@
  */
 
 import { hexToBytes } from "@noble/hashes/utils.js";
+import { readEntry } from "../codec/bundle.ts";
 import { toHex } from "../codec/bytes.ts";
-import { merklePath, merkleTree, mixedRoot, provesLeaf, rootFromPath } from "../codec/merkle.ts";
+import { buildMerkleTree, merklePath, mixedRoot, rootFromPath, verifyMerklePath } from "../codec/merkle.ts";
 import {
-  creditSheet,
+  creditBundle,
   creditTransfer,
   type PaymentRecord,
   readRecord,
   recordLeaves,
   strideOf,
 } from "../codec/payment-message.ts";
-import { readRow } from "../codec/sheet.ts";
 import { coversZone, uncoveredRegions } from "../consensus/coverage.ts";
 import type { Certificate, EpochConfig, Header, SeatIndex } from "../consensus/types.ts";
-import { finalizes, handOver, type Refused, setIsUnderRoot, type TrustAnchor } from "./handover.ts";
+import { finalizes, type Refused, setIsUnderRoot, type TrustAnchor, verifyHandover } from "./handover.ts";
 import { historyLeaf, historyRootOf } from "./history.ts";
-import { decodeProof, encodeProof, type Handover, type Proof, type StateProof } from "./proof-bytes.ts";
+import { decodeProof, encodeProof, type Handover, type Proof, type StateProof } from "./proof-codec.ts";
 import {
   codeLeaves,
   type GovernanceReceipt,
@@ -33,7 +33,7 @@ import {
 import { coverageLeaf, provesComponent } from "./state-root.ts";
 
 export { genesisAnchor, type TrustAnchor } from "./handover.ts";
-export { decodeProof, encodeProof, type Handover, type Proof, type StateProof } from "./proof-bytes.ts";
+export { decodeProof, encodeProof, type Handover, type Proof, type StateProof } from "./proof-codec.ts";
 
 export interface ProofSource {
   /** Height of the payment's block. */
@@ -83,11 +83,11 @@ export function buildProof(source: ProofSource): Uint8Array | undefined {
       receipts,
       message,
       leaves: leaves.length / 32,
-      recordPath: merklePath(merkleTree(recordLeaves(kind, records)), index),
+      recordPath: merklePath(buildMerkleTree(recordLeaves(kind, records)), index),
       recordsRoot,
       codes: chunks.slice(32 * chunk, 32 * chunk + 32),
-      codesPath: merklePath(merkleTree(chunks), chunk),
-      receiptPath: merklePath(merkleTree(leaves), message),
+      codesPath: merklePath(buildMerkleTree(chunks), chunk),
+      receiptPath: merklePath(buildMerkleTree(leaves), message),
       receiptsRoot: receiptsRoot(leaves),
       keysDigest: keysDigest(messages),
       header,
@@ -102,16 +102,16 @@ export function buildProof(source: ProofSource): Uint8Array | undefined {
  * Returns whether a finalization with these signers settles a block of the zone (0: none), given the coverage state
  * that its header names.
  */
-export function covers(
+export function satisfiesCoverage(
   config: EpochConfig,
   { coverage, zones }: Pick<StateProof, "coverage" | "zones">,
   zone: number,
   signers: readonly SeatIndex[],
 ): boolean {
-  return missing(config, { coverage, zones }, zone, signers) === undefined;
+  return checkCoverage(config, { coverage, zones }, zone, signers) === undefined;
 }
 
-function missing(
+function checkCoverage(
   config: EpochConfig,
   { coverage, zones }: Pick<StateProof, "coverage" | "zones">,
   zone: number,
@@ -142,40 +142,41 @@ export type ProofVerdict =
     }
   | Refused;
 
-const no = (reason: string): Refused => ({ kind: "refused", reason });
+const refuse = (reason: string): Refused => ({ kind: "refused", reason });
 
 /** Verifies every step of a proof. Pure: it uses no network, no clock, and no state but the anchor. */
 export function verifyProof(bytes: Uint8Array, anchor: TrustAnchor): ProofVerdict {
   const parsed = decodeProof(bytes);
-  if (parsed.kind === "refused") return no(parsed.error.reason);
+  if (parsed.kind === "refused") return refuse(parsed.error.reason);
   const proof = parsed.value;
   const { header, finalization, record, height, position } = proof;
 
-  const broken = brokenReceipt(proof) ?? brokenState(proof);
-  if (broken !== undefined) return no(broken);
+  const broken = checkReceipt(proof) ?? checkStateProof(proof);
+  if (broken !== undefined) return refuse(broken);
   let config = anchor.config;
   for (const handover of proof.handovers) {
-    const next = handOver(anchor, config, handover);
+    const next = verifyHandover(anchor, config, handover);
     if (next.kind === "refused") return next;
     config = next.config;
   }
-  if (header.chainId !== config.chainId) return no("it is of another chain");
+  if (header.chainId !== config.chainId) return refuse("it is of another chain");
   if (header.epoch !== config.epoch) {
-    const next = handOver(anchor, config, proof);
+    const next = verifyHandover(anchor, config, proof);
     if (next.kind === "refused") return next;
     config = next.config;
   } else {
     // An unneeded set would be unchecked, so it must be absent or under the root.
-    if (proof.set.length > 0 && !setIsUnderRoot(proof)) return no("the validator set is not under the header's root");
-    if (!finalizes(header, finalization)) return no("the certificate does not finalize the header's block");
+    if (proof.set.length > 0 && !setIsUnderRoot(proof))
+      return refuse("the validator set is not under the header's root");
+    if (!finalizes(header, finalization)) return refuse("the certificate does not finalize the header's block");
     if (!anchor.verifyCertificate(finalization, config))
-      return no("the finalization is not signed by a quorum of the trust anchor's set");
+      return refuse("the finalization is not signed by a quorum of the trust anchor's set");
   }
-  const uncovered = missing(config, proof, proof.zone, finalization.signers);
-  if (uncovered !== undefined) return no(uncovered);
+  const uncovered = checkCoverage(config, proof, proof.zone, finalization.signers);
+  if (uncovered !== undefined) return refuse(uncovered);
 
   const payment = readRecord(record, 0);
-  const institution = proof.kind === creditSheet ? readRow(record, 0).institution : proof.institution;
+  const institution = proof.kind === creditBundle ? readEntry(record, 0).institution : proof.institution;
   const signers = finalization.signers.map((seat) => config.members[seat]?.id ?? `seat ${seat}`);
   const from = config.epoch === anchor.config.epoch ? "" : `, handed over from epoch ${anchor.config.epoch}`;
   const steps: ProofStep[] = [
@@ -193,25 +194,33 @@ export function verifyProof(bytes: Uint8Array, anchor: TrustAnchor): ProofVerdic
 }
 
 /** Returns why the record did not settle according to its block's receipts; undefined if it did. */
-function brokenReceipt(proof: Proof): string | undefined {
-  if (proof.kind !== creditTransfer && proof.kind !== creditSheet) return "it is not a payment's";
+function checkReceipt(proof: Proof): string | undefined {
+  if (proof.kind !== creditTransfer && proof.kind !== creditBundle) return "it is not a payment's";
   const index = proof.position - proof.first;
   if (index < 0 || index >= proof.payments) return "the position is not in its message";
-  if (!provesLeaf(proof.recordsRoot, proof.payments, recordLeaves(proof.kind, proof.record), index, proof.recordPath))
+  if (
+    !verifyMerklePath(
+      proof.recordsRoot,
+      proof.payments,
+      recordLeaves(proof.kind, proof.record),
+      index,
+      proof.recordPath,
+    )
+  )
     return "the record is not among its message's";
   if (proof.codes[index % 32] !== 0) return "the payment was rejected";
   const chunks = Math.ceil(proof.payments / 32);
   const chunk = Math.floor(index / 32);
   const codesRoot = mixedRoot(rootFromPath(proof.codes, chunk, proof.codesPath), chunks);
-  if (!provesLeaf(codesRoot, chunks, proof.codes, chunk, proof.codesPath)) return "the code is not its message's";
+  if (!verifyMerklePath(codesRoot, chunks, proof.codes, chunk, proof.codesPath)) return "the code is not its message's";
   const leaf = messageLeaf(proof.recordsRoot, codesRoot, proof);
-  return provesLeaf(proof.receiptsRoot, proof.leaves, leaf, proof.message, proof.receiptPath)
+  return verifyMerklePath(proof.receiptsRoot, proof.leaves, leaf, proof.message, proof.receiptPath)
     ? undefined
     : "the receipt is not among its block's";
 }
 
 /** Returns why receipts or coverage are not under the root that the header names; undefined if they are. */
-function brokenState(proof: Proof): string | undefined {
+function checkStateProof(proof: Proof): string | undefined {
   const { header, height } = proof;
   const root = hexToBytes(header.root);
   const historyRoot = historyRootOf(historyLeaf(proof.receiptsRoot, proof.keysDigest), height - 1, proof.history);

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { restoreLedger } from "./execute.ts";
-import { leastNotice } from "./govern.ts";
-import { type ActionDocument, buildTransaction } from "./governance.ts";
+import { minActivationDelayBlocks } from "./governance-actions.ts";
+import { type ActionDocument, buildTransaction } from "./governance-transaction.ts";
 import { createMemoryKeys } from "./memory-keys.ts";
 import { protocolOf, versionAt } from "./protocol.ts";
 import { batchOf, message, rulesOfOne, rulesOfTwo, type TestChain, testChain } from "./testing/chain.ts";
@@ -10,7 +10,7 @@ const testCrypto = { verifyEd25519: () => true, verifyBls: () => true, provesPos
 const governor = { key: 0, sign: () => new Uint8Array(64) };
 const activate = (version: number, height: number): ActionDocument => ({ kind: "activate-protocol", version, height });
 
-function ask(chain: TestChain, action: ActionDocument): string {
+function executeAction(chain: TestChain, action: ActionDocument): string {
   const transaction = buildTransaction(chain.chainId, chain.ledger.state.governance.sequence, action, [governor]);
   return chain.execute([], { governance: [transaction] }, { closing: true }).governance[0]?.reason ?? "none";
 }
@@ -18,21 +18,21 @@ function ask(chain: TestChain, action: ActionDocument): string {
 /** Returns a batch with two payments, the second of which has the amount 0. */
 const half = (chain: TestChain, id: number) => batchOf(message(chain, `m${id}`, [{ id }, { id: id + 1, amount: 0 }]));
 
-test("the next rules hold from their height on, on every ledger alike, and no sooner", () => {
+test("the next rules apply on every ledger from their height on, and no sooner", () => {
   const chains = [testChain({}, { rules: rulesOfTwo }), testChain({}, { rules: rulesOfTwo })];
   const settled = chains.map((chain) => {
     expect(protocolOf(chain.ledger.state.governance)).toEqual({ version: 1 });
-    expect(ask(chain, activate(3, 500))).toBe("version 1 is in force, and 2 the next");
-    expect(ask(chain, activate(2, 60))).toBe("at height 2 the first possible one is 66");
-    expect(ask(chain, activate(2, 80))).toBe("");
+    expect(executeAction(chain, activate(3, 500))).toBe("version 1 is in force, and 2 the next");
+    expect(executeAction(chain, activate(2, 60))).toBe("at height 2 the first possible one is 66");
+    expect(executeAction(chain, activate(2, 80))).toBe("");
     // The activation may be postponed before its height.
-    expect(ask(chain, activate(2, 4 + leastNotice))).toBe("");
+    expect(executeAction(chain, activate(2, 4 + minActivationDelayBlocks))).toBe("");
     const outcomes: number[] = [];
     for (let height = 5; height <= 70; height++)
       outcomes.push(chain.execute([half(chain, 2 * height)], {}, { minutes: 0.1 }).messages[0]?.settled ?? -1);
     expect(outcomes).toEqual([...Array(63).fill(1), ...Array(3).fill(0)]);
     expect(chain.ledger.state.governance.protocol).toEqual({ version: 2 });
-    expect(ask(chain, activate(2, 500))).toBe("version 2 is in force, and 3 the next");
+    expect(executeAction(chain, activate(2, 500))).toBe("version 2 is in force, and 3 the next");
     return chain.ledger.executed.root;
   });
   expect(settled[0]).toBe(settled[1]);
@@ -41,7 +41,7 @@ test("the next rules hold from their height on, on every ledger alike, and no so
 test("a release without the rules says so from the grant on, and computes no root of them", () => {
   const chain = testChain({}, { rules: rulesOfOne });
   expect(chain.ledger.unknownRules).toBeUndefined();
-  expect(ask(chain, activate(2, 70))).toBe("");
+  expect(executeAction(chain, activate(2, 70))).toBe("");
   expect(chain.ledger.unknownRules).toEqual({ version: 2, height: 70 });
   while (chain.ledger.executed.height < 69) chain.execute([], {}, { minutes: 0.1 });
   const { root } = chain.ledger.executed;
@@ -75,13 +75,13 @@ test("peer keys vote from the epoch after the one in which version 6 came into f
     expect(restarted()).toEqual(epochConfig);
     return epochConfig.peerVotes ?? false;
   };
-  expect(ask(chain, activate(6, 1 + leastNotice))).toBe("");
+  expect(executeAction(chain, activate(6, 1 + minActivationDelayBlocks))).toBe("");
   while (chain.ledger.executed.height < 70) chain.execute([], {}, { minutes: 0.1 });
   expect([versionAt(chain.ledger.state.governance, 70), peerVotes()]).toEqual([6, false]);
   chain.execute([], {}, { closing: true });
   expect(peerVotes()).toBe(true);
   // A later version that comes into force within an epoch changes nothing either.
-  expect(ask(chain, activate(7, 72 + leastNotice))).toBe("");
+  expect(executeAction(chain, activate(7, 72 + minActivationDelayBlocks))).toBe("");
   while (chain.ledger.executed.height < 140) chain.execute([], {}, { minutes: 0.1 });
   expect([versionAt(chain.ledger.state.governance, 140), peerVotes()]).toEqual([7, true]);
   expect(testChain({ protocolVersion: 6 }).ledger.epochConfig.peerVotes).toBe(true);

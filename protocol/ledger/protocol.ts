@@ -3,7 +3,7 @@
  * only governance changes.
  */
 import { z } from "zod";
-import type { Governance } from "./governance.ts";
+import type { Governance } from "./governance-transaction.ts";
 
 export interface Protocol {
   /** The version in force. */

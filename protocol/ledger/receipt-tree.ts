@@ -4,18 +4,18 @@
  * its codes, one byte for each payment.
  */
 import { hash } from "@chainsafe/hashtree";
+import { entryOffset } from "../codec/bundle.ts";
 import { concat, copyWords, viewOf, writeU64 } from "../codec/bytes.ts";
 import { hashChunks, merkleRoot, unmixedRoot } from "../codec/merkle.ts";
 import {
-  creditSheet,
+  creditBundle,
   creditTransfer,
+  entryLength,
   type PaymentMessage,
   recordLeaves,
   recordLength,
-  rowLength,
 } from "../codec/payment-message.ts";
-import { rowOffset } from "../codec/sheet.ts";
-import { leavesNothing } from "./receipts.ts";
+import { consumesNoKey } from "./receipts.ts";
 
 /** One message of a block with its results. */
 export interface ReceiptSource {
@@ -26,7 +26,7 @@ export interface ReceiptSource {
   readonly messageKey: Uint8Array;
   readonly messageHash: Uint8Array;
   readonly recordsRoot: Uint8Array;
-  /** 64 bytes for each payment, 128 for each row of a sheet. */
+  /** 64 bytes for each payment, 128 for each bundle entry. */
   readonly records: Uint8Array;
   readonly codes: Uint8Array;
 }
@@ -57,7 +57,7 @@ export interface ReceiptBlock {
 }
 
 /** The fields that a message's leaf binds in addition to records and codes. */
-export interface ReceiptPlace extends ReceiptBlock {
+export interface ReceiptContext extends ReceiptBlock {
   readonly institution: number;
   readonly kind: number;
   readonly zone: number;
@@ -71,15 +71,15 @@ export interface ReceiptPlace extends ReceiptBlock {
  * Returns the leaf of one message: `sha256(recordsRoot ‖ sha256(codesRoot 32, institution u32, kind u16, zone u16,
  * first position u32, payments of the block u32, height u64, time u64))`. Roots are mixed with their counts.
  */
-export function messageLeaf(recordsRoot: Uint8Array, codesRoot: Uint8Array, place: ReceiptPlace): Uint8Array {
+export function messageLeaf(recordsRoot: Uint8Array, codesRoot: Uint8Array, place: ReceiptContext): Uint8Array {
   const chunk = new Uint8Array(64);
   chunk.set(codesRoot, 0);
-  writePlace(viewOf(chunk), 0, place);
+  writeContext(viewOf(chunk), 0, place);
   return hash(concat(recordsRoot, hash(chunk)));
 }
 
 /** Writes the second half of a chunk, after the codesRoot. The chunk begins at `at`. */
-function writePlace(view: DataView, at: number, place: ReceiptPlace): void {
+function writeContext(view: DataView, at: number, place: ReceiptContext): void {
   view.setUint32(at + 32, place.institution, true);
   view.setUint16(at + 36, place.kind, true);
   view.setUint16(at + 38, place.zone, true);
@@ -134,7 +134,7 @@ export function receiptLeaves(
   let first = 0;
   for (const [i, { institution, kind, zone, codes }] of sources.entries()) {
     chunks.set(codesRoots.subarray(32 * i, 32 * i + 32), 64 * i);
-    writePlace(view, 64 * i, { ...block, institution, kind, zone, first, receipts });
+    writeContext(view, 64 * i, { ...block, institution, kind, zone, first, receipts });
     first += codes.length;
   }
   const places = hashChunks(chunks);
@@ -155,27 +155,27 @@ export function receiptsRoot(leaves: Uint8Array): Uint8Array {
  * up. `bytes`: none settled, so another message may use the id, but this exact one never executes again. `nothing`: the
  * message was not its institution's, or not in time.
  */
-export function consumption(codes: Uint8Array): "id" | "bytes" | "nothing" {
+export function consumedKeyKind(codes: Uint8Array): "id" | "bytes" | "nothing" {
   if (codes.includes(0)) return "id";
-  return leavesNothing(codes[0] as number) ? "nothing" : "bytes";
+  return consumesNoKey(codes[0] as number) ? "nothing" : "bytes";
 }
 
 /**
- * Returns the digest of the keys that a block consumed. Each message has a leaf, and each row of a sheet that of the
+ * Returns the digest of the keys that a block consumed. Each message has a leaf, and each bundle entry that of the
  * message it stands for: `sha256(uetrs 32 ‖ institution u32, kind u16, 1: message id, 2: message bytes u16, settled
  * u32, zero u32, first 16 bytes of messageKey or messageHash)`. `uetrs` is the mixed Merkle root of the settled
  * payments' UETRs, four to a chunk of 64 bytes.
  */
 export function keysDigest(sources: readonly ReceiptSource[]): Uint8Array {
-  const most = sources.reduce((sum, { kind, codes: { length } }) => {
-    return sum + (kind === creditSheet ? length : chunksOf(length));
+  const maxChunks = sources.reduce((sum, { kind, codes: { length } }) => {
+    return sum + (kind === creditBundle ? length : chunksOf(length));
   }, 0);
-  const memory = most <= scratchChunks ? scratch : new Uint8Array(160 * most);
-  const keys = memory.subarray(0, 64 * most);
-  const uetrs = memory.subarray(64 * most, 128 * most).fill(0);
-  const hashes = memory.subarray(128 * most);
+  const memory = maxChunks <= scratchChunks ? scratch : new Uint8Array(160 * maxChunks);
+  const keys = memory.subarray(0, 64 * maxChunks);
+  const uetrs = memory.subarray(64 * maxChunks, 128 * maxChunks).fill(0);
+  const hashes = memory.subarray(128 * maxChunks);
   const consumed: Consumed = { keys: viewOf(keys), uetrs: viewOf(uetrs), messages: 0, chunks: 0 };
-  for (const source of sources) (source.kind === creditSheet ? consumeRows : consumeMessage)(consumed, source);
+  for (const source of sources) (source.kind === creditBundle ? consumeEntries : consumeMessage)(consumed, source);
   const { messages, chunks } = consumed;
 
   const leaves = hashChunks(uetrs.subarray(0, 64 * chunks), hashes);
@@ -185,7 +185,7 @@ export function keysDigest(sources: readonly ReceiptSource[]): Uint8Array {
   let from = 0;
   for (let at = 0; at < mixed.length; at += 64) {
     const count = chunksOf(consumed.keys.getUint32(at + settledOffset, true));
-    // Nearly every row has one leaf, and a `subarray` for each would cost more than its hash.
+    // Nearly every entry has one leaf, and a `subarray` for each would cost more than its hash.
     if (count === 1) {
       copyWords(leafView, from, view, at, 8);
       view.setUint32(at + 32, 1, true);
@@ -197,7 +197,7 @@ export function keysDigest(sources: readonly ReceiptSource[]): Uint8Array {
   return merkleRoot(hashChunks(keys.subarray(0, 64 * messages), hashes));
 }
 
-/** Most chunks for which there is memory: 8,192 rows of sheets, or 32,768 payments in other messages. */
+/** Capacity of the scratch buffer: 8,192 bundle entries, or 32,768 payments in other messages. */
 const scratchChunks = 8_192;
 /**
  * Memory for a block's keys, its UETRs and their hashes. New memory for each block would have to be cleared and
@@ -233,7 +233,7 @@ function consume(into: Consumed, institution: number, kind: number, settled: num
 }
 
 function consumeMessage(into: Consumed, { institution, kind, records, codes, messageKey, messageHash }: ReceiptSource) {
-  if (consumption(codes) === "nothing") return;
+  if (consumedKeyKind(codes) === "nothing") return;
   const view = viewOf(records);
   let settled = 0;
   for (let i = 0; i < codes.length; i++)
@@ -241,18 +241,18 @@ function consumeMessage(into: Consumed, { institution, kind, records, codes, mes
   consume(into, institution, kind, settled, viewOf(settled > 0 ? messageKey : messageHash), 0);
 }
 
-/** Adds the keys of the messages that a sheet's rows stand for. */
-function consumeRows(into: Consumed, { records, codes }: ReceiptSource): void {
+/** Adds the keys of the messages that a bundle's entries stand for. */
+function consumeEntries(into: Consumed, { records, codes }: ReceiptSource): void {
   const view = viewOf(records);
   let names: DataView | undefined;
   for (let i = 0; i < codes.length; i++) {
-    const row = rowLength * i;
-    const institution = view.getUint32(row + rowOffset.institution, true);
+    const entry = entryLength * i;
+    const institution = view.getUint32(entry + entryOffset.institution, true);
     if (codes[i] === 0) {
-      copyWords(view, row, into.uetrs, 64 * into.chunks, 4);
-      consume(into, institution, creditTransfer, 1, view, row + rowOffset.messageKey);
-    } else if (!leavesNothing(codes[i] as number)) {
-      names ??= viewOf(recordLeaves(creditSheet, records));
+      copyWords(view, entry, into.uetrs, 64 * into.chunks, 4);
+      consume(into, institution, creditTransfer, 1, view, entry + entryOffset.messageKey);
+    } else if (!consumesNoKey(codes[i] as number)) {
+      names ??= viewOf(recordLeaves(creditBundle, records));
       consume(into, institution, creditTransfer, 0, names, 32 * i);
     }
   }

@@ -52,8 +52,8 @@ export function receiptCode(name: ReceiptName): number {
   return codes.get(name) ?? 0;
 }
 
-/** Codes of messages refused before their payments are judged. Such a message may be submitted again. */
-const untouched: ReadonlySet<number> = new Set([
+/** Codes of messages refused before their payments are validated. Such a message may be submitted again. */
+const nonConsumingCodes: ReadonlySet<number> = new Set([
   receiptCode("bad-signature"),
   receiptCode("unknown-institution"),
   receiptCode("expired"),
@@ -61,7 +61,7 @@ const untouched: ReadonlySet<number> = new Set([
 ]);
 
 /** Returns whether a message adds nothing to the executed keys, given the code of its first payment. */
-export const leavesNothing = (code: number): boolean => untouched.has(code);
+export const consumesNoKey = (code: number): boolean => nonConsumingCodes.has(code);
 
 export function receiptOf(code: number): Receipt | undefined {
   return receiptTable[code];

@@ -4,19 +4,19 @@ import type { MerkleTree } from "../codec/merkle.ts";
 import type { ChainState } from "./chain-state.ts";
 import { canonicalJson } from "./genesis.ts";
 import type { History } from "./history.ts";
-import type { StateProof } from "./proof-bytes.ts";
+import type { StateProof } from "./proof-codec.ts";
 import type { CertifiedComponents } from "./proof-report.ts";
 import { componentPath, encodeCoverage, encodeSet } from "./state-root.ts";
 
 /** Number of heights whose state trees stay in memory, 500 bytes each. A header's root lags by far less. */
-const most = 1_024;
+const maxRecentStates = 1_024;
 
 export function createRecentStates(history: History) {
   const recent = new Map<number, { readonly tree: MerkleTree; readonly state: ChainState }>();
   return {
-    note(height: number, tree: MerkleTree, state: ChainState): void {
+    record(height: number, tree: MerkleTree, state: ChainState): void {
       recent.set(height, { tree, state });
-      recent.delete(height - most);
+      recent.delete(height - maxRecentStates);
     },
     stateProof(of: number, rootHeight: number, leaves?: Uint8Array): StateProof | undefined {
       const then = recent.get(rootHeight);

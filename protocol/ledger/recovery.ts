@@ -10,10 +10,10 @@ import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { concat } from "../codec/bytes.ts";
 import { domain } from "../codec/certificate.ts";
 import { type Digest, height as toHeight, zeroDigest } from "../consensus/types.ts";
-import { anchorHash } from "./anchor.ts";
 import { initialChainState } from "./chain-state.ts";
 import { canonicalJson, type Genesis, type Recovery } from "./genesis.ts";
-import type { Governance } from "./governance.ts";
+import { anchorHash } from "./genesis-anchor.ts";
+import type { Governance } from "./governance-transaction.ts";
 import type { SnapshotContent } from "./snapshot.ts";
 
 /** Returns the bytes that the governance set signs: the statement's hash under a domain of its own, 32 bytes. */
@@ -22,10 +22,10 @@ export function recoveryBytes(statement: Recovery["statement"]): Uint8Array {
 }
 
 /**
- * Returns why the statement is not valid under the governance set of the restored state; "" if it is. If nobody governs
- * money, an operator's signature is enough.
+ * Returns why the statement is not valid under the governance set of the restored state; "" if it is. Without
+ * governance keys, an operator's signature is enough.
  */
-export function recoveryFault(
+export function checkRecoveryStatement(
   { statement, signatures }: Recovery,
   { keys, threshold, operators = [] }: Pick<Governance, "keys" | "threshold" | "operators">,
   verify: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean,

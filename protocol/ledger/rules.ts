@@ -3,22 +3,22 @@
  * the one before it with changes, `{ ...first, govern: … }`, and is executed only once it is in force on the chain.
  */
 import { type BeaconRules, beaconOfEpoch, beaconOfViews } from "./beacon.ts";
-import { govern } from "./govern.ts";
-import type { Action } from "./governance.ts";
-import { disempower, disempowerRotated, forgetFormer } from "./membership.ts";
-import { transferRows } from "./rows.ts";
+import { transferEntries } from "./bundle-entries.ts";
+import { applyGovernanceAction } from "./governance-actions.ts";
+import type { Action } from "./governance-transaction.ts";
+import { pruneFormerKeys, slashAndTrackRotations, slashOffenders } from "./membership.ts";
 import { transferAll, transferEach } from "./transfers.ts";
 
 export interface Rules {
   /** Execute a message's payments: each on its own, or all or none. */
   readonly transferEach: typeof transferEach;
   readonly transferAll: typeof transferAll;
-  /** Executes the rows of a sheet. Absent: the protocol version has no sheets, and each row is refused. */
-  readonly transferRows?: typeof transferRows | undefined;
-  readonly govern: typeof govern;
+  /** Executes the entries of a bundle. Absent: the protocol version has no bundles, and each entry is refused. */
+  readonly transferEntries?: typeof transferEntries | undefined;
+  readonly govern: typeof applyGovernanceAction;
   readonly beacon: BeaconRules;
   /** Takes the power of proven offenders at the end of an epoch, and from version 7 on forgets the oldest keys. */
-  readonly disempower: typeof disempowerRotated;
+  readonly disempower: typeof slashAndTrackRotations;
   /** Returns whether the version has this action. A transaction with an unknown one is invalid. */
   readonly knows: (action: Action) => boolean;
   /** True if no block may carry a transaction that closes its epoch but would be refused or change nothing. */
@@ -32,8 +32,8 @@ export interface Rules {
   /** True if batches state how many bytes their private payloads have. Earlier releases cannot read such a batch. */
   readonly statesPrivate: boolean;
   /**
-   * True if a suspended institution's payment that has expired is rejected as expired. It may have settled long ago, and
-   * "suspended" would be told as its outcome.
+   * True if a suspended institution's payment that has expired is rejected as expired. It may have settled long ago,
+   * and "suspended" would be reported as its outcome.
    */
   readonly expiryFirst: boolean;
 }
@@ -70,9 +70,9 @@ function versionOf(action: Action): number {
 const first: Rules = {
   transferEach,
   transferAll,
-  govern,
+  govern: applyGovernanceAction,
   beacon: beaconOfEpoch,
-  disempower,
+  disempower: slashOffenders,
   knows: (action) => versionOf(action) <= 2,
   closesForChange: false,
   anchorsTrails: false,
@@ -90,9 +90,9 @@ const third: Rules = { ...second, knows: (action) => versionOf(action) <= 3 };
 
 /**
  * Version 4: accounts may be in any currency, and agents are paid through institutions. Institutions may name
- * delegates, which sign payments for many institutions at once in sheets.
+ * delegates, which sign payments for many institutions at once in bundles.
  */
-const fourth: Rules = { ...third, transferRows, knows: (action) => versionOf(action) <= 4 };
+const fourth: Rules = { ...third, transferEntries, knows: (action) => versionOf(action) <= 4 };
 
 /** Version 5: headers anchor audit trails. */
 const fifth: Rules = { ...fourth, anchorsTrails: true };
@@ -106,7 +106,7 @@ const sixth: Rules = { ...fifth, peerVotes: true };
  */
 const seventh: Rules = {
   ...sixth,
-  disempower: (...epoch) => forgetFormer(disempowerRotated(...epoch)),
+  disempower: (...epoch) => pruneFormerKeys(slashAndTrackRotations(...epoch)),
   forgetsAtOnce: true,
 };
 

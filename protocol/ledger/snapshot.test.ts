@@ -12,7 +12,7 @@ const crypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossess
 const optionsOf = ({ genesis, chainId }: TestChain) => ({ genesis, chainId, keys: createMemoryKeys(), crypto });
 
 /** Runs a chain through two epochs, with reveals, payments and a degraded region. */
-function lived(): TestChain {
+function runSampleChain(): TestChain {
   const chain = testChain();
   chain.execute([batchOf(message(chain, "a", [{ id: 1 }, { id: 2, amount: 0 }]))]);
   chain.execute([], {}, { reveal: new Uint8Array(96).fill(3), closing: true });
@@ -34,7 +34,7 @@ function contentOf(chain: TestChain): SnapshotContent {
 
 describe("a snapshot", () => {
   test("restores to the root that was asked for, and to no other", () => {
-    const chain = lived();
+    const chain = runSampleChain();
     const { root } = chain.ledger.executed;
     const restored = restoreLedger(optionsOf(chain), chain.ledger.snapshot(), root);
     expect(restored.kind).toBe("ok");
@@ -55,7 +55,7 @@ describe("a snapshot", () => {
   });
 
   test("with any byte changed, cut or added is refused or has another root, and never more", () => {
-    const chain = lived();
+    const chain = runSampleChain();
     const part = partOf(chain);
     const { root } = chain.ledger.executed;
     const refuses = (bytes: Uint8Array, what: string) =>
@@ -70,7 +70,7 @@ describe("a snapshot", () => {
   });
 
   test("with any value of another type or size is refused or has another root: nothing of it is trusted before", () => {
-    const chain = lived();
+    const chain = runSampleChain();
     const part = partOf(chain);
     const { root } = chain.ledger.executed;
     const view = new DataView(part.buffer, part.byteOffset);
@@ -116,7 +116,7 @@ function replaced(value: unknown, [key, ...rest]: Path, leaf: unknown): unknown 
 }
 
 test("the root commits to every kind of state that execution reads or writes", () => {
-  const chain = lived();
+  const chain = runSampleChain();
   const rootOf = (changed: SnapshotContent) => openLedger(optionsOf(chain), changed).executed.root;
   const same = contentOf(chain);
   const { state } = same;

@@ -1,7 +1,7 @@
 /** Encodes a ledger's whole state as parts for a checkpoint. Canonical: equal states give equal bytes. */
 import { utf8ToBytes } from "@noble/hashes/utils.js";
-import { bytesEqual, concat, reader, writer } from "../codec/bytes.ts";
-import { type Decoded, decoded, refused } from "../codec/result.ts";
+import { bytesEqual, concat, createReader, createWriter } from "../codec/bytes.ts";
+import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import { type Anchor, zeroDigest } from "../consensus/types.ts";
 import { type AccountFields, accountLength, readAccount, writeAccount } from "./accounts.ts";
 import type { ChainState } from "./chain-state.ts";
@@ -30,7 +30,7 @@ export function encodeSnapshot(content: SnapshotContent): readonly Uint8Array[] 
   const { state, height, time, times, anchor } = content;
   const small = utf8ToBytes(canonicalJson({ state, height, time, times, anchor }));
   const history = content.history.encode();
-  const out = writer(64 + small.length + history.length + accountLength * content.accounts.length);
+  const out = createWriter(64 + small.length + history.length + accountLength * content.accounts.length);
   out.bytes(magic);
   out.u32(small.length);
   out.u32(history.length);
@@ -54,12 +54,12 @@ export function encodeSnapshot(content: SnapshotContent): readonly Uint8Array[] 
  * that the root is certified.
  */
 export function decodeSnapshot(parts: readonly Uint8Array[]): Decoded<SnapshotContent> {
-  const input = reader(concat(...parts));
+  const input = createReader(concat(...parts));
   if (!bytesEqual(input.bytes(4), magic)) return refused("snapshot: magic");
   const [smallLength, historyLength, accountCount] = [input.u32(), input.u32(), input.u32()];
   const small = snapshotSchema.safeParse(parseCanonicalJson(input.bytes(smallLength))).data;
   const history = decodeHistory(input.bytes(historyLength));
-  if (input.failed || !history || accountCount > maxAccounts || input.left !== accountLength * accountCount)
+  if (input.failed || !history || accountCount > maxAccounts || input.remaining !== accountLength * accountCount)
     return refused("snapshot: not its layout");
   if (!small) return refused("snapshot: chain state is not canonical", "not-canonical");
   if (small.anchor.height === small.height && small.anchor.root !== zeroDigest)

@@ -4,8 +4,15 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { utf8ToBytes } from "@noble/hashes/utils.js";
-import { concat, reader, toHex, writer } from "../codec/bytes.ts";
-import { type MerkleTree, merklePath, merkleTree, mixedRoot, provesLeaf, treeRoot } from "../codec/merkle.ts";
+import { concat, createReader, createWriter, toHex } from "../codec/bytes.ts";
+import {
+  buildMerkleTree,
+  type MerkleTree,
+  merklePath,
+  mixedRoot,
+  treeRoot,
+  verifyMerklePath,
+} from "../codec/merkle.ts";
 import type { Anchor, CoverageState, Digest } from "../consensus/types.ts";
 import { digest, zeroDigest } from "../consensus/types.ts";
 import type { ChainState, ValidatorSet } from "./chain-state.ts";
@@ -58,7 +65,7 @@ export function coverageLeaf(proven: ProvenCoverage): Uint8Array {
 
 /** Encodes modeSeq u64, then two lists, degraded regions and zones: count u16, then length u16 and UTF-8 of each. */
 export function encodeCoverage({ coverage, zones }: ProvenCoverage): Uint8Array {
-  const out = writer();
+  const out = createWriter();
   out.u64(coverage.modeSeq);
   for (const names of [coverage.degraded, zones]) {
     out.u16(names.length);
@@ -76,7 +83,7 @@ export function encodeCoverage({ coverage, zones }: ProvenCoverage): Uint8Array 
  * callers encode the result again and compare.
  */
 export function decodeCoverage(bytes: Uint8Array): ProvenCoverage | undefined {
-  const input = reader(bytes);
+  const input = createReader(bytes);
   const modeSeq = input.u64();
   const names = (): readonly string[] => {
     const count = input.u16();
@@ -85,7 +92,7 @@ export function decodeCoverage(bytes: Uint8Array): ProvenCoverage | undefined {
     return list;
   };
   const [degraded, zones] = [names(), names()];
-  return input.failed || input.left > 0 ? undefined : { coverage: { modeSeq, degraded }, zones };
+  return input.failed || input.remaining > 0 ? undefined : { coverage: { modeSeq, degraded }, zones };
 }
 
 /**
@@ -93,7 +100,7 @@ export function decodeCoverage(bytes: Uint8Array): ProvenCoverage | undefined {
  * of times 32, anchor: hash 32, height u64, time u64, rootHeight u64, root 32.
  */
 function positionLeaf(state: ChainState, { height, time, times, anchor }: Position): Uint8Array {
-  const out = writer(256);
+  const out = createWriter(256);
   out.u64(height);
   out.u64(time);
   out.u64(state.expiryWindow);
@@ -130,7 +137,7 @@ export function stateTree(
     coverage: coverageLeaf(state),
     beacon: hashOf(state.beacon),
   };
-  return merkleTree(concat(...components.map((component) => leaves[component])));
+  return buildMerkleTree(concat(...components.map((component) => leaves[component])));
 }
 
 export function rootOf(tree: MerkleTree): Digest {
@@ -144,5 +151,5 @@ export function componentPath(tree: MerkleTree, component: Component): Uint8Arra
 export const componentPathLength = 96;
 
 export function provesComponent(root: Uint8Array, component: Component, leaf: Uint8Array, path: Uint8Array): boolean {
-  return provesLeaf(root, components.length, leaf, components.indexOf(component), path);
+  return verifyMerklePath(root, components.length, leaf, components.indexOf(component), path);
 }

@@ -6,7 +6,7 @@ import type { PaymentMessage } from "../codec/payment-message.ts";
 import { recordLength } from "../codec/payment-message.ts";
 import type { AccountColumns, AccountFields, Accounts } from "./accounts.ts";
 import { maxBalance } from "./accounts.ts";
-import { columnOf } from "./key-column.ts";
+import { openKeyColumn } from "./key-column.ts";
 import { createMemoryKeys } from "./memory-keys.ts";
 import { receiptCode } from "./receipts.ts";
 import type { ColumnKeys, ExecutedKeys } from "./types.ts";
@@ -61,15 +61,15 @@ export function recordWords({ records }: PaymentMessage): Uint32Array {
   return new Uint32Array(aligned.buffer, aligned.byteOffset, aligned.byteLength / 4);
 }
 
-/** The values that `judge` reads, taken out of the context once for each message. */
-export interface Judged {
+/** The values that `validatePayment` reads, extracted from the context once for each message. */
+export interface ValidationInputs {
   readonly count: number;
   readonly columns: AccountColumns;
   readonly suspended: Uint8Array;
   readonly day: number;
 }
 
-export const judged = ({ accounts, suspended: stopped, day }: TransferContext): Judged => ({
+export const toValidationInputs = ({ accounts, suspended: stopped, day }: TransferContext): ValidationInputs => ({
   count: accounts.count,
   columns: accounts.columns,
   suspended: stopped,
@@ -80,8 +80,8 @@ export const judged = ({ accounts, suspended: stopped, day }: TransferContext): 
  * Returns the result that the payment whose record begins at word `at` would have on the accounts as they are. It does
  * not check for duplicates.
  */
-export function judge(
-  { count, columns, suspended: stopped, day }: Judged,
+export function validatePayment(
+  { count, columns, suspended: stopped, day }: ValidationInputs,
   institution: number,
   record: Uint32Array,
   at: number,
@@ -106,7 +106,12 @@ export function judge(
   return settled;
 }
 
-export function move({ columns, day }: Judged, context: TransferContext, record: Uint32Array, at: number): void {
+export function applyTransfer(
+  { columns, day }: ValidationInputs,
+  context: TransferContext,
+  record: Uint32Array,
+  at: number,
+): void {
   const debtor = record[at + debtorWord] as number;
   const creditor = record[at + creditorWord] as number;
   const amount = amountAt(record, at);
@@ -126,7 +131,7 @@ export function move({ columns, day }: Judged, context: TransferContext, record:
 
 function keysOf({ keys }: TransferContext, { header, records }: PaymentMessage): ColumnKeys {
   const institutions = new Uint32Array(header.count).fill(header.institution);
-  return columnOf(keys, { kind: header.kind, institutions, source: records, offset: 0, stride: recordLength });
+  return openKeyColumn(keys, { kind: header.kind, institutions, source: records, offset: 0, stride: recordLength });
 }
 
 /**
@@ -142,13 +147,13 @@ export function transferEach(
 ): void {
   const { height } = context;
   const { institution, count } = message.header;
-  const rules = judged(context);
+  const rules = toValidationInputs(context);
   const payments = keysOf(context, message);
   for (let i = 0; i < count; i++) {
-    let code = judge(rules, institution, record, i * words);
+    let code = validatePayment(rules, institution, record, i * words);
     // A payment's key comes last, because only an executed payment may consume it.
     if (code === settled && !payments.add(i, height, position + i)) code = duplicatePayment;
-    if (code === settled) move(rules, context, record, i * words);
+    if (code === settled) applyTransfer(rules, context, record, i * words);
     codes[i] = code;
   }
 }
@@ -163,7 +168,7 @@ export function transferAll(
 ): void {
   const { accounts, height } = context;
   const { kind, institution, count } = message.header;
-  const rules = judged(context);
+  const rules = toValidationInputs(context);
   const payments = keysOf(context, message);
   const before = snapshotOf(accounts, record, count);
   const credited = context.credited.slice();
@@ -172,8 +177,8 @@ export function transferAll(
   for (let i = 0; i < count && failed < 0; i++) {
     const repeated =
       !seen.add(kind, institution, message.records, i * recordLength, height, i) || payments.find(i) !== undefined;
-    const code = repeated ? duplicatePayment : judge(rules, institution, record, i * words);
-    if (code === settled) move(rules, context, record, i * words);
+    const code = repeated ? duplicatePayment : validatePayment(rules, institution, record, i * words);
+    if (code === settled) applyTransfer(rules, context, record, i * words);
     else {
       failed = i;
       codes.fill(atomicAbort);

@@ -1,10 +1,16 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { hashEntry, readEntry } from "../codec/bundle.ts";
 import { concat } from "../codec/bytes.ts";
 import { hashChunks, merkleRoot } from "../codec/merkle.ts";
-import { creditSheet, creditTransfer, ofMany, recordLength, rowLength } from "../codec/payment-message.ts";
-import { readRow, rowName } from "../codec/sheet.ts";
-import { bytesOf } from "../codec/testing/values.ts";
+import {
+  creditBundle,
+  creditTransfer,
+  entryLength,
+  multipleInstitutions,
+  recordLength,
+} from "../codec/payment-message.ts";
+import { bytesOf } from "../codec/testing/arbitraries.ts";
 import { type AccountFields, createAccounts, readAccount, writeAccount } from "./accounts.ts";
 import { createHistory, decodeHistory, eraBlocks, historyRootOf } from "./history.ts";
 import { createMemoryKeys } from "./memory-keys.ts";
@@ -26,7 +32,7 @@ const account: fc.Arbitrary<AccountFields> = fc.record({
 });
 
 describe("the accounts' tree", () => {
-  test("hashed by what was touched is the tree hashed whole", () => {
+  test("incremental hashing gives the same root as hashing the whole tree", () => {
     const change = fc.record({ index: fc.nat(200), balance: fc.nat() });
     const steps = fc.array(fc.oneof(account, fc.array(change, { maxLength: 8 })), { maxLength: 40 });
     fc.assert(
@@ -63,14 +69,14 @@ describe("the accounts' tree", () => {
         accounts.root();
         accounts.columns.balance[0] = balance;
         accounts.touch(0);
-        expect(accounts.underRoot(0)).toEqual(fields);
+        expect(accounts.committed(0)).toEqual(fields);
         accounts.root();
-        expect(accounts.underRoot(0)).toEqual({ ...fields, balance });
+        expect(accounts.committed(0)).toEqual({ ...fields, balance });
       }),
     );
   });
 
-  test("an account has one spelling: any other bytes are none, or another account", () => {
+  test("an account has one encoding: other bytes are invalid, or another account", () => {
     fc.assert(
       fc.property(account, fc.nat(63), fc.integer({ min: 1, max: 255 }), (fields, at, flip) => {
         const bytes = new Uint8Array(64);
@@ -116,7 +122,7 @@ describe("the history", () => {
     }
   });
 
-  test("an encoding that is cut or too long is none", () => {
+  test("a truncated or overlong encoding is rejected", () => {
     const history = createHistory();
     for (let i = 0; i < 5; i++) history.append(leafOf(i));
     const bytes = history.encode();
@@ -187,13 +193,16 @@ test("a block may have more messages than a call may have arguments", () => {
   expect(keysDigest(sources)).not.toEqual(keysDigest(sources.slice(1)));
 });
 
-test("the keys that a sheet consumed have the same digest as those of its rows' own messages", () => {
-  const row = fc.record({ bytes: bytesOf(rowLength), code: fc.constantFrom(...receiptTable.map(({ code }) => code)) });
+test("the keys that a bundle consumed have the same digest as those of its entries' own messages", () => {
+  const row = fc.record({
+    bytes: bytesOf(entryLength),
+    code: fc.constantFrom(...receiptTable.map(({ code }) => code)),
+  });
   const property = fc.property(fc.array(row, { minLength: 1, maxLength: 20 }), (rows) => {
     const none = new Uint8Array(32);
-    const sheet = {
-      kind: creditSheet,
-      institution: ofMany,
+    const bundle = {
+      kind: creditBundle,
+      institution: multipleInstitutions,
       zone: 0,
       messageKey: none,
       messageHash: none,
@@ -202,15 +211,15 @@ test("the keys that a sheet consumed have the same digest as those of its rows' 
       codes: Uint8Array.from(rows, ({ code }) => code),
     };
     const messages = rows.map(({ bytes, code }) => ({
-      ...sheet,
+      ...bundle,
       kind: creditTransfer,
-      institution: readRow(bytes, 0).institution,
-      messageKey: readRow(bytes, 0).messageKey,
-      messageHash: rowName(bytes),
+      institution: readEntry(bytes, 0).institution,
+      messageKey: readEntry(bytes, 0).messageKey,
+      messageHash: hashEntry(bytes),
       records: bytes.subarray(0, recordLength),
       codes: Uint8Array.of(code),
     }));
-    expect(keysDigest([sheet])).toEqual(keysDigest(messages));
+    expect(keysDigest([bundle])).toEqual(keysDigest(messages));
   });
   fc.assert(property);
 });

@@ -5,7 +5,7 @@ import type { GovernanceReceipt } from "./receipt-tree.ts";
 
 /** Outcome of one payment message of a block. */
 export interface MessageOutcome {
-  /** 0xffffffff for a sheet, whose messageKey is its messageHash. `rows` has its payments' institutions and keys. */
+  /** 0xffffffff for a bundle, whose messageKey is its messageHash. `rows` has its payments' institutions and keys. */
   readonly institution: number;
   readonly messageKey: Uint8Array;
   readonly messageHash: Uint8Array;
@@ -15,7 +15,7 @@ export interface MessageOutcome {
   readonly codes: Uint8Array;
   /** Institutions credited by settled payments, ascending. */
   readonly creditors: readonly number[];
-  /** 72 bytes for each payment of a sheet (`rows.ts`); absent for other messages. */
+  /** 72 bytes for each payment of a bundle (`bundle-entries.ts`); absent for other messages. */
   readonly rows?: Uint8Array | undefined;
 }
 

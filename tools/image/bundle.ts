@@ -34,7 +34,7 @@ export const koffi: Plugin = {
 };
 
 /** `programs` are folders with a `main.ts`. The same sources give the same bytes. Throws when a build fails. */
-export async function bundle(
+export async function bundlePrograms(
   programs: readonly string[],
   { sources = root, plugins = [], define = {} }: BundleOptions = {},
 ): Promise<Bundle> {
@@ -68,7 +68,7 @@ const require = require_(import.meta.url), { dirname: __dirname, filename: __fil
   return {
     files: outputFiles.map((file) => ({
       name: relative(outdir, file.path),
-      contents: file.path.endsWith(".mjs") ? narrow(file.text) : file.contents,
+      contents: file.path.endsWith(".mjs") ? replaceWideCharacters(file.text) : file.contents,
     })),
     packages: packagesOf(metafile),
   };
@@ -78,7 +78,7 @@ const require = require_(import.meta.url), { dirname: __dirname, filename: __fil
  * Replaces characters beyond Latin-1 in comments. V8 keeps a program's text in memory, with two bytes for each character
  * if there is one of these. esbuild has escaped those of strings, so a line with one cannot be a string's.
  */
-function narrow(program: string): Uint8Array {
+function replaceWideCharacters(program: string): Uint8Array {
   return Buffer.from(program.replace(/^ *(?:\/\/|\* ).*$/gm, (comment) => comment.replace(/[\u0100-\uffff]/g, "?")));
 }
 
@@ -94,6 +94,6 @@ export async function bundleInto(
   programs: readonly string[],
   options: BundleOptions = {},
 ): Promise<void> {
-  const { files } = await bundle(programs, options);
+  const { files } = await bundlePrograms(programs, options);
   for (const { name, contents } of files) writeFileSync(join(directory, name), contents);
 }

@@ -33,7 +33,7 @@ export const imageConfig = {
   },
 } as const;
 
-export function dockerfile(): string {
+export function renderDockerfile(): string {
   const { User, Env, Entrypoint, WorkingDir, Labels } = imageConfig;
   const labels = Object.entries(Labels).map(([name, value]) => `LABEL ${name}=${JSON.stringify(value)}`);
   return `# Made by \`npm run generate\` from tools/image/config.ts. Its context is dist/image, made by \`npm run image\`.

@@ -1,21 +1,21 @@
 /** Content of the image: Node with its libraries, the programs, a bill of materials, and the licences. */
 import type { Plugin } from "esbuild";
-import { billOfMaterials } from "./bill-of-materials.ts";
-import { bundle } from "./bundle.ts";
+import { bundlePrograms } from "./bundle.ts";
 import type { Layers } from "./config.ts";
-import { licences } from "./licences.ts";
-import { runtime } from "./runtime.ts";
+import { collectLicences } from "./licences.ts";
+import { collectRuntime } from "./runtime.ts";
+import { buildSbom } from "./sbom.ts";
 
 /** Folders with a `main.ts`. The last program is started by the others, for keys in devices. */
 export const programs = ["operator", "validator", "gateway", "checkpoint", "keys"];
 
 /** `plugins` are for building another release from these sources. */
-export async function imageLayers(plugins: Plugin[] = []): Promise<Layers> {
-  const { files, libraries } = runtime();
-  const { files: bundled, packages } = await bundle(programs, { plugins });
+export async function buildImageLayers(plugins: Plugin[] = []): Promise<Layers> {
+  const { files, libraries } = collectRuntime();
+  const { files: bundled, packages } = await bundlePrograms(programs, { plugins });
   const lists = {
-    "validator-swarm.cdx.json": billOfMaterials(packages, libraries),
-    "LICENSES.txt": licences(packages, libraries),
+    "validator-swarm.cdx.json": buildSbom(packages, libraries),
+    "LICENSES.txt": collectLicences(packages, libraries),
   };
   return {
     runtime: files,

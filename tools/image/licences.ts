@@ -2,27 +2,27 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import packageJson from "../../package.json" with { type: "json" };
-import { debianPackage } from "./bill-of-materials.ts";
 import { root } from "./bundle.ts";
+import { findDebianPackage } from "./sbom.ts";
 
 interface Part {
   readonly name: string;
   readonly terms: string;
 }
 
-const own = "LICENSE";
+const ownLicence = "LICENSE";
 /** Licence files, from the repository's root, of packages that bring none and are not under Apache-2.0 alone. */
-const elsewhere: Readonly<Record<string, readonly string[]>> = {
-  "@bufbuild/protobuf": [own, "node_modules/@bufbuild/protobuf/dist/esm/wire/varint.js"],
+const licenceOverrides: Readonly<Record<string, readonly string[]>> = {
+  "@bufbuild/protobuf": [ownLicence, "node_modules/@bufbuild/protobuf/dist/esm/wire/varint.js"],
   [`@chainsafe/hashtree-${process.platform}-${process.arch}-gnu`]: ["node_modules/@chainsafe/hashtree/LICENSE"],
   [`@koromix/koffi-${process.platform}-${process.arch}`]: ["node_modules/koffi/LICENSE.txt"],
   saxes: ["tools/image/saxes.licence.txt"],
 };
 
-/** Takes `packages` and `libraries` like `billOfMaterials`. Throws when a package's licence is not known. */
-export function licences(packages: readonly string[], libraries: readonly string[]): string {
+/** Takes `packages` and `libraries` like `buildSbom`. Throws when a package's licence is not known. */
+export function collectLicences(packages: readonly string[], libraries: readonly string[]): string {
   const parts = [
-    { name: `${packageJson.name} ${packageJson.version}`, terms: read(own) },
+    { name: `${packageJson.name} ${packageJson.version}`, terms: read(ownLicence) },
     { name: `node ${process.versions.node}`, terms: read(nodeLicence) },
     ...packages.map(packagePart),
     ...librariesParts(libraries),
@@ -40,12 +40,14 @@ const nodeLicence = `node_modules/node/node_modules/node-${process.platform}-${p
 
 function packagePart(folder: string): Part {
   const { name, version, license } = JSON.parse(read(join(folder, "package.json")));
-  const brought = readdirSync(join(root, folder))
+  const shipped = readdirSync(join(root, folder))
     .filter((file) => /^((un)?licen[cs]e|copying|notice)/i.test(file))
     .sort()
     .map((file) => join(folder, file));
   const files =
-    brought.length > 0 ? brought : (elsewhere[name] ?? (/^Apache-2.0( OR MIT)?$/.test(license) ? [own] : []));
+    shipped.length > 0
+      ? shipped
+      : (licenceOverrides[name] ?? (/^Apache-2.0( OR MIT)?$/.test(license) ? [ownLicence] : []));
   if (files.length === 0)
     throw new Error(`${name} is under ${license} and brings no text of it: tools/image/licences.ts needs one`);
   // The name as in the bill of materials: a package may be installed under an alias.
@@ -69,7 +71,7 @@ function withoutCode(file: string, text: string): string {
 /** Debian refers to licence texts that several packages share by their path. */
 function librariesParts(libraries: readonly string[]): readonly Part[] {
   const parts = libraries.map((path) => {
-    const found = debianPackage(path);
+    const found = findDebianPackage(path);
     return found
       ? { name: `${found.name} ${found.version}`, terms: read(`/usr/share/doc/${found.name}/copyright`) }
       : { name: path, terms: "Taken from the system that built this image: its documentation has the terms." };

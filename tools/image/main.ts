@@ -4,19 +4,19 @@
  */
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { architecture, archiveOf } from "./archive.ts";
 import { root } from "./bundle.ts";
-import { dockerfile, imageName, layerNames } from "./config.ts";
-import { imageLayers } from "./layers.ts";
+import { imageName, layerNames, renderDockerfile } from "./config.ts";
+import { buildImageLayers } from "./layers.ts";
+import { architecture, buildOciArchive } from "./oci-archive.ts";
 
 const [directory = join(root, "dist")] = process.argv.slice(2);
 const out = resolve(directory);
 
-const layers = await imageLayers();
+const layers = await buildImageLayers();
 const context = join(out, "image");
 rmSync(context, { recursive: true, force: true });
 mkdirSync(context, { recursive: true });
-writeFileSync(join(context, "Dockerfile"), dockerfile());
+writeFileSync(join(context, "Dockerfile"), renderDockerfile());
 for (const layer of layerNames)
   for (const { path, contents, executable } of layers[layer]) {
     const file = join(context, layer, path);
@@ -26,7 +26,7 @@ for (const layer of layerNames)
     chmodSync(file, executable ? 0o755 : 0o644);
   }
 
-const { bytes, digest, sizes } = archiveOf(layers);
+const { bytes, digest, sizes } = buildOciArchive(layers);
 const archive = join(out, `${imageName.replace(":", "-")}-${architecture}.oci.tar`);
 writeFileSync(archive, bytes);
 

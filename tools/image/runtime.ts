@@ -15,13 +15,13 @@ export interface Runtime {
 }
 
 /** Earlier versions load more libraries to look up names, which no program lists. */
-const oldestGlibc = 2.34;
+const minGlibc = 2.34;
 
 /** SHA-256 of Node's binary by platform, because npm installs it by a script that checks no lock file. */
 const digests: Readonly<Record<string, string>> = known.sha256;
 
 /** Returns this machine's Node. Throws when `program` is not the binary that tools/image/node.json names. */
-export function checkedNode(program: Uint8Array = readFileSync(process.execPath)): Uint8Array {
+export function verifyNodeBinary(program: Uint8Array = readFileSync(process.execPath)): Uint8Array {
   const platform = `${process.platform}-${process.arch}`;
   const digest = createHash("sha256").update(program).digest("hex");
   if (digest !== digests[platform])
@@ -32,21 +32,19 @@ export function checkedNode(program: Uint8Array = readFileSync(process.execPath)
 }
 
 /** Throws unless this machine has Linux with glibc, whose libraries the image needs. */
-export function runtime(): Runtime {
+export function collectRuntime(): Runtime {
   const report = process.report.getReport() as {
     readonly header: { readonly glibcVersionRuntime?: string };
     readonly sharedObjects: readonly string[];
   };
   const glibc = Number(report.header.glibcVersionRuntime ?? 0);
-  if (!(glibc >= oldestGlibc))
-    throw new Error(
-      `the image is made of this machine's libraries: that takes Linux with glibc ${oldestGlibc} or later`,
-    );
+  if (!(glibc >= minGlibc))
+    throw new Error(`the image is made of this machine's libraries: that takes Linux with glibc ${minGlibc} or later`);
   const libraries = report.sharedObjects.filter((path) => /^\/.*\.so\b/.test(path)).sort();
   const executable = (path: string, from: string) => ({ path, contents: readFileSync(from), executable: true });
   return {
     files: [
-      { path: "usr/local/bin/node", contents: checkedNode(), executable: true },
+      { path: "usr/local/bin/node", contents: verifyNodeBinary(), executable: true },
       ...libraries.map((path) => executable(path.slice(1), path)),
       // Makes the hosts file that a kubelet writes take precedence over DNS.
       { path: "etc/nsswitch.conf", contents: Buffer.from("hosts: files dns\n"), executable: false },

@@ -3,7 +3,7 @@ import { createSync, WriteEntry } from "tar";
 import type { ImageFile } from "./config.ts";
 
 /** Writes a tar archive owned by root, without dates, folders before their content: the same files, the same bytes. */
-export function tarOf(files: readonly ImageFile[]): Uint8Array {
+export function buildTar(files: readonly ImageFile[]): Uint8Array {
   const owner = { uid: 0, gid: 0, mtime: new Date(0) };
   const folders = new Set(files.flatMap(({ path }) => parentsOf(path)));
   return Buffer.concat([

@@ -11,7 +11,7 @@ const text = readdirSync(join(chart, "templates"), { recursive: true, encoding: 
   .map((name) => readFileSync(join(chart, "templates", name), "utf8"))
   .join("\n");
 
-test("the chart's values are what its schema takes, and nothing besides", () => {
+test("the chart's values match its schema exactly", () => {
   expect(chartValues.parse(values)).toEqual(values);
   expect(chartValues.safeParse({ replica: 3 }).success).toBe(false);
   expect(chartValues.safeParse({ namespaces: ["Bank"] }).success).toBe(false);
@@ -19,7 +19,7 @@ test("the chart's values are what its schema takes, and nothing besides", () => 
   expect(chartValues.safeParse({ enabled: true, global: { team: "payments" } }).success).toBe(true);
 });
 
-test("templates read only values that there are, and every one of them", () => {
+test("templates use every value and no undefined one", () => {
   const read = [...text.matchAll(/\.Values\.([\w.]+)/g)].map(([, path = ""]) => path.split("."));
   const at = (path: readonly string[]) => path.reduce<unknown>((value, key) => Object(value)[key], values);
   expect(read.filter((path) => at(path) === undefined)).toEqual([]);
@@ -27,7 +27,7 @@ test("templates read only values that there are, and every one of them", () => {
   expect(unread).toEqual([]);
 });
 
-test("names that people choose are quoted: YAML takes a namespace called `no` or `123` for something else", () => {
+test("user-chosen names are quoted, because YAML does not read `no` or `123` as strings", () => {
   const bare = text.match(/^.*(: |- )\{\{ \$?\.(Release\.\w+)? \}\}$/gm);
   expect(bare ?? []).toEqual([]);
 });

@@ -1,16 +1,21 @@
 /**
- * Generates parts of the Helm chart from code: its description, its values with their schema, and the operator's
- * rights.
+ * Generates parts of the Helm chart from code: its description, its values with their schema, and the operator's RBAC
+ * rules.
  */
 import { Document, isMap, isScalar, type Node, stringify, type YAMLMap } from "yaml";
 import { z } from "zod";
-import { choiceValidations, choiceVariables } from "../../operator/cluster/editor-policy.ts";
-import { orderPolicySpec } from "../../operator/cluster/order-policy.ts";
-import { clusterRights, ownRights, rights, rulesOf } from "../../operator/cluster/rights.ts";
+import { attributionPolicySpec } from "../../operator/cluster/attribution-policy.ts";
+import { allowlistValidations, allowlistVariables } from "../../operator/cluster/editor-policy.ts";
+import {
+  clusterPermissions,
+  ownNamespacePermissions,
+  swarmPermissions,
+  toPolicyRules,
+} from "../../operator/cluster/rbac.ts";
 import packageJson from "../../package.json" with { type: "json" };
 
-const anything = () => z.record(z.string(), z.unknown());
-const texts = () => z.record(z.string(), z.string()).default({});
+const anyObject = () => z.record(z.string(), z.unknown());
+const stringMap = () => z.record(z.string(), z.string()).default({});
 
 /**
  * Resources of the operator's container. An upgrade of eight seats uses a tenth of a processor, but with a request of
@@ -50,7 +55,7 @@ export const chartValues = z.strictObject({
     .default([])
     .meta({
       description:
-        "Namespaces of the swarms: the operator gets rights only there. Empty: the whole cluster. Each namespace must exist.",
+        "Namespaces of the swarms: the operator gets permissions only there. Empty: the whole cluster. Each namespace must exist.",
     }),
   replicas: z
     .int()
@@ -67,17 +72,17 @@ export const chartValues = z.strictObject({
     description:
       "Secret with `ca.crt`, `tls.crt` and `tls.key` from an authority of your own. Empty: the operator issues all certificates.",
   }),
-  extraEnv: z.array(anything()).default([]).meta({
+  extraEnv: z.array(anyObject()).default([]).meta({
     description:
       "Additional variables of the operator's container, such as `HTTPS_PROXY`, in the format of a pod's spec.",
   }),
-  podLabels: texts(),
-  podAnnotations: texts(),
-  serviceAccount: z.strictObject({ annotations: texts() }).prefault({}),
-  resources: anything().default(operatorResources),
+  podLabels: stringMap(),
+  podAnnotations: stringMap(),
+  serviceAccount: z.strictObject({ annotations: stringMap() }).prefault({}),
+  resources: anyObject().default(operatorResources),
   nodeSelector: z.record(z.string(), z.string()).default({}),
-  tolerations: z.array(anything()).default([]),
-  affinity: anything().default({}),
+  tolerations: z.array(anyObject()).default([]),
+  affinity: anyObject().default({}),
   priorityClassName: z.string().default(""),
   networkPolicy: z
     .strictObject({ enabled: z.boolean().default(true) })
@@ -106,7 +111,7 @@ export const chartValues = z.strictObject({
         }),
       clusterIssuers: z.array(z.string().min(1)).default([]).meta({
         description:
-          "ClusterIssuers of cert-manager for `tls.issuerRef`. Whoever gets a certificate in a bank's name from one of them can act for this bank, so name only issuers that limit the names.",
+          "ClusterIssuers of cert-manager for `tls.issuerRef`. Any holder of a certificate in a bank's name from one of them can act for that bank, so name only issuers that limit the names.",
       }),
       podAnnotations: z
         .array(z.string().min(1))
@@ -144,13 +149,13 @@ export const chartValues = z.strictObject({
     })
     .prefault({}),
   enabled: z.boolean().optional(),
-  global: anything().optional(),
+  global: anyObject().optional(),
 });
 
 const folder = "charts/validator-swarm";
-const made = "Made by `npm run generate` from tools/manifests/chart.ts.";
+const generatedNotice = "Made by `npm run generate` from tools/manifests/chart.ts.";
 
-export function chartDocuments(): readonly { readonly path: string; readonly content: string }[] {
+export function generateChartFiles(): readonly { readonly path: string; readonly content: string }[] {
   const { name, version, description } = packageJson;
   const chart = {
     apiVersion: "v2",
@@ -164,49 +169,49 @@ export function chartDocuments(): readonly { readonly path: string; readonly con
   };
   const schema = z.toJSONSchema(chartValues, { io: "input", target: "draft-7" });
   return [
-    { path: `${folder}/Chart.yaml`, content: `# ${made}\n${stringify(chart)}` },
-    { path: `${folder}/values.yaml`, content: `# ${made}\n${valuesFile(schema)}` },
+    { path: `${folder}/Chart.yaml`, content: `# ${generatedNotice}\n${stringify(chart)}` },
+    { path: `${folder}/values.yaml`, content: `# ${generatedNotice}\n${valuesFile(schema)}` },
     { path: `${folder}/values.schema.json`, content: `${JSON.stringify(schema, undefined, 2)}\n` },
-    { path: `${folder}/templates/_rights.tpl`, content: rightsTemplate() },
-    { path: `${folder}/templates/_choices.tpl`, content: choicesTemplate() },
-    { path: `${folder}/templates/_orders.tpl`, content: ordersTemplate() },
+    { path: `${folder}/templates/_rbac.tpl`, content: renderRbacTemplate() },
+    { path: `${folder}/templates/_allowlists.tpl`, content: renderAllowlistTemplate() },
+    { path: `${folder}/templates/_attribution.tpl`, content: renderAttributionTemplate() },
   ];
 }
 
 /** Writes the default values, each with its description as a comment. */
 function valuesFile(schema: z.core.JSONSchema.BaseSchema): string {
   const document = new Document(chartValues.parse({}));
-  if (isMap(document.contents)) comment(document.contents, schema);
+  if (isMap(document.contents)) addComments(document.contents, schema);
   return document.toString({ lineWidth: 0 });
 }
 
-function comment(map: YAMLMap, { properties = {} }: z.core.JSONSchema.BaseSchema): void {
+function addComments(map: YAMLMap, { properties = {} }: z.core.JSONSchema.BaseSchema): void {
   for (const { key, value } of map.items) {
     const schema = isScalar(key) ? properties[String(key.value)] : undefined;
     if (!isScalar(key) || typeof schema !== "object") continue;
     if (schema.description !== undefined) key.commentBefore = ` ${schema.description}`;
-    if (isMap(value as Node)) comment(value as YAMLMap, schema);
+    if (isMap(value as Node)) addComments(value as YAMLMap, schema);
   }
 }
 
-function rightsTemplate(): string {
+function renderRbacTemplate(): string {
   const sets = {
-    swarms: ["Where swarms are.", rights],
-    cluster: ["In the cluster, for an operator of all of it.", clusterRights],
-    own: ["In the operator's own namespace.", ownRights],
+    swarms: ["Where swarms are.", swarmPermissions],
+    cluster: ["In the cluster, for an operator of all of it.", clusterPermissions],
+    own: ["In the operator's own namespace.", ownNamespacePermissions],
   } as const;
   const definitions = Object.entries(sets).map(
     ([set, [where, wanted]]) =>
-      `{{- /* ${where} */}}\n{{- define "validator-swarm.rights.${set}" -}}\n${stringify(rulesOf(wanted), { aliasDuplicateObjects: false })}{{- end }}\n`,
+      `{{- /* ${where} */}}\n{{- define "validator-swarm.rights.${set}" -}}\n${stringify(toPolicyRules(wanted), { aliasDuplicateObjects: false })}{{- end }}\n`,
   );
-  return `{{- /* Made by npm run generate from operator/cluster/rights.ts. */}}\n${definitions.join("")}`;
+  return `{{- /* Made by npm run generate from operator/cluster/rbac.ts. */}}\n${definitions.join("")}`;
 }
 
-const ordersTemplate = () =>
-  `{{- /* Made by npm run generate from operator/cluster/order-policy.ts. */}}\n{{- define "validator-swarm.orders" -}}\n${stringify(orderPolicySpec, { lineWidth: 0 })}{{- end }}\n`;
+const renderAttributionTemplate = () =>
+  `{{- /* Made by npm run generate from operator/cluster/attribution-policy.ts. */}}\n{{- define "validator-swarm.orders" -}}\n${stringify(attributionPolicySpec, { lineWidth: 0 })}{{- end }}\n`;
 
-function choicesTemplate(): string {
-  const definitions = Object.entries({ variables: choiceVariables, validations: choiceValidations }).map(
+function renderAllowlistTemplate(): string {
+  const definitions = Object.entries({ variables: allowlistVariables, validations: allowlistValidations }).map(
     ([part, entries]) =>
       `{{- define "validator-swarm.choices.${part}" -}}\n${stringify(entries, { lineWidth: 0 })}{{- end }}\n`,
   );

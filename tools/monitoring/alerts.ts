@@ -1,14 +1,22 @@
 /**
- * Alert rules. `critical`: payments do not settle, the next failure stops them, or a validator lies; it pages somebody.
- * `warning`: it can wait until the morning. Each alert has a section in docs/operations/runbooks.md.
+ * Alert rules. `critical` pages the on-call engineer: payments do not settle, the next failure stops them, or a
+ * validator is Byzantine. `warning` can wait until the morning. Each alert has a section in
+ * docs/operations/runbooks.md.
  */
-import { missingSeats, seatsToSpare, settledPayments, settlementLatency, trailRoom } from "./figures.ts";
-import { selectors } from "./metrics.ts";
 
-const series = selectors("");
+import { createSelectors } from "./selectors.ts";
+import {
+  missingSeats,
+  seatsToSpare,
+  secondsUntilTrailFull,
+  settledPayments,
+  settlementLatency,
+} from "./shared-queries.ts";
+
+const series = createSelectors("");
 const { of } = series;
 
-export interface Recording {
+export interface RecordingRule {
   readonly record: string;
   readonly expr: string;
 }
@@ -25,7 +33,7 @@ export interface Alert {
 }
 
 /** Recording rules per swarm, for alerts and for longer retention than the underlying series. */
-export const recordings: readonly Recording[] = [
+export const recordingRules: readonly RecordingRule[] = [
   { record: "swarm:payments_settled:rate5m", expr: settledPayments(series, "5m") },
   { record: "swarm:settlement_latency_seconds:p99_5m", expr: settlementLatency(series, 0.99, "5m") },
   // Only the newest height of all seats counts: one that starts again shows 0 for a moment.
@@ -35,7 +43,7 @@ export const recordings: readonly Recording[] = [
 ];
 
 const swarm = "{{ $labels.swarm }}";
-const turnedAway = of("gateway_submissions_total", { outcome: ["busy", "unavailable"] });
+const rejectedSubmissions = of("gateway_submissions_total", { outcome: ["busy", "unavailable"] });
 const condition = (name: string) =>
   `max by (swarm) (${of("operator_swarm_condition", { condition: name, status: "False" })})`;
 const noQuorum = of("operator_swarm_condition", { condition: "QuorumAvailable", status: ["False", "Unknown"] });
@@ -74,14 +82,14 @@ swarm:seats_to_spare < 0 unless on (swarm) swarm:settled_height:changes2m > 0`,
   {
     alert: "ValidatorMisbehaves",
     severity: "critical",
-    // A release that is being proven may compute another state beside the validator that votes: its rollout goes back.
+    // A release on trial may compute a different state beside the voting validator; it is then rolled back.
     expr: `sum by (swarm) (increase(${of("consensus_equivocations_total")}[10m])) > 0
 or
 max by (swarm) (${of("consensus_quarantined")} unless on (swarm, seat) ${of("operator_seat_power", { voting: "yes" })}) > 0`,
     forMinutes: 0,
     summary: `A validator of ${swarm} signed contradictory messages, or computed a wrong state`,
     description:
-      "Settled payments are safe as long as validators with at most F power do this. Somebody may have stolen a key.",
+      "Settled payments are safe as long as validators with at most F power do this. A key may have been stolen.",
   },
   {
     alert: "SignatureRefused",
@@ -95,12 +103,12 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
       "No wrong signature left the validator. Its release has a bug, or its volume was restored from an old copy.",
   },
   {
-    alert: "GatewayTurnsPaymentsAway",
+    alert: "GatewayRejectingPayments",
     severity: "critical",
-    expr: `sum by (swarm) (rate(${turnedAway}[5m])) > 0.5 * sum by (swarm) (rate(${of("gateway_submissions_total")}[5m])) and on (swarm) swarm:settled_height:changes2m > 0`,
+    expr: `sum by (swarm) (rate(${rejectedSubmissions}[5m])) > 0.5 * sum by (swarm) (rate(${of("gateway_submissions_total")}[5m])) and on (swarm) swarm:settled_height:changes2m > 0`,
     forMinutes: 5,
     summary: `Gateways of ${swarm} refuse most payments`,
-    description: "Clients are told to try again later, because queues are full or no validator answers the gateway.",
+    description: "Clients have to retry later, because queues are full or no validator answers the gateway.",
   },
   {
     alert: "GatewaysUnavailable",
@@ -125,28 +133,28 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
     severity: "critical",
     expr: `min by (swarm) (${of("gateway_tls_overdue_timestamp_seconds")}) < time()`,
     forMinutes: 15,
-    summary: `Soon nobody can pay through the gateways of ${swarm}`,
+    summary: `Payments will soon fail at the gateways of ${swarm}`,
     description: "Their certificate, for clients or for validators, or a revocation list is about to expire.",
   },
   {
-    alert: "VolumeFillsUp",
+    alert: "VolumeFillingUp",
     severity: "critical",
-    // From a third on the log drops settled blocks early, so it gets to a half only if that does not help.
-    expr: `min by (swarm, seat) (${of("storage_left_bytes")} < ${of("storage_log_bytes")})`,
+    // The log prunes settled blocks early once it uses a third of the capacity, so it reaches half only if that fails.
+    expr: `min by (swarm, seat) (${of("storage_available_bytes")} < ${of("storage_log_bytes")})`,
     forMinutes: 5,
     summary: `The volume of {{ $labels.seat }} of ${swarm} fills up`,
     description:
       "It has room for {{ $value | humanize1024 }}B more, and then stops voting. The other volumes hold the same blocks.",
   },
   {
-    alert: "GatewayVolumeFillsUp",
+    alert: "GatewayVolumeFillingUp",
     severity: "critical",
     // The feeds of two chains may take five sixths.
     expr: `min by (swarm, pod) (${of("gateway_volume_free_ratio")}) < 0.1`,
     forMinutes: 5,
     summary: `The volume of {{ $labels.pod }} of ${swarm} fills up`,
     description:
-      "Of its room {{ $value | humanizePercentage }} is left. A gateway with a full volume takes no payments, and the others hold much the same records.",
+      "{{ $value | humanizePercentage }} of its capacity is free. A gateway with a full volume takes no payments, and the others hold much the same records.",
   },
   {
     alert: "SwarmSeatMissing",
@@ -183,9 +191,9 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
     description: "The condition CheckpointFresh says why. What the store lacks would be lost with all volumes.",
   },
   {
-    alert: "AuditTrailNotFiled",
+    alert: "AuditTrailNotArchived",
     severity: "warning",
-    expr: `${trailRoom(series)} and on (swarm, seat) ${of("audit_trail_unfiled_bytes")} > 0.5 * ${of("audit_trail_limit_bytes")}`,
+    expr: `${secondsUntilTrailFull(series)} and on (swarm, seat) ${of("audit_trail_unarchived_bytes")} > 0.5 * ${of("audit_trail_limit_bytes")}`,
     forMinutes: 15,
     summary: `The audit trail of {{ $labels.seat }} of ${swarm} is not archived`,
     description:
@@ -201,10 +209,10 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
     description: "The oldest unsigned day began {{ $value | humanizeDuration }} ago.",
   },
   {
-    alert: "OperatorNotActing",
+    alert: "OperatorNotReconciling",
     severity: "warning",
-    // Operators of different namespaces each have their own lease. One that is gone has no series, and while another
-    // leads, only swarms without a status tell.
+    // Operators of different namespaces each have their own lease. A missing operator has no series, so while another
+    // one leads, the only sign is swarms without a status.
     expr: `sum by (lease) (${of("operator_leader")}) != 1
 or
 absent(${of("operator_leader")})

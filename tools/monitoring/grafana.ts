@@ -40,7 +40,7 @@ const source = { type: "prometheus", uid: "$datasource" };
 const tag = "validator-swarm";
 const newest = new ReduceDataOptionsBuilder().calcs(["lastNotNull"]);
 
-export function grafanaDashboard({ name, title, description, panels }: Dashboard): GrafanaDashboard {
+export function buildGrafanaDashboard({ name, title, description, panels }: Dashboard): GrafanaDashboard {
   const needsSwarm = panels.some(({ queries }) => queries.some(({ expr }) => expr.includes("$swarm")));
   const dashboard = new DashboardBuilder(`Validator Swarm / ${title}`)
     .uid(`swarm-${name}`)
@@ -68,11 +68,11 @@ export function grafanaDashboard({ name, title, description, panels }: Dashboard
         .refresh(VariableRefresh.OnTimeRangeChanged)
         .sort(VariableSort.AlphabeticalAsc),
     );
-  for (const panel of panels) dashboard.withPanel(grafanaPanel(panel));
+  for (const panel of panels) dashboard.withPanel(buildGrafanaPanel(panel));
   return dashboard.build();
 }
 
-function grafanaPanel(panel: Panel): { readonly build: () => GrafanaPanel } {
+function buildGrafanaPanel(panel: Panel): { readonly build: () => GrafanaPanel } {
   const { title, description, unit, view, queries, only, runbook } = panel;
   const { span, height } = view === "number" || view === "names" ? small : large;
   const builder = viewOf(panel)
@@ -82,7 +82,7 @@ function grafanaPanel(panel: Panel): { readonly build: () => GrafanaPanel } {
     .span(span)
     .height(height)
     .unit(unit)
-    .thresholds(new ThresholdsConfigBuilder().mode(ThresholdsMode.Absolute).steps(steps(panel)));
+    .thresholds(new ThresholdsConfigBuilder().mode(ThresholdsMode.Absolute).steps(thresholdSteps(panel)));
   for (const [index, { expr, legend }] of queries.entries()) {
     const query = new DataqueryBuilder()
       .refId(String.fromCharCode(65 + index))
@@ -117,7 +117,7 @@ function viewOf({ view, bad }: Panel): Stat | TimeSeries | StateTimeline {
 }
 
 /** Red marks only bad values; every series in a `names` panel is missing or broken. */
-function steps({ view, bad }: Panel): Threshold[] {
+function thresholdSteps({ view, bad }: Panel): Threshold[] {
   const from = (base: string, value: number, color: string) => [
     { value: null, color: base },
     { value, color },

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { alerts } from "./alerts.ts";
-import { dashboards } from "./documents.ts";
+import { dashboards } from "./generated-files.ts";
 
 test("every alert has its section in the runbooks, in the same order, and no other section is there", () => {
   const page = readFileSync(join(import.meta.dirname, "../../docs/operations/runbooks.md"), "utf8");
@@ -23,7 +23,7 @@ test("every alert has its section in the runbooks, in the same order, and no oth
   );
 });
 
-test("panels name runbooks that are there, and no two of a dashboard are called alike", () => {
+test("panels link to existing runbooks, and their titles are unique within a dashboard", () => {
   const names = alerts.map(({ alert }) => alert);
   for (const { panels } of dashboards) {
     expect(panels.flatMap(({ runbook }) => runbook ?? []).filter((name) => !names.includes(name))).toEqual([]);

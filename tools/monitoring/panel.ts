@@ -1,5 +1,5 @@
 /** Defines panels: a question, its queries, and how a bad answer is shown. */
-import { type Selectors, selectors } from "./metrics.ts";
+import { createSelectors, type Selectors } from "./selectors.ts";
 
 export interface Panel {
   readonly title: string;
@@ -37,9 +37,9 @@ export interface Dashboard {
 }
 
 /** Selectors for the chosen swarm. */
-export const ofSwarm: Selectors = selectors('swarm="$swarm"');
+export const swarmSelectors: Selectors = createSelectors('swarm="$swarm"');
 /** Selectors for series that belong to no swarm. */
-export const anywhere: Selectors = selectors("");
+export const globalSelectors: Selectors = createSelectors("");
 
 /** Window of rates; Grafana fits it to the scrape interval and the panel's width. */
 const window = "$__rate_interval";

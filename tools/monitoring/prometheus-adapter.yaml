@@ -2,7 +2,7 @@
 # the rules under `rules.external`. manifests/autoscaling.yaml uses these metrics.
 externalRules:
   # Files that gateways read, or that wait for acceptance by validators. Each gateway accepts 32.
-  - seriesQuery: gateway_open_files
+  - seriesQuery: gateway_files_in_flight
     resources: &swarms
       overrides:
         namespace: { resource: namespace }

@@ -12,12 +12,12 @@ const page = `/d/${name}`;
 export const runbookOf = (alert: string) => `${page}#${alert.toLowerCase()}`;
 
 /** Builds a panel for each section, titled with its alert. */
-export function runbooksDashboard(): GrafanaDashboard {
+export function buildRunbooksDashboard(): GrafanaDashboard {
   const text = readFileSync(join(import.meta.dirname, "../../docs/operations/runbooks.md"), "utf8");
   const [, ...sections] = text.split(/^## /m);
   const dashboard = new DashboardBuilder("Validator Swarm / Runbooks")
     .uid(name)
-    .description("What to do when an alert calls: docs/operations/runbooks.md.")
+    .description("What to do when an alert fires: docs/operations/runbooks.md.")
     .tags(["validator-swarm"])
     .readonly();
   for (const section of sections) {

@@ -8,16 +8,16 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import packageJson from "../../package.json" with { type: "json" };
-import { architecture, archiveOf } from "../image/archive.ts";
 import { root } from "../image/bundle.ts";
 import { imageName } from "../image/config.ts";
-import { imageLayers } from "../image/layers.ts";
-import { folderArchive } from "./folders.ts";
-import { krewManifest, plugin, pluginName } from "./plugin.ts";
-import { provenance } from "./provenance.ts";
+import { buildImageLayers } from "../image/layers.ts";
+import { architecture, buildOciArchive } from "../image/oci-archive.ts";
+import { archiveFolder } from "./folder-archive.ts";
+import { buildKrewManifest, buildKubectlPlugin, pluginName } from "./kubectl-plugin.ts";
+import { buildProvenance } from "./provenance.ts";
 
 const { name, version } = packageJson;
-const here = `${version}-${architecture}`;
+const versionSuffix = `${version}-${architecture}`;
 const checksums = "SHA256SUMS";
 
 const { values, positionals } = parseArgs({
@@ -30,42 +30,45 @@ if (values.help) {
   --key FILE   minisign's secret key, which signs the checksums. Without it the release is not signed.`);
   process.exit();
 }
-const commit = committed();
+const commit = requireCleanCommit();
 const out = resolve(positionals[0] ?? join(root, "dist/release"));
 mkdirSync(out, { recursive: true });
-const files = await release(commit);
+const files = await buildRelease(commit);
 for (const [file, bytes] of Object.entries(files)) writeFileSync(join(out, file), bytes);
-if (values.key !== undefined) sign(values.key);
+if (values.key !== undefined) signChecksums(values.key);
 console.log([out, ...readdirSync(out).map((file) => `  ${file}`)].join("\n"));
 
 /** Returns the checked-out commit. Exits if there are other changes, since that release could not be reproduced. */
-function committed(): string {
+function requireCleanCommit(): string {
   const git = (...args: readonly string[]) => execFileSync("git", args, { cwd: root, encoding: "utf8" }).trim();
   const changes = git("status", "--porcelain");
   if (changes === "") return git("rev-parse", "HEAD");
-  console.error(`A release is made from a commit, and this is in none:\n${changes}`);
+  console.error(`A release is built from a commit, but there are uncommitted changes:\n${changes}`);
   process.exit(2);
 }
 
 /** Returns the release's files by name; the last one has the checksums of all others. */
-async function release(commit: string): Promise<Readonly<Record<string, Uint8Array>>> {
-  const layers = await imageLayers();
-  const image = archiveOf(layers);
+async function buildRelease(commit: string): Promise<Readonly<Record<string, Uint8Array>>> {
+  const layers = await buildImageLayers();
+  const image = buildOciArchive(layers);
   const bill = layers.programs.find(({ path }) => path.endsWith(".cdx.json"))?.contents ?? new Uint8Array();
-  const { archive, bill: pluginBill } = await plugin();
-  const archiveName = `${pluginName}-${here}.tar.gz`;
-  const made = {
-    [`${name}-${here}.oci.tar`]: image.bytes,
-    [`${name}-${here}.cdx.json`]: bill,
-    [`${name}-${version}.tgz`]: folderArchive("charts/validator-swarm"),
-    [`${name}-${version}-manifests.tgz`]: folderArchive("manifests"),
-    [`${name}-${version}-crds.yaml`]: definitions(),
+  const { archive, bill: pluginBill } = await buildKubectlPlugin();
+  const archiveName = `${pluginName}-${versionSuffix}.tar.gz`;
+  const artifacts = {
+    [`${name}-${versionSuffix}.oci.tar`]: image.bytes,
+    [`${name}-${versionSuffix}.cdx.json`]: bill,
+    [`${name}-${version}.tgz`]: archiveFolder("charts/validator-swarm"),
+    [`${name}-${version}-manifests.tgz`]: archiveFolder("manifests"),
+    [`${name}-${version}-crds.yaml`]: concatenateCrds(),
     [archiveName]: archive,
-    [`${pluginName}-${here}.cdx.json`]: pluginBill,
-    [`${pluginName}-${here}.krew.yaml`]: krewManifest(archiveName, digestOf(archive)),
+    [`${pluginName}-${versionSuffix}.cdx.json`]: pluginBill,
+    [`${pluginName}-${versionSuffix}.krew.yaml`]: buildKrewManifest(archiveName, digestOf(archive)),
   };
-  const subjects = { ...digestsOf(made), [imageName]: image.digest.replace("sha256:", "") };
-  const all = { ...made, [`${name}-${here}.provenance.json`]: provenance({ commit, subjects, bill }) };
+  const subjects = { ...digestsOf(artifacts), [imageName]: image.digest.replace("sha256:", "") };
+  const all = {
+    ...artifacts,
+    [`${name}-${versionSuffix}.provenance.json`]: buildProvenance({ commit, subjects, bill }),
+  };
   const lines = Object.entries(digestsOf(all)).map(([file, digest]) => `${digest}  ${file}\n`);
   return { ...all, [checksums]: Buffer.from(lines.join("")) };
 }
@@ -78,7 +81,7 @@ function digestsOf(files: Readonly<Record<string, Uint8Array>>): Readonly<Record
   return Object.fromEntries(Object.entries(files).map(([file, bytes]) => [file, digestOf(bytes)]));
 }
 
-function definitions(): Uint8Array {
+function concatenateCrds(): Uint8Array {
   const folder = join(root, "crds");
   const texts = readdirSync(folder)
     .toSorted()
@@ -87,7 +90,7 @@ function definitions(): Uint8Array {
 }
 
 /** Signs the checksums, and the comment that names the release. Asks for the key's password if it has one. */
-function sign(key: string): void {
+function signChecksums(key: string): void {
   const args = ["-S", "-s", resolve(key), "-m", join(out, checksums), "-t", `${name} ${version}, commit ${commit}`];
   const { status, error } = spawnSync("minisign", args, { stdio: ["inherit", "ignore", "inherit"] });
   if (status === 0) return;

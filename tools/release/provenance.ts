@@ -6,7 +6,7 @@ interface Component {
   readonly hashes?: readonly { readonly alg: string; readonly content: string }[];
 }
 
-export interface Made {
+export interface ProvenanceInput {
   /** Git commit. */
   readonly commit: string;
   /** SHA-256 of each file by name, hexadecimal. */
@@ -17,7 +17,7 @@ export interface Made {
 
 const type = "https://validatorswarm.io/release/v1";
 
-export function provenance({ commit, subjects, bill }: Made): Uint8Array {
+export function buildProvenance({ commit, subjects, bill }: ProvenanceInput): Uint8Array {
   const { components }: { readonly components: readonly Component[] } = JSON.parse(Buffer.from(bill).toString());
   // npm packages are pinned by package-lock.json in the commit; Node and the machine's libraries are not.
   const machine = components.filter(({ purl }) => purl !== undefined && !purl.startsWith("pkg:npm/"));
@@ -29,7 +29,7 @@ export function provenance({ commit, subjects, bill }: Made): Uint8Array {
       buildDefinition: {
         buildType: type,
         externalParameters: { command: "npm run release", version: packageJson.version },
-        resolvedDependencies: [{ name: "source", digest: { gitCommit: commit } }, ...machine.map(described)],
+        resolvedDependencies: [{ name: "source", digest: { gitCommit: commit } }, ...machine.map(toResourceDescriptor)],
       },
       runDetails: { builder: { id: `${type}/signer` } },
     },
@@ -37,7 +37,7 @@ export function provenance({ commit, subjects, bill }: Made): Uint8Array {
   return Buffer.from(`${JSON.stringify(statement, undefined, 2)}\n`);
 }
 
-function described({ purl: uri, hashes = [] }: Component) {
+function toResourceDescriptor({ purl: uri, hashes = [] }: Component) {
   const sha256 = hashes.find(({ alg }) => alg === "SHA-256")?.content;
   return sha256 === undefined ? { uri } : { uri, digest: { sha256 } };
 }

@@ -8,7 +8,7 @@ import { availableParallelism } from "node:os";
 import { join, relative } from "node:path";
 import { parseArgs } from "node:util";
 import { type Result, runSuite } from "./run.ts";
-import { everything, gate, type Suite } from "./suites.ts";
+import { allSuites, gateSuites, type Suite } from "./suites.ts";
 
 const root = join(import.meta.dirname, "../..");
 const directory = join(root, ".cache/verify");
@@ -22,18 +22,18 @@ const lastLines = 12;
 
 const help = `npm run verify -- [--gate] [--only NAME]… [--again]
 
-Runs what has not passed yet: whoever stopped it, or mended what failed, calls it again.
+Runs the suites that have not passed yet: run it again after an interruption or a fix.
 
   --gate        the part that has to pass before anything lands, from the beginning; needs nothing but npm
   --only NAME   this suite, whether it has passed or not
   --again       all of them
 
-${everything.map(({ name, npm, minutes }) => `  ${name.padEnd(18)} npm ${npm.join(" ").padEnd(36)} ${minutes} min`).join("\n")}
+${allSuites.map(({ name, npm, minutes }) => `  ${name.padEnd(18)} npm ${npm.join(" ").padEnd(36)} ${minutes} min`).join("\n")}
 
-Minutes are those of two cores. The first run builds programs of others with Go, beside the rest.`;
+Minutes are those of two cores. The first run also builds third-party programs with Go.`;
 
 /** The last known result of a suite, with the commit that it ran on. */
-interface Known extends Result {
+interface RecordedResult extends Result {
   readonly commit: string;
 }
 
@@ -45,7 +45,7 @@ const { values } = parseArgs({
     help: { type: "boolean", default: false },
   },
 });
-const all = values.gate ? gate : everything;
+const all = values.gate ? gateSuites : allSuites;
 const unknown = values.only?.find((name) => all.every((suite) => suite.name !== name));
 if (values.help || unknown !== undefined) {
   if (unknown !== undefined) console.error(`There is no suite ${unknown}.\n`);
@@ -57,30 +57,35 @@ const logOf = ({ name }: Suite) => join(directory, `${name}.log`);
 const repeat = ({ name }: Suite) => `npm run verify -- ${values.gate ? "--gate " : ""}--only ${name}`;
 const began = performance.now();
 const minutes = () => ((performance.now() - began) / 60_000).toFixed(1).padStart(5);
-const say = (line: string) => console.log(`${minutes()} min  ${line}`);
+const logProgress = (line: string) => console.log(`${minutes()} min  ${line}`);
 const commit = currentCommit();
 mkdirSync(directory, { recursive: true });
-const results = new Map<string, Known>(values.gate ? [] : readResults());
+const results = new Map<string, RecordedResult>(values.gate ? [] : readResults());
 if (values.again || all.every(({ name }) => results.get(name)?.passed)) results.clear();
 const wanted = all.filter(({ name }) => values.only?.includes(name) ?? !results.get(name)?.passed);
-const endings: string[] = [];
+const failureTails: string[] = [];
 const stopping = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stopping.abort());
 
 const programs = Promise.withResolvers<void>();
 if (!wanted.some(({ name }) => name === "programs")) programs.resolve();
 stopping.signal.addEventListener("abort", () => programs.resolve());
-await Promise.all([lane(wanted.filter(({ computes }) => !computes)), lane(wanted.filter(({ computes }) => computes))]);
+await Promise.all([
+  runSequentially(wanted.filter(({ computes }) => !computes)),
+  runSequentially(wanted.filter(({ computes }) => computes)),
+]);
 
 const shown = values.only ? wanted : all;
-console.log(`\n${shown.map(row).join("\n")}\n${availableParallelism()} cores, ${minutes().trim()} minutes, ${commit}`);
-for (const ending of endings) console.log(ending);
+console.log(
+  `\n${shown.map(formatRow).join("\n")}\n${availableParallelism()} cores, ${minutes().trim()} minutes, ${commit}`,
+);
+for (const ending of failureTails) console.log(ending);
 const passed = shown.filter(({ name }) => results.get(name)?.passed).length;
 console.log(`${passed} passed, ${shown.length - passed} failed`);
 process.exitCode = passed === shown.length ? 0 : 1;
 
 /** Runs suites one after the other. */
-async function lane(suites: readonly Suite[]): Promise<void> {
+async function runSequentially(suites: readonly Suite[]): Promise<void> {
   for (const suite of suites) {
     if (suite.needsPrograms) await programs.promise;
     if (stopping.signal.aborted) return;
@@ -93,14 +98,14 @@ async function runOne(suite: Suite): Promise<void> {
   const { name, npm } = suite;
   const log = logOf(suite);
   const output: string[] = [];
-  say(`${name}: npm ${npm.join(" ")}, about ${suite.minutes} minutes`);
+  logProgress(`${name}: npm ${npm.join(" ")}, about ${suite.minutes} minutes`);
   const result = await runSuite(
     suite,
     log,
     (line) => {
       output.push(line);
       if (output.length > tailLines) output.shift();
-      if (/^(passed|FAILED|──) /.test(line)) say(`  ${name}: ${line}`);
+      if (/^(passed|FAILED|──) /.test(line)) logProgress(`  ${name}: ${line}`);
     },
     stopping.signal,
   );
@@ -110,13 +115,13 @@ async function runOne(suite: Suite): Promise<void> {
   if (!values.gate) writeFileSync(resultsFile, JSON.stringify([...results], undefined, 2));
   if (!result.passed && process.env["CI"] !== undefined) {
     console.log(output.join("\n"));
-    const unwell = output.filter((line) => !/^(\d+ )?passed /.test(line));
-    endings.push(`\n${name}:\n${unwell.slice(-lastLines).join("\n")}\n`);
+    const failureLines = output.filter((line) => !/^(\d+ )?passed /.test(line));
+    failureTails.push(`\n${name}:\n${failureLines.slice(-lastLines).join("\n")}\n`);
   }
-  say(row(suite));
+  logProgress(formatRow(suite));
 }
 
-function row(suite: Suite): string {
+function formatRow(suite: Suite): string {
   const known = results.get(suite.name);
   if (known === undefined) return `not run            ${suite.name}`;
   const { passed, seconds, verdict } = known;
@@ -128,7 +133,7 @@ function row(suite: Suite): string {
   return words.join("  ");
 }
 
-function readResults(): readonly (readonly [string, Known])[] {
+function readResults(): readonly (readonly [string, RecordedResult])[] {
   try {
     return JSON.parse(readFileSync(resultsFile, "utf8"));
   } catch {

@@ -10,19 +10,19 @@ const directory = mkdtempSync(join(tmpdir(), "verify-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 const log = join(directory, "suite.log");
 
-function run(program: string, heard: (line: string) => void = () => {}, signal = new AbortController().signal) {
+function run(program: string, onLine: (line: string) => void = () => {}, signal = new AbortController().signal) {
   const suite = { name: "one", npm: ["exec", "--", "node", "-e", program], minutes: 1 };
-  return runSuite(suite, log, heard, signal);
+  return runSuite(suite, log, onLine, signal);
 }
 
-test("a suite's verdict is its exit code, its words go to its log", async () => {
+test("a suite's exit code decides its result, and its output goes to its log", async () => {
   const program = (code: number) => `console.log("2 passed, ${code} failed"); process.exitCode = ${code}`;
   expect(await run(program(0))).toMatchObject<Partial<Result>>({ passed: true, verdict: "2 passed, 0 failed" });
   expect(await run(program(1))).toMatchObject<Partial<Result>>({ passed: false, verdict: "2 passed, 1 failed" });
   expect(readFileSync(log, "utf8")).toBe("2 passed, 1 failed\n");
 });
 
-test("whoever stops a suite ends everything that it started", async () => {
+test("stopping a suite kills every process that it started", async () => {
   const stop = new AbortController();
   const child = `require("node:child_process").spawn(process.execPath, ["-e", "setInterval(() => {}, 1000)"])`;
   const program = `console.log(${child}.pid); setInterval(() => {}, 1000)`;
@@ -35,7 +35,7 @@ test("whoever stops a suite ends everything that it started", async () => {
   await expect.poll(() => isAlive(pid)).toBe(false);
 });
 
-test("whoever stops all suites gets the table, even if one still waits for programs of others", async () => {
+test("stopping all suites prints the table, even if one still waits for third-party programs", async () => {
   const project = join(directory, "project");
   cpSync(import.meta.dirname, join(project, "tools/verify"), { recursive: true });
   const scripts = { "e2e:schemas": "node -e 'setInterval(() => {}, 1000)'" };

@@ -12,7 +12,7 @@ const root = join(import.meta.dirname, "../..");
  * A suite is ended as hanging after this many times its usual minutes, plus some for a first build. A suite that only
  * computes has no limit, because it only gets the processor time that others leave.
  */
-const patience = 4;
+const timeoutFactor = 4;
 const buildMinutes = 20;
 /** Time for the processes that the suite started to end. */
 const killAfterMs = 30_000;
@@ -24,11 +24,11 @@ export interface Result {
   readonly verdict: string;
 }
 
-/** Calls `heard` with each line of output. Aborting the signal ends the suite. */
+/** Calls `onLine` with each line of output. Aborting the signal ends the suite. */
 export async function runSuite(
   { npm, env, minutes, computes }: Suite,
   log: string,
-  heard: (line: string) => void,
+  onLine: (line: string) => void,
   signal: AbortSignal,
 ): Promise<Result> {
   const started = performance.now();
@@ -39,7 +39,7 @@ export async function runSuite(
     detached: true,
     stdio: ["ignore", "pipe", "pipe"],
   });
-  if (child.pid !== undefined && computes) yieldProcessors(child.pid);
+  if (child.pid !== undefined && computes) lowerPriority(child.pid);
 
   const end = (how: NodeJS.Signals) => {
     // The process group no longer exists when all of its processes have ended.
@@ -47,9 +47,9 @@ export async function runSuite(
       if (child.pid !== undefined) process.kill(-child.pid, how);
     } catch {}
   };
-  const most = patience * minutes + buildMinutes;
-  const late = computes ? new AbortController().signal : AbortSignal.timeout(most * 60_000);
-  const ended = AbortSignal.any([signal, late]);
+  const maxMinutes = timeoutFactor * minutes + buildMinutes;
+  const timeout = computes ? new AbortController().signal : AbortSignal.timeout(maxMinutes * 60_000);
+  const ended = AbortSignal.any([signal, timeout]);
   let killing: NodeJS.Timeout | undefined;
   const stop = () => {
     end("SIGTERM");
@@ -62,7 +62,7 @@ export async function runSuite(
     stream.pipe(file, { end: false });
     createInterface(stream).on("line", (line) => {
       if (/^\d+ passed, \d+ failed/.test(line)) verdict = line;
-      heard(line);
+      onLine(line);
     });
   }
   const code = await new Promise<number | null>((resolve) => {
@@ -72,14 +72,14 @@ export async function runSuite(
   ended.removeEventListener("abort", stop);
   clearTimeout(killing);
   end("SIGKILL");
-  if (late.aborted) file.write(`\nended after ${most} minutes\n`);
+  if (timeout.aborted) file.write(`\nended after ${maxMinutes} minutes\n`);
   file.end();
   await finished(file);
   return { passed: code === 0 && !ended.aborted, seconds: (performance.now() - started) / 1_000, verdict };
 }
 
 /** Linux divides processor time among sessions before it considers priorities. */
-function yieldProcessors(pid: number): void {
+function lowerPriority(pid: number): void {
   setPriority(pid, constants.priority.PRIORITY_LOW);
   try {
     writeFileSync(`/proc/${pid}/autogroup`, String(constants.priority.PRIORITY_LOW));

@@ -5,7 +5,7 @@ export interface Suite {
   /** Arguments for `npm`. */
   readonly npm: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** Duration on the reference machine (lib/testing/machine-speed.ts) without other load. */
+  /** Duration on the reference machine (lib/testing/scaled-clock.ts) without other load. */
   readonly minutes: number;
   /** The suite only computes and measures no time: it runs beside the others, at the lowest priority. */
   readonly computes?: true;
@@ -24,18 +24,18 @@ const npmOnly: readonly Suite[] = [
   { name: "start", npm: ["start", "--", "--once"], minutes: 0.2 },
   { name: "console", npm: script("e2e:console"), minutes: 1 },
   { name: "commands", npm: script("e2e:commands"), minutes: 2 },
-  { name: "fleet", npm: script("e2e:fleet"), minutes: 2 },
+  { name: "crashes", npm: script("e2e:crashes"), minutes: 2 },
   { name: "chaos", npm: script("e2e:chaos"), minutes: 2 },
   { name: "operator", npm: script("e2e:operator"), minutes: 3 },
 ];
 
-export const everything: readonly Suite[] = [
+export const allSuites: readonly Suite[] = [
   ...npmOnly,
   // Not part of the gate: a vulnerability that became known today is not the change's fault.
   { name: "audit", npm: script("audit"), minutes: 0.1 },
   { name: "documents", npm: script("e2e:documents"), minutes: 3 },
   { name: "keys", npm: script("e2e:keys"), minutes: 0.7 },
-  { name: "evidence", npm: script("e2e:evidence"), minutes: 6 },
+  { name: "audit-trail", npm: script("e2e:audit-trail"), minutes: 6 },
   { name: "gateways", npm: script("e2e:gateways"), minutes: 0.6 },
   { name: "attacks", npm: script("e2e:attacks"), minutes: 5 },
   { name: "stores", npm: script("e2e:stores"), minutes: 3, needsPrograms: true },
@@ -52,14 +52,14 @@ export const everything: readonly Suite[] = [
   { name: "simulate", npm: script("simulate", "--seeds", "200"), minutes: 2, computes: true },
   {
     name: "fuzz",
-    npm: ["test", "--", "fuzz", "intruders"],
+    npm: ["test", "--", "fuzz", "malicious-peers"],
     env: { FUZZ_FRAMES: "100000" },
     minutes: 3,
     computes: true,
   },
   {
     name: "large-files",
-    npm: ["test", "--", "gateway/turns"],
+    npm: ["test", "--", "gateway/runtime/scheduler"],
     env: { LARGEST_FILE: "66000000" },
     minutes: 3,
     computes: true,
@@ -71,7 +71,7 @@ export const everything: readonly Suite[] = [
 ];
 
 /** The suites that found the most bugs per minute, among those that need only npm. */
-export const gate: readonly Suite[] = [
+export const gateSuites: readonly Suite[] = [
   ...npmOnly,
   { name: "simulate", npm: script("simulate", "--seeds", "25"), minutes: 0.5, computes: true },
 ];

@@ -51,7 +51,7 @@ const schema = z.strictObject({
   verify: z.boolean().default(true),
   /** Number of newest checkpoints that are kept when others are removed; 0: none is removed. */
   retention: z.int().min(0).max(10_001).default(0),
-  /** Keys of manifests that stay, whatever their age, and do not count: people asked for these checkpoints. */
+  /** Keys of on-demand checkpoints' manifests: kept whatever their age, and not counted towards `retention`. */
   spare: z.array(z.string().min(1).max(1_024)).max(10_000).default([]),
   /** Keys of manifests to remove, whatever their age. */
   drop: z.array(z.string().min(1).max(1_024)).max(10_000).default([]),
@@ -64,7 +64,7 @@ const schema = z.strictObject({
     .optional(),
   /** State to restore to the validators: the height and the root (hexadecimal) in the recovery statement. */
   restore: z.strictObject({ height: z.int().min(1), stateRoot: z.string().regex(/^[0-9a-f]{64}$/) }).optional(),
-  /** How long validators are asked, ms. One that gives a checkpoint has a second more for each part of it. */
+  /** Timeout for requests to validators, ms. Each received checkpoint part extends it by one second. */
   timeout: z.int().min(1_000).max(86_400_000).default(3_600_000),
 });
 

@@ -2,10 +2,10 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { watchSyncs } from "../../lib/testing/syncs.ts";
+import { watchSyncs } from "../../lib/testing/fsync-spy.ts";
 import { openDirectoryStore } from "./directory-store.ts";
 
-test("a stored object and the new folders above it keep their names through a power cut", async () => {
+test("a stored object and its new parent folders survive a power loss", async () => {
   const root = await mkdtemp(join(tmpdir(), "store-"));
   onTestFinished(() => rm(root, { recursive: true }));
   const unsynced = await watchSyncs(root);

@@ -2,12 +2,12 @@
 import { type FileHandle, open, readdir, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { makeFolder, syncFolder } from "../../lib/fs/durable-files.ts";
+import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
-import { StoreError } from "../../protocol/checkpoint/result.ts";
-import type { ObjectStore, StoredObject } from "./store.ts";
+import type { ObjectStore, StoredObject } from "./object-store.ts";
 
 /** Suffix of files being written. A crash leaves them behind, and nothing reads them. */
-const partial = ".partial";
+const partialSuffix = ".partial";
 
 export function openDirectoryStore(root: string): ObjectStore {
   const at = (key: string) => join(root, key);
@@ -16,23 +16,23 @@ export function openDirectoryStore(root: string): ObjectStore {
     const path = at(key);
     await makeFolder(dirname(path), 0o750);
     try {
-      await writeFile(`${path}${partial}`, bytes, { mode: 0o640, flush: true });
-      await rename(`${path}${partial}`, path);
+      await writeFile(`${path}${partialSuffix}`, bytes, { mode: 0o640, flush: true });
+      await rename(`${path}${partialSuffix}`, path);
     } catch (error) {
       // Nothing else removes it, and the volume may be full.
-      await rm(`${path}${partial}`, { force: true });
+      await rm(`${path}${partialSuffix}`, { force: true });
       throw error;
     }
     await syncFolder(dirname(path));
   }
 
-  const get = (key: string, most: number): Promise<Uint8Array | undefined> =>
-    guarded(
+  const get = (key: string, maxBytes: number): Promise<Uint8Array | undefined> =>
+    wrapErrors(
       (async () => {
-        const file = await orNothing(open(at(key), "r"));
+        const file = await ignoreNotFound(open(at(key), "r"));
         if (!file) return undefined;
         try {
-          return await readUpTo(file, most);
+          return await readUpTo(file, maxBytes);
         } finally {
           await file.close();
         }
@@ -40,12 +40,12 @@ export function openDirectoryStore(root: string): ObjectStore {
     );
 
   async function* walk(folder: string): AsyncGenerator<StoredObject> {
-    const entries = (await orNothing(readdir(at(folder), { withFileTypes: true }))) ?? [];
+    const entries = (await ignoreNotFound(readdir(at(folder), { withFileTypes: true }))) ?? [];
     for (const entry of entries.sort((a, b) => (a.name < b.name ? -1 : 1))) {
       const key = folder === "" ? entry.name : `${folder}/${entry.name}`;
       if (entry.isDirectory()) yield* walk(key);
-      else if (entry.isFile() && !key.endsWith(partial)) {
-        const found = await orNothing(stat(at(key)));
+      else if (entry.isFile() && !key.endsWith(partialSuffix)) {
+        const found = await ignoreNotFound(stat(at(key)));
         if (found) yield { key, size: found.size, modified: found.mtimeMs };
       }
     }
@@ -53,25 +53,25 @@ export function openDirectoryStore(root: string): ObjectStore {
 
   return {
     name: `directory ${root}`,
-    put: (key, bytes) => guarded(write(key, bytes)),
+    put: (key, bytes) => wrapErrors(write(key, bytes)),
     get,
     async *versions() {},
     async ensure(key, bytes) {
       const found = await get(key, bytes.length + 1);
       const isThere = found !== undefined && Buffer.compare(found, bytes) === 0;
-      if (isThere) await guarded(touch(at(key)));
-      else await guarded(write(key, bytes));
+      if (isThere) await wrapErrors(touch(at(key)));
+      else await wrapErrors(write(key, bytes));
       return !isThere;
     },
-    async keep(key, digest, size) {
+    async retain(key, digest, size) {
       const bytes = await get(key, size + 1);
       return bytes !== undefined && sha256Hex(bytes) === digest;
     },
-    list: (prefix) => guardedAll(walk(prefix.replace(/\/$/, ""))),
+    list: (prefix) => wrapIteratorErrors(walk(prefix.replace(/\/$/, ""))),
     remove: async (key, before = Number.POSITIVE_INFINITY) => {
-      const found = await guarded(orNothing(stat(at(key))));
+      const found = await wrapErrors(ignoreNotFound(stat(at(key))));
       if (found && found.mtimeMs > before) return { kind: "held", until: undefined };
-      await guarded(rm(at(key), { force: true }));
+      await wrapErrors(rm(at(key), { force: true }));
       return { kind: "removed" };
     },
   };
@@ -83,9 +83,9 @@ async function touch(path: string): Promise<void> {
   await utimes(path, now, now);
 }
 
-async function readUpTo(file: FileHandle, most: number): Promise<Uint8Array> {
+async function readUpTo(file: FileHandle, maxBytes: number): Promise<Uint8Array> {
   const { size } = await file.stat();
-  const into = new Uint8Array(Math.min(size, most));
+  const into = new Uint8Array(Math.min(size, maxBytes));
   let done = 0;
   while (done < into.length) {
     const { bytesRead } = await file.read(into, done, into.length - done, done);
@@ -95,7 +95,7 @@ async function readUpTo(file: FileHandle, most: number): Promise<Uint8Array> {
   return into.subarray(0, done);
 }
 
-async function orNothing<T>(work: Promise<T>): Promise<T | undefined> {
+async function ignoreNotFound<T>(work: Promise<T>): Promise<T | undefined> {
   try {
     return await work;
   } catch (error) {
@@ -104,24 +104,24 @@ async function orNothing<T>(work: Promise<T>): Promise<T | undefined> {
   }
 }
 
-async function guarded<T>(work: Promise<T>): Promise<T> {
+async function wrapErrors<T>(work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
-    throw storeError(error);
+    throw toStoreError(error);
   }
 }
 
-async function* guardedAll<T>(items: AsyncIterable<T>): AsyncGenerator<T> {
+async function* wrapIteratorErrors<T>(items: AsyncIterable<T>): AsyncGenerator<T> {
   try {
     yield* items;
   } catch (error) {
-    throw storeError(error);
+    throw toStoreError(error);
   }
 }
 
 /** Converts errors of the system; anything else is a bug and returned unchanged. */
-function storeError(error: unknown): unknown {
+function toStoreError(error: unknown): unknown {
   const code = errno(error);
   return code === undefined ? error : new StoreError(`the directory: ${code}`, { cause: error });
 }

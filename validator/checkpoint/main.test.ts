@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
-import { parseRecovery } from "../../protocol/checkpoint/recovery.ts";
-import { startBucket } from "./testing/bucket.ts";
-import { fileCheckpoint } from "./testing/recorded.ts";
+import { parseRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
+import { startBucket } from "./testing/fake-bucket.ts";
+import { archiveCheckpoint } from "./testing/recorded-checkpoint.ts";
 
 const main = join(import.meta.dirname, "main.ts");
 const chainId = "ab".repeat(32);
@@ -32,9 +32,9 @@ async function run(cwd: string, config: object, ...args: readonly string[]) {
   return { code, out, said };
 }
 
-test("without its cluster a checkpoint is found in the store, and a statement about it is signed", async () => {
+test("finds a checkpoint in the store without its cluster, and signs a recovery statement for it", async () => {
   const folder = makeFolder();
-  const genesis = await fileCheckpoint(join(folder, "store"), join(folder, "scratch"));
+  const genesis = await archiveCheckpoint(join(folder, "store"), join(folder, "scratch"));
   const config = { chainId: sha256Hex(genesis), destination: { directory: "store" } };
   const { manifest, manifestDigest, height } = JSON.parse((await run(folder, config, "list")).out);
   for (const key of ["1", "2"]) writeFileSync(join(folder, `${key}.hex`), key.repeat(64));
@@ -47,7 +47,7 @@ test("without its cluster a checkpoint is found in the store, and a statement ab
   });
 });
 
-test("who signs a statement and names no checkpoint is told so", async () => {
+test("signing a statement without naming a checkpoint reports an error", async () => {
   const args = ["recovery", "--settled-height", "8", "--chain-name", "next"];
   expect(await run(makeFolder(), { destination: { directory: "store" } }, ...args)).toMatchObject({
     code: 1,
@@ -55,7 +55,7 @@ test("who signs a statement and names no checkpoint is told so", async () => {
   });
 });
 
-test("a file that the configuration names and that is not there ends the program with a sentence", async () => {
+test("exits with an error message when a configured file is missing", async () => {
   const directory = { destination: { directory: "store" } };
   const tls = { cert: "tls.crt", key: "tls.key", ca: "ca.crt" };
   for (const [config, file] of [
@@ -66,7 +66,7 @@ test("a file that the configuration names and that is not there ends the program
   }
 });
 
-test("the program ends on SIGTERM while the store does not answer, and says so", async () => {
+test("exits on SIGTERM while the store is unresponsive, and reports it", async () => {
   const asked = Promise.withResolvers<void>();
   const { endpoint } = await startBucket({
     intercept() {

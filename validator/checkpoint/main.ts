@@ -5,28 +5,28 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { pino } from "pino";
+import { openGovernanceKey } from "../../lib/keys/governance-key.ts";
 import { createKeyring } from "../../lib/keys/keyring.ts";
-import { openPositioned } from "../../lib/keys/typed.ts";
-import { encodeOutcome, type RunOutcome } from "../../protocol/checkpoint/outcome.ts";
-import { parseRecovery, signRecovery } from "../../protocol/checkpoint/recovery.ts";
-import { openManifest } from "./check.ts";
+import { parseRecovery, signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
+import { encodeOutcome, type RunOutcome } from "../../protocol/checkpoint/run-outcome.ts";
+import { catchStoreError, pruneOptions, runBackup, runTrailArchival, runVerification } from "./backup-run.ts";
 import { type CheckpointConfig, readConfig } from "./config.ts";
 import { openDestination } from "./destination.ts";
-import { listCheckpoints, prune } from "./keep.ts";
-import { type RestoreOptions, restore } from "./restore.ts";
-import { validatorSource } from "./source.ts";
-import { file, orUnavailable, pruneOptions, take, verify } from "./take.ts";
+import { type RestoreOptions, restoreChain } from "./restore.ts";
+import { listCheckpoints, pruneCheckpoints } from "./retention.ts";
+import { createValidatorSource } from "./validator-source.ts";
+import { openManifest } from "./verify.ts";
 
 /** Exit code for a configuration that cannot work, so that a restart is pointless. */
 const exConfig = 78;
 
 const help = `checkpoint COMMAND --config FILE
 
-take    write a checkpoint, restore it, remove what is too old
+take    write a checkpoint, test-restore it, prune old ones
 verify  restore the one that \`manifest\` names, and execute the blocks above it
-trails  file what the store lacks of the validators' audit trails; take does that too
-prune   remove what is too old, never the last verified one
-list    one line of JSON a checkpoint, ascending by height
+trails  archive new parts of the validators' audit trails; take does that too
+prune   remove old checkpoints, never the last verified one
+list    one line of JSON per checkpoint, ascending by height
 restore give the members of a restored chain the state of the one that \`manifest\` names
 recovery --settled-height N --chain-name NAME --sign POSITION:FILE [--sign …] [--recovery FILE]
         print the statement that allows a chain of that name to go on from \`manifest\`, signed with keys of the
@@ -37,34 +37,36 @@ const log = pino({ name: "checkpoint", level: process.env["LOG_LEVEL"] ?? "info"
 
 type Command = (options: RestoreOptions) => Promise<RunOutcome>;
 
-const unnamed: RunOutcome = {
+const noManifestOutcome: RunOutcome = {
   failure: { reason: "NotFound", message: "the configuration names no manifest: `list` prints those in the store" },
 };
 
 const commands: Readonly<Record<string, Command>> = {
-  take,
+  take: runBackup,
   verify: (options) => {
     const { manifest, manifestDigest } = options.config;
-    return manifest === undefined ? Promise.resolve(unnamed) : verify(options, manifest, manifestDigest);
+    return manifest === undefined
+      ? Promise.resolve(noManifestOutcome)
+      : runVerification(options, manifest, manifestDigest);
   },
   prune: async ({ config, store, now }) => {
-    const done = await prune(store, pruneOptions(config, now()));
+    const done = await pruneCheckpoints(store, pruneOptions(config, now()));
     if (done.kind === "failed") return { failure: { reason: done.reason, message: done.message } };
     const { kind: _, ...pruned } = done;
     return { pruned };
   },
-  trails: file,
-  restore,
+  trails: runTrailArchival,
+  restore: restoreChain,
   recovery: async ({ config, store }) => {
     const { manifest, manifestDigest } = config;
-    if (manifest === undefined) return unnamed;
+    if (manifest === undefined) return noManifestOutcome;
     const opened = await openManifest(store, manifest, { chainId: config.chainId, digest: manifestDigest });
     if (opened.kind === "failed") return { failure: { reason: opened.reason, message: opened.message } };
     const settledHeight = Number(values["settled-height"]);
     const chainName = values["chain-name"] ?? "";
     const keyring = createKeyring();
     try {
-      const signers = await Promise.all((values.sign ?? []).map((text) => openPositioned(keyring, text)));
+      const signers = await Promise.all((values.sign ?? []).map((text) => openGovernanceKey(keyring, text)));
       const before = values.recovery === undefined ? undefined : readFileSync(values.recovery, "utf8");
       const text = JSON.stringify(await signRecovery(opened.manifest, { settledHeight, chainName }, signers, before));
       if (!parseRecovery(text)) throw new Error("the options make no statement: see --help");
@@ -77,12 +79,12 @@ const commands: Readonly<Record<string, Command>> = {
     }
   },
   list: async ({ config, store }) => {
-    for await (const each of listCheckpoints(store, config.chainId)) process.stdout.write(`${line(each)}\n`);
+    for await (const each of listCheckpoints(store, config.chainId)) process.stdout.write(`${formatListEntry(each)}\n`);
     return {};
   },
 };
 
-function line(each: Awaited<ReturnType<ReturnType<typeof listCheckpoints>["next"]>>["value"]): string {
+function formatListEntry(each: Awaited<ReturnType<ReturnType<typeof listCheckpoints>["next"]>>["value"]): string {
   if (each.kind === "unreadable") return JSON.stringify({ manifest: each.key, failure: each.failure });
   const { height, epoch, stateRoot, time } = each.manifest;
   const { key: manifest, digest: manifestDigest, verification } = each;
@@ -101,10 +103,10 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 });
 
-/** Opens the store and the validators, whose credentials are in files. Returns a sentence when one cannot be read. */
-function open(config: CheckpointConfig, signal: AbortSignal) {
+/** Opens the store and the validator clients. Returns an error message when a credentials file cannot be read. */
+function openClients(config: CheckpointConfig, signal: AbortSignal) {
   try {
-    const validators = config.validators.map(({ identity, url }) => validatorSource(identity, url, config.tls));
+    const validators = config.validators.map(({ identity, url }) => createValidatorSource(identity, url, config.tls));
     return { store: openDestination(config, signal), sources: validators, members: validators, witnesses: validators };
   } catch (error) {
     return `a file that the configuration names: ${error instanceof Error ? error.message : String(error)}`;
@@ -126,32 +128,32 @@ async function main(): Promise<number> {
   const stop = new AbortController();
   for (const name of ["SIGTERM", "SIGINT"] as const) process.once(name, () => stop.abort());
   const { signal } = stop;
-  const opened = open(config, signal);
+  const opened = openClients(config, signal);
   if (typeof opened === "string") {
     log.fatal(opened);
     return exConfig;
   }
-  const leave = (outcome: RunOutcome) => {
+  const writeOutcome = (outcome: RunOutcome) => {
     if (config.result !== undefined) writeFileSync(config.result, encodeOutcome(outcome));
   };
-  let said = 0;
-  const outcome = await orUnavailable(
+  let lastLoggedAt = 0;
+  const outcome = await catchStoreError(
     command({
       config,
       ...opened,
       now: Date.now,
       onProgress: (progress) => {
         // Progress is logged at most once a second.
-        if (Date.now() - said < 1_000) return;
-        said = Date.now();
+        if (Date.now() - lastLoggedAt < 1_000) return;
+        lastLoggedAt = Date.now();
         log.info(progress, "progress");
       },
       onProblem: ({ reason, message }) => log.warn({ reason }, message),
-      onStep: leave,
+      onStep: writeOutcome,
       signal,
     }),
   );
-  leave(outcome);
+  writeOutcome(outcome);
   log.info(outcome, outcome.failure ? outcome.failure.message : "done");
   return outcome.failure ? 1 : 0;
 }

@@ -1,4 +1,4 @@
-/** Access to a bucket: by the store's own clock, with timeouts, and with errors that tell a person what to do. */
+/** Access to a bucket: by the store's own clock, with timeouts and actionable errors. */
 import { addAbortSignal, type Readable } from "node:stream";
 import {
   GetObjectLockConfigurationCommand,
@@ -6,7 +6,7 @@ import {
   S3Client,
   S3ServiceException,
 } from "@aws-sdk/client-s3";
-import { StoreError } from "../../protocol/checkpoint/result.ts";
+import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { createStoreClock, type StoreClock } from "./store-clock.ts";
 
 export interface S3Options {
@@ -27,9 +27,9 @@ export interface S3Options {
 export interface Bucket {
   /** Returns where an object is, for commands. */
   readonly at: (key: string) => { readonly Bucket: string; readonly Key: string };
-  /** Sends a command. `right` is the permission that it needs, for error messages. Rejects with `StoreError`. */
+  /** Sends a command. `permission` is what it requires, for error messages. Rejects with `StoreError`. */
   call<T>(
-    right: string,
+    permission: string,
     work: (client: S3Client, options: { readonly abortSignal?: AbortSignal }) => Promise<T>,
   ): Promise<T>;
   /** Returns the store's time, ms since the Unix epoch. */
@@ -38,8 +38,12 @@ export interface Bucket {
 }
 
 /** Time without an answer after which an attempt fails; a call is tried five times. */
-const silenceMs = 30_000;
-const timeouts = { connectionTimeout: silenceMs, requestTimeout: silenceMs, socketTimeout: silenceMs };
+const attemptTimeoutMs = 30_000;
+const timeouts = {
+  connectionTimeout: attemptTimeoutMs,
+  requestTimeout: attemptTimeoutMs,
+  socketTimeout: attemptTimeoutMs,
+};
 
 export function openBucket(options: S3Options): Bucket {
   const { bucket: Bucket, prefix, endpoint, objectLock, now, signal } = options;
@@ -57,36 +61,37 @@ export function openBucket(options: S3Options): Bucket {
     (next) => async (args) => {
       const result = await next(args);
       const { headers } = result.response as { readonly headers: Readonly<Record<string, string>> };
-      clock.hear(headers["date"]);
+      clock.recordDate(headers["date"]);
       return result;
     },
     { step: "deserialize", name: "storeClock", priority: "low" },
   );
   const abort = signal ? { abortSignal: signal } : {};
 
-  async function ask<T>(right: string, work: Parameters<Bucket["call"]>[1]): Promise<T> {
+  async function sendCommand<T>(permission: string, work: Parameters<Bucket["call"]>[1]): Promise<T> {
     try {
       return (await work(client, abort)) as T;
     } catch (error) {
       if (error instanceof StoreError) throw error;
-      throw new StoreError(`bucket ${Bucket}: ${sentenceOf(error, right, signal)}`, { cause: error });
+      throw new StoreError(`bucket ${Bucket}: ${describeError(error, permission, signal)}`, { cause: error });
     }
   }
 
-  /** Checks the bucket, whose answers also tell its time. */
-  async function look(): Promise<void> {
-    await ask("s3:ListBucket", (to, how) =>
-      to.send(new ListObjectsV2Command({ Bucket, Prefix: prefix, MaxKeys: 1 }), how),
+  /** Checks the bucket. Its responses also carry the store's time. */
+  async function probeBucket(): Promise<void> {
+    await sendCommand("s3:ListBucket", (s3, sendOptions) =>
+      s3.send(new ListObjectsV2Command({ Bucket, Prefix: prefix, MaxKeys: 1 }), sendOptions),
     );
-    if (objectLock) await ask("s3:GetBucketObjectLockConfiguration", lockConfiguration);
+    if (objectLock) await sendCommand("s3:GetBucketObjectLockConfiguration", checkLockConfiguration);
   }
 
-  async function lockConfiguration(to: S3Client, how: object): Promise<void> {
-    const refused = await to.send(new GetObjectLockConfigurationCommand({ Bucket }), how).then(
+  async function checkLockConfiguration(s3: S3Client, sendOptions: object): Promise<void> {
+    const refused = await s3.send(new GetObjectLockConfigurationCommand({ Bucket }), sendOptions).then(
       ({ ObjectLockConfiguration: found }) => found?.ObjectLockEnabled !== "Enabled",
       (error: unknown) => {
-        if (!isRefusal(error)) throw error;
-        // If the key may not ask, or the store does not know the request, the lock is checked on each object instead.
+        if (!isPermanentError(error)) throw error;
+        // If the key lacks the permission, or the store does not support the request, each object's lock is checked
+        // instead.
         return statusOf(error) === 404 || statusOf(error) === 400;
       },
     );
@@ -95,36 +100,33 @@ export function openBucket(options: S3Options): Bucket {
     throw new StoreError(message, { reason: "NotLocked" });
   }
 
-  let looked: Promise<void> | undefined;
+  let probed: Promise<void> | undefined;
   return {
     at: (key) => ({ Bucket, Key: `${prefix}${key}` }),
-    async call(right, work) {
-      // Reading depends on no clock, and a restoration must not wait until somebody has set one.
-      const isWriting = /^s3:(Put|Delete)/.test(right);
+    async call(permission, work) {
+      // Reads depend on no clock, and a restore must not wait for one to be corrected.
+      const isWriting = /^s3:(Put|Delete)/.test(permission);
       // One of the clocks was set since the last check.
-      if (isWriting && clock.isApart()) looked = undefined;
-      looked ??= look().catch((error: unknown) => {
-        looked = undefined;
+      if (isWriting && clock.isSkewed()) probed = undefined;
+      probed ??= probeBucket().catch((error: unknown) => {
+        probed = undefined;
         throw error;
       });
-      await looked;
-      const wrong = isWriting && clockFault(clock, now(), objectLock !== undefined);
+      await probed;
+      const wrong = isWriting && checkClockSkew(clock, now(), objectLock !== undefined);
       if (wrong) throw new StoreError(`bucket ${Bucket}: ${wrong}. Nothing more is written`, { reason: "ClockWrong" });
-      return ask(right, work);
+      return sendCommand(permission, work);
     },
     now: clock.time,
     close: () => client.destroy(),
   };
 }
 
-/**
- * Says why nothing may be written by these clocks: a lock with a wrong date cannot be removed. Undefined when they are
- * right.
- */
-function clockFault(clock: StoreClock, now: number, locks: boolean): string | undefined {
+/** Returns why the clocks make writing unsafe (a lock with a wrong date cannot be removed), or undefined. */
+function checkClockSkew(clock: StoreClock, now: number, locks: boolean): string | undefined {
   if (locks && !clock.isKnown())
     return "its answers do not say what time it is there (the header Date), from which a lock's end is counted";
-  if (!clock.isApart()) return undefined;
+  if (!clock.isSkewed()) return undefined;
   const [own, its] = [now, clock.time()].map((time) => new Date(time).toISOString());
   return `it is ${its} there and ${own} on this machine: set the clock that is wrong`;
 }
@@ -135,41 +137,41 @@ export function statusOf(error: unknown): number | undefined {
   return (error as { readonly $response?: { readonly statusCode?: number } } | undefined)?.$response?.statusCode;
 }
 
-/** True when the store answered that it will not do this, however often it is asked. */
-export function isRefusal(error: unknown): boolean {
+/** True when the store rejected the request and a retry cannot help. */
+export function isPermanentError(error: unknown): boolean {
   const status = statusOf(error);
   return status !== undefined && (status === 501 || (status < 500 && status !== 429));
 }
 
 /** Turns "not found" into undefined. */
-export const orNothing = <T>(work: Promise<T>): Promise<T | undefined> =>
+export const ignoreNotFound = <T>(work: Promise<T>): Promise<T | undefined> =>
   work.catch((error: unknown) => {
     if (statusOf(error) === 404 && (error as Error).name !== "NoSuchBucket") return undefined;
     throw error;
   });
 
-/** Reads up to `most` bytes of an answer. */
-export async function bytesOf(body: unknown, most: number, signal: AbortSignal | undefined): Promise<Uint8Array> {
+/** Reads up to `maxBytes` of a response body. */
+export async function readBody(body: unknown, maxBytes: number, signal: AbortSignal | undefined): Promise<Uint8Array> {
   const stream = signal ? addAbortSignal(signal, body as Readable) : (body as Readable);
   const chunks: Uint8Array[] = [];
   let size = 0;
   for await (const chunk of stream as AsyncIterable<Uint8Array>) {
     chunks.push(chunk);
     size += chunk.length;
-    if (size >= most) break;
+    if (size >= maxBytes) break;
   }
-  return Uint8Array.from(Buffer.concat(chunks).subarray(0, most));
+  return Uint8Array.from(Buffer.concat(chunks).subarray(0, maxBytes));
 }
 
 /** Describes an error without the request, whose headers are confidential. */
-function sentenceOf(error: unknown, right: string, signal: AbortSignal | undefined): string {
+function describeError(error: unknown, permission: string, signal: AbortSignal | undefined): string {
   if (signal?.aborted) return "it did not answer until this was ended";
   if (!(error instanceof Error)) return String(error);
   if (error.name === "TimeoutError") return `it does not answer: ${error.message}`;
   const status = statusOf(error);
   if (status === undefined) return error.message || error.name;
   if (error.name === "NoSuchBucket") return "there is no such bucket";
-  const said = /^Unknown/.test(error.message) || error.message === "" ? "" : `: ${error.name}: ${error.message}`;
-  if (status === 403) return `it refuses (403): does the key have the right ${right}?${said}`;
-  return `it answers ${status} to what needs ${right}${said}`;
+  const detail = /^Unknown/.test(error.message) || error.message === "" ? "" : `: ${error.name}: ${error.message}`;
+  if (status === 403) return `it refuses (403): does the key have the right ${permission}?${detail}`;
+  return `it answers ${status} to what needs ${permission}${detail}`;
 }

@@ -8,12 +8,12 @@ import {
   type ObjectVersion,
   PutObjectCommand,
 } from "@aws-sdk/client-s3";
-import { type Bucket, bytesOf, isRefusal, orNothing, type S3Options, statusOf } from "./s3-bucket.ts";
-import { type Locks, notLocked } from "./s3-lock.ts";
-import type { StoredObject } from "./store.ts";
+import type { StoredObject } from "./object-store.ts";
+import { type Bucket, ignoreNotFound, isPermanentError, readBody, type S3Options, statusOf } from "./s3-bucket.ts";
+import { type Locks, notLockedError } from "./s3-lock.ts";
 
 /** An object and its version; undefined where the store keeps no versions. */
-export interface Found {
+export interface FetchedObject {
   readonly bytes: Uint8Array;
   readonly version: string | undefined;
   /** Time of writing, ms since the Unix epoch; 0 if the store does not say. */
@@ -26,27 +26,27 @@ export function createObjects({ prefix, signal }: S3Options, { at, call, now }: 
   return {
     /** Writes a version with the configured lock and returns its id. */
     put: (key: string, bytes: Uint8Array): Promise<string | undefined> =>
-      call("s3:PutObject", async (client, how) => {
+      call("s3:PutObject", async (client, sendOptions) => {
         const lock = wanted();
         const content = { ...at(key), Body: bytes, ContentLength: bytes.length, ChecksumAlgorithm: "SHA256" as const };
         const locked = lock && { ObjectLockMode: lock.Mode, ObjectLockRetainUntilDate: lock.RetainUntilDate };
         try {
-          return (await client.send(new PutObjectCommand({ ...content, ...locked }), how)).VersionId;
+          return (await client.send(new PutObjectCommand({ ...content, ...locked }), sendOptions)).VersionId;
         } catch (error) {
           // Stores without Object Lock, and AWS for a bucket without it, refuse the lock's headers in this way.
           const refused = statusOf(error) === 501 || (error as Error).name === "InvalidRequest";
-          throw lock && refused ? notLocked(at(key).Bucket, key, error) : error;
+          throw lock && refused ? notLockedError(at(key).Bucket, key, error) : error;
         }
       }),
 
-    /** Reads up to `most` bytes of a version, or of the newest. */
-    read: (key: string, VersionId: string | undefined, most: number): Promise<Found | undefined> =>
-      call("s3:GetObject", async (client, how) => {
-        const found = await orNothing(client.send(new GetObjectCommand({ ...at(key), VersionId }), how));
+    /** Reads up to `maxBytes` of a version, or of the newest. */
+    read: (key: string, VersionId: string | undefined, maxBytes: number): Promise<FetchedObject | undefined> =>
+      call("s3:GetObject", async (client, sendOptions) => {
+        const found = await ignoreNotFound(client.send(new GetObjectCommand({ ...at(key), VersionId }), sendOptions));
         if (!found?.Body) return undefined;
         const modified = found.LastModified?.getTime() ?? 0;
         const lockedUntil = found.ObjectLockRetainUntilDate?.getTime() ?? 0;
-        const bytes = await bytesOf(found.Body, most, signal);
+        const bytes = await readBody(found.Body, maxBytes, signal);
         return { bytes, version: found.VersionId ?? VersionId, modified, lockedUntil };
       }),
 
@@ -58,8 +58,8 @@ export function createObjects({ prefix, signal }: S3Options, { at, call, now }: 
       let from: string | undefined;
       for (;;) {
         const range = { Bucket, Prefix: Key, KeyMarker: from && Key, VersionIdMarker: from };
-        const page = await call("s3:ListBucketVersions", (client, how) =>
-          client.send(new ListObjectVersionsCommand(range), how),
+        const page = await call("s3:ListBucketVersions", (client, sendOptions) =>
+          client.send(new ListObjectVersionsCommand(range), sendOptions),
         );
         versions.push(...(page.Versions ?? []).filter((each) => each.Key === Key));
         markers.push(...(page.DeleteMarkers ?? []).filter((each) => each.Key === Key));
@@ -73,8 +73,8 @@ export function createObjects({ prefix, signal }: S3Options, { at, call, now }: 
       const { Bucket, Key: Prefix } = at(under);
       let token: string | undefined;
       do {
-        const page = await call("s3:ListBucket", (client, how) =>
-          client.send(new ListObjectsV2Command({ Bucket, Prefix, ContinuationToken: token }), how),
+        const page = await call("s3:ListBucket", (client, sendOptions) =>
+          client.send(new ListObjectsV2Command({ Bucket, Prefix, ContinuationToken: token }), sendOptions),
         );
         for (const { Key: found, Size = 0, LastModified } of page.Contents ?? [])
           if (found !== undefined)
@@ -85,13 +85,13 @@ export function createObjects({ prefix, signal }: S3Options, { at, call, now }: 
 
     /** Deletes one version; false if it is locked. Without a version, a delete would hide even a locked object. */
     drop: (key: string, VersionId: string | undefined): Promise<boolean> =>
-      call("s3:DeleteObjectVersion", async (client, how) => {
+      call("s3:DeleteObjectVersion", async (client, sendOptions) => {
         try {
-          await client.send(new DeleteObjectCommand({ ...at(key), VersionId }), how);
+          await client.send(new DeleteObjectCommand({ ...at(key), VersionId }), sendOptions);
           return true;
         } catch (error) {
           // There is a legal hold, or a retention that the store does not report: AWS answers 403, MinIO 400.
-          if (isRefusal(error)) return false;
+          if (isPermanentError(error)) return false;
           throw error;
         }
       }),

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
-import { type BucketOptions, startBucket } from "./testing/bucket.ts";
+import { type BucketOptions, startBucket } from "./testing/fake-bucket.ts";
 
 const day = 86_400_000;
 const key = "chunks/a";
@@ -13,7 +13,7 @@ test.each([
   ["has ended", -day],
   ["soon ends", day / 24],
   ["ends before the configured time", 10 * day],
-])("an object that is used again is locked at once when its lock %s", async (_, left) => {
+])("a reused object is locked immediately when its lock %s", async (_, left) => {
   const bucket = await startBucket();
   const object = bucket.write(bytes, { until: Date.now() + left, modified: Date.now() - 40 * day });
   expect(await bucket.open({ objectLock }).ensure(key, bytes)).toBe(false);
@@ -21,12 +21,12 @@ test.each([
   expect(object.until).toBeGreaterThan(Date.now() + 29 * day);
 });
 
-test("the locked version is found below thousands of foreign ones, and held longer", async () => {
+test("finds the locked version under thousands of foreign ones, and extends its lock", async () => {
   const bucket = await startBucket();
   const good = bucket.write(bytes, { until: Date.now() + day });
   for (let i = 0; i < 2_500; i++) bucket.write(foreign);
   const store = bucket.open({ objectLock });
-  expect(await store.keep(key, digest, bytes.length)).toBe(true);
+  expect(await store.retain(key, digest, bytes.length)).toBe(true);
   expect(good.until).toBeGreaterThan(Date.now() + 29 * day);
   for await (const each of store.versions(key, 10)) if (sha256Hex(each) === digest) return;
   expect.unreachable("no version has the digest");
@@ -41,10 +41,10 @@ test.each([
   bucket.write(foreign);
   const store = bucket.open(opened);
   expect(await store.ensure(key, bytes)).toBe(true);
-  expect(await store.keep(key, digest, bytes.length)).toBe(true);
+  expect(await store.retain(key, digest, bytes.length)).toBe(true);
 });
 
-test("two swarms that use an old object again at the same time leave it there", async () => {
+test("an old object survives concurrent reuse by two swarms", async () => {
   // Both have written before either sees which versions there are.
   const both = Promise.withResolvers<undefined>();
   let listing = 0;
@@ -83,9 +83,9 @@ test.each<[string, NonNullable<BucketOptions["intercept"]>]>([
     ({ query, headers }) =>
       query.has("object-lock") || "x-amz-object-lock-mode" in headers ? notImplemented : undefined,
   ],
-])("a store that does not implement %s is said to lock nothing", async (_, intercept) => {
+])("a store that does not implement %s is reported as not locking", async (_, intercept) => {
   const store = (await startBucket({ intercept })).open({ objectLock });
-  const filed = store.ensure(key, bytes).then(() => store.keep(key, digest, bytes.length));
+  const filed = store.ensure(key, bytes).then(() => store.retain(key, digest, bytes.length));
   await expect(filed).rejects.toMatchObject({ reason: "NotLocked" });
 });
 
@@ -104,7 +104,7 @@ test("a clock that is set wrong during a run stops it before another lock gets a
   expect(bucket.versions[0]!.until).toBeLessThan(Date.now() + 31 * day);
 });
 
-test("a store that does not tell the time gets no locks", async () => {
+test("sets no locks in a store that does not report its time", async () => {
   const bucket = await startBucket();
   bucket.server.prependListener("request", (_, response) => {
     response.sendDate = false;
@@ -114,7 +114,7 @@ test("a store that does not tell the time gets no locks", async () => {
   await bucket.open().put(key, bytes);
 });
 
-test("a key that may not list the bucket is told which right it lacks", async () => {
+test("the error for a key that cannot list the bucket names the missing permission", async () => {
   const denied = { status: 403, error: "AccessDenied" };
   const bucket = await startBucket({ intercept: ({ query }) => (query.has("list-type") ? denied : undefined) });
   await expect(bucket.open().get(key, 10)).rejects.toMatchObject({

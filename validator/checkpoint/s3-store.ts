@@ -1,9 +1,9 @@
 /** A store in an S3 bucket, or in one of a compatible service, with versions and Object Lock where available. */
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
+import { type ObjectStore, pruneGraceMs, type Removal } from "./object-store.ts";
 import { openBucket, type S3Options } from "./s3-bucket.ts";
-import { createLocks, notLocked } from "./s3-lock.ts";
-import { createObjects, type Found } from "./s3-objects.ts";
-import { freshMs, type ObjectStore, type Removal } from "./store.ts";
+import { createLocks, notLockedError } from "./s3-lock.ts";
+import { createObjects, type FetchedObject } from "./s3-objects.ts";
 
 export function openS3Store(options: S3Options): ObjectStore & { readonly close: () => void } {
   const { bucket: name, objectLock } = options;
@@ -12,33 +12,33 @@ export function openS3Store(options: S3Options): ObjectStore & { readonly close:
   const { put, read, versionsOf, list, drop } = createObjects(options, bucket, locks);
 
   /** Reads the newest version, then from the oldest on, because versions that hide the right one are newer. */
-  async function* everyVersion(key: string, most: number): AsyncGenerator<Found> {
-    const newest = await read(key, undefined, most);
+  async function* readAllVersions(key: string, maxBytes: number): AsyncGenerator<FetchedObject> {
+    const newest = await read(key, undefined, maxBytes);
     if (newest) yield newest;
     for (const { VersionId } of (await versionsOf(key)).versions.toReversed()) {
-      const found = VersionId === newest?.version ? undefined : await read(key, VersionId, most);
+      const found = VersionId === newest?.version ? undefined : await read(key, VersionId, maxBytes);
       if (found) yield found;
     }
   }
 
-  async function lock(key: string, { bytes, version }: Found): Promise<void> {
+  async function lock(key: string, { bytes, version }: FetchedObject): Promise<void> {
     // A key that may not replace a weaker lock stores the same bytes again under the right one.
     const isLocked = (await locks.lock(key, version)) || (await locks.lock(key, await put(key, bytes)));
-    if (!isLocked) throw notLocked(name, key);
+    if (!isLocked) throw notLockedError(name, key);
   }
 
   async function ensure(key: string, bytes: Uint8Array): Promise<boolean> {
     const found = await read(key, undefined, bytes.length + 1);
     const isThere = found !== undefined && Buffer.compare(found.bytes, bytes) === 0;
     if (isThere && objectLock) await lock(key, found);
-    if (isThere && (objectLock || isSpared(found, bucket.now()))) return false;
+    if (isThere && (objectLock || isSafeFromPruning(found, bucket.now()))) return false;
     const version = await put(key, bytes);
-    if (isThere) await dropBefore(key, version);
+    if (isThere) await deleteOlderVersions(key, version);
     return true;
   }
 
   /** Deletes older versions than this one, which replaces them. A newer one may be of another swarm that does the same. */
-  async function dropBefore(key: string, version: string | undefined): Promise<void> {
+  async function deleteOlderVersions(key: string, version: string | undefined): Promise<void> {
     if (version === undefined || version === "null") return;
     const { versions } = await versionsOf(key);
     const own = versions.findIndex(({ VersionId }) => VersionId === version);
@@ -60,13 +60,13 @@ export function openS3Store(options: S3Options): ObjectStore & { readonly close:
   return {
     name: `bucket ${name}`,
     put: async (key, bytes) => void (await put(key, bytes)),
-    get: async (key, most) => (await read(key, undefined, most))?.bytes,
-    async *versions(key, most) {
-      for await (const { bytes } of everyVersion(key, most)) yield bytes;
+    get: async (key, maxBytes) => (await read(key, undefined, maxBytes))?.bytes,
+    async *versions(key, maxBytes) {
+      for await (const { bytes } of readAllVersions(key, maxBytes)) yield bytes;
     },
     ensure,
-    async keep(key, digest, size) {
-      for await (const found of everyVersion(key, size + 1)) {
+    async retain(key, digest, size) {
+      for await (const found of readAllVersions(key, size + 1)) {
         if (sha256Hex(found.bytes) !== digest) continue;
         await lock(key, found);
         return true;
@@ -79,6 +79,6 @@ export function openS3Store(options: S3Options): ObjectStore & { readonly close:
   };
 }
 
-/** True when pruning spares the object for at least half of `freshMs`, because it looks new or its lock lasts. */
-const isSpared = ({ modified, lockedUntil }: Found, now: number): boolean =>
-  modified > now - freshMs / 2 || lockedUntil > now + freshMs / 2;
+/** True when pruning skips the object for at least half of `pruneGraceMs`, because it is recent or locked. */
+const isSafeFromPruning = ({ modified, lockedUntil }: FetchedObject, now: number): boolean =>
+  modified > now - pruneGraceMs / 2 || lockedUntil > now + pruneGraceMs / 2;

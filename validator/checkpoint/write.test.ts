@@ -5,22 +5,22 @@ import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { createPatience } from "../../lib/async/transfer-deadline.ts";
+import { createTransferDeadline } from "../../lib/async/transfer-deadline.ts";
+import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { chunkKey, encodeManifest, manifestKey } from "../../protocol/checkpoint/manifest.ts";
-import type { RunOutcome } from "../../protocol/checkpoint/outcome.ts";
-import { StoreError } from "../../protocol/checkpoint/result.ts";
-import { openManifest } from "./check.ts";
+import type { RunOutcome } from "../../protocol/checkpoint/run-outcome.ts";
+import { runBackup } from "./backup-run.ts";
 import { readConfig } from "./config.ts";
 import { openDirectoryStore } from "./directory-store.ts";
-import { inVolume, rehearse } from "./rehearse.ts";
-import { restore } from "./restore.ts";
-import type { Restorable, Source, SourcePart } from "./source.ts";
-import type { ObjectStore } from "./store.ts";
-import { take } from "./take.ts";
-import { type Recorded, recordCheckpoint, recordedSource } from "./testing/recorded.ts";
-import { type Written, writeCheckpoint } from "./write.ts";
+import type { ObjectStore } from "./object-store.ts";
+import { restoreChain } from "./restore.ts";
+import { rehearseRestore, withOpenVolume } from "./restore-rehearsal.ts";
+import { type RecordedCheckpoint, recordCheckpoint, recordedSource } from "./testing/recorded-checkpoint.ts";
+import type { RestoreTarget, Source, SourcePart } from "./validator-source.ts";
+import { openManifest } from "./verify.ts";
+import { type WrittenCheckpoint, writeCheckpoint } from "./write.ts";
 
-let recorded: Recorded;
+let recorded: RecordedCheckpoint;
 let root: string;
 let folders = 0;
 const folder = () => join(root, String(folders++));
@@ -33,7 +33,7 @@ afterAll(() => rm(root, { recursive: true, force: true }));
 
 async function write(parts: readonly SourcePart[], directory = folder(), chainId = recorded.chainId, notBelow = 0) {
   const store = openDirectoryStore(directory);
-  const result = await inVolume(folder(), (volume) =>
+  const result = await withOpenVolume(folder(), (volume) =>
     writeCheckpoint({
       store,
       source: recordedSource(parts),
@@ -49,7 +49,7 @@ async function write(parts: readonly SourcePart[], directory = folder(), chainId
   return { result, store, directory };
 }
 
-async function written(): Promise<{ readonly result: Written; readonly directory: string }> {
+async function written(): Promise<{ readonly result: WrittenCheckpoint; readonly directory: string }> {
   const { result, directory } = await write(recorded.parts);
   if (result.kind === "failed") throw new Error(`${result.reason}: ${result.message}`);
   return { result, directory };
@@ -59,11 +59,11 @@ async function verify(directory: string, key: string) {
   const store = openDirectoryStore(directory);
   const opened = await openManifest(store, key, { chainId: recorded.chainId });
   if (opened.kind === "failed") return opened;
-  return rehearse({ store, opened, scratch: folder(), onProgress: () => {} });
+  return rehearseRestore({ store, opened, scratch: folder(), onProgress: () => {} });
 }
 
 describe("writing", () => {
-  test("what a validator gives is written, read back, restored and replayed to a certified root", async () => {
+  test("a validator's checkpoint is written, read back, restored and replayed to a certified root", async () => {
     const { result, directory } = await written();
     expect(result.manifest).toMatchObject({ chainId: recorded.chainId, epoch: 1 });
     expect(result.manifest.handovers).toHaveLength(1);
@@ -72,7 +72,7 @@ describe("writing", () => {
     expect(result.manifest.replay.to).toBeGreaterThanOrEqual(result.manifest.height + 4);
   });
 
-  test("again, nothing is written twice", async () => {
+  test("a second run writes nothing twice", async () => {
     const { result, directory } = await written();
     const again = await write(recorded.parts, directory);
     expect(again.result).toMatchObject({
@@ -83,7 +83,7 @@ describe("writing", () => {
     });
   });
 
-  test("a chunk over which somebody wrote as many other bytes is written again", async () => {
+  test("a chunk that was overwritten with other bytes of the same size is rewritten", async () => {
     const { result, directory } = await written();
     const path = join(directory, chunkKey(result.manifest.state[0]!.digest));
     const bytes = await readFile(path);
@@ -93,7 +93,7 @@ describe("writing", () => {
     expect(await readFile(path)).toEqual(bytes);
   });
 
-  test("broken off at any part, there is no manifest, and the next attempt goes on", async () => {
+  test("an interruption at any part leaves no manifest, and the next attempt resumes", async () => {
     const { result: whole } = await written();
     for (const at of [1, 2, Math.floor(recorded.parts.length / 2), recorded.parts.length - 1]) {
       const broken = { kind: "failed", reason: "NoSource", message: "gone" } as const;
@@ -105,14 +105,14 @@ describe("writing", () => {
     }
   });
 
-  test("another chain, and one older than what is known, are refused", async () => {
+  test("rejects a checkpoint of another chain, and a stale one", async () => {
     expect((await write(recorded.parts, folder(), "ab".repeat(32))).result).toMatchObject({ reason: "AnotherChain" });
     expect((await write(recorded.parts, folder(), recorded.chainId, 1_000_000)).result).toMatchObject({
       reason: "Stale",
     });
   });
 
-  test("a validator that changes a byte of what it gives out writes no manifest", async () => {
+  test("no manifest is written when a validator alters a byte", async () => {
     const at = recorded.parts.findIndex(({ kind }) => kind === "state");
     const changed = recorded.parts.map((part, i) => (i === at && part.kind === "state" ? flipped(part) : part));
     expect((await write(changed)).result).toMatchObject({ kind: "failed", reason: "Forged" });
@@ -190,10 +190,10 @@ test("a checkpoint can be restored after another run for its height replaced the
   const store = openDirectoryStore(directory);
   await store.put(key, encodeManifest({ ...manifest, time: manifest.time + 1 }));
   const asked = { manifest: key, manifestDigest: digest, restore: { height, stateRoot } };
-  expect(await restore(await runOf(store, asked))).toMatchObject({ written: { height, stateRoot } });
+  expect(await restoreChain(await runOf(store, asked))).toMatchObject({ written: { height, stateRoot } });
 });
 
-test("a full volume has room for a checkpoint again once fewer are to be kept", async () => {
+test("lowering the retention frees space for a checkpoint on a full volume", async () => {
   const { result, directory } = await written();
   const old = { ...result.manifest, height: 1 };
   const store = openDirectoryStore(directory);
@@ -205,15 +205,15 @@ test("a full volume has room for a checkpoint again once fewer are to be kept", 
       return store.ensure(key, bytes);
     },
   };
-  const run = (retention: number) => runOf(full, { retention, verify: false }).then(take);
+  const run = (retention: number) => runOf(full, { retention, verify: false }).then(runBackup);
   for (const retention of [2, 2, 1]) await expect(run(retention)).rejects.toThrow("ENOSPC");
   expect(await run(1)).toMatchObject({ written: { height: result.manifest.height } });
 });
 
-test("a run that is killed leaves what it has done, so that a good checkpoint counts", async () => {
+test("a killed run leaves its partial outcome, so that a good checkpoint counts", async () => {
   const left: RunOutcome[] = [];
   const run = await runOf(openDirectoryStore(folder()), { replay: 1, retention: 1 });
-  const { written, verification, filed } = await take({ ...run, onStep: (outcome) => left.push(outcome) });
+  const { written, verification, filed } = await runBackup({ ...run, onStep: (outcome) => left.push(outcome) });
   const killed = (work: string) => ({ reason: "RunFailed", message: `The run was killed while it ${work}.` });
   expect(verification).toBeDefined();
   expect(left).toEqual([
@@ -227,17 +227,17 @@ test("a member that restarts while it gets a restored state gets it from the beg
   const { result, directory } = await written();
   const { height, stateRoot } = result.manifest;
   const given: number[] = [];
-  const member: Restorable = {
+  const member: RestoreTarget = {
     name: "seat-0",
-    standing: async () => "waits-for-state",
-    async provide(index) {
+    getPhase: async () => "waits-for-state",
+    async provideState(index) {
       given.push(index);
-      // What came before the second part went with the first process.
+      // The parts before the second were lost with the first process.
       if (given.length === 2) throw new ConnectError("part 1 came where 0 belongs", Code.FailedPrecondition);
     },
   };
   const run = await runOf(openDirectoryStore(directory), { manifest: result.key, restore: { height, stateRoot } });
-  expect(await restore({ ...run, members: [member] })).toMatchObject({ written: { height, stateRoot } });
+  expect(await restoreChain({ ...run, members: [member] })).toMatchObject({ written: { height, stateRoot } });
   expect(given.slice(0, 4)).toEqual([0, 1, 0, 1]);
 });
 
@@ -247,20 +247,20 @@ test("every member gets its whole state from a slow store, however long that tak
   const run = await runOf(openDirectoryStore(directory), { manifest: result.key, restore: { height, stateRoot } });
   const config = { ...run.config, timeout: 1 };
   const members = ["seat-0", "seat-1"].map(
-    (name): Restorable => ({
+    (name): RestoreTarget => ({
       name,
-      standing: async () => "waits-for-state",
-      async provide(index, _, signal) {
-        // This time begins later than the run's, and is as long.
-        if (index === 0) await once(createPatience(config.timeout).signal, "abort");
+      getPhase: async () => "waits-for-state",
+      async provideState(index, _, signal) {
+        // This timeout starts later than the run's, and is as long.
+        if (index === 0) await once(createTransferDeadline(config.timeout).signal, "abort");
         signal.throwIfAborted();
       },
     }),
   );
-  expect(await restore({ ...run, config, members })).toMatchObject({ written: { height, stateRoot } });
+  expect(await restoreChain({ ...run, config, members })).toMatchObject({ written: { height, stateRoot } });
 });
 
-test("a store that is away for a moment does not end a restoration", async () => {
+test("a brief store outage does not abort a restore", async () => {
   const { result, directory } = await written();
   const { height, stateRoot } = result.manifest;
   const run = await runOf(openDirectoryStore(directory), { manifest: result.key, restore: { height, stateRoot } });
@@ -277,11 +277,11 @@ test("a store that is away for a moment does not end a restoration", async () =>
     return "waits-for-state" as const;
   };
   const members = [{ name: "seat-0", standing, provide: async () => {} }];
-  expect(await restore({ ...run, store, members })).toMatchObject({ written: { height, stateRoot } });
+  expect(await restoreChain({ ...run, store, members })).toMatchObject({ written: { height, stateRoot } });
   expect(asked).toBe(2);
 });
 
-test("chunks are written and read back side by side, and only some at a time", async () => {
+test("chunks are written and read back with bounded concurrency", async () => {
   const store = openDirectoryStore(folder());
   const most = { ensure: 0, keep: 0 };
   const busy = { ensure: 0, keep: 0 };
@@ -295,16 +295,18 @@ test("chunks are written and read back side by side, and only some at a time", a
   const counted: ObjectStore = {
     ...store,
     ensure: (key, bytes) => count("ensure", () => store.ensure(key, bytes)),
-    keep: (key, digest, size) => count("keep", () => store.keep(key, digest, size)),
+    retain: (key, digest, size) => count("keep", () => store.retain(key, digest, size)),
   };
-  expect(await take(await runOf(counted, { verify: false }))).toMatchObject({ written: { chainId: recorded.chainId } });
+  expect(await runBackup(await runOf(counted, { verify: false }))).toMatchObject({
+    written: { chainId: recorded.chainId },
+  });
   for (const each of Object.values(most)) {
     expect(each).toBeGreaterThan(1);
     expect(each).toBeLessThanOrEqual(8);
   }
 });
 
-test("a validator that gives nothing does not keep the others from being asked", async () => {
+test("an unresponsive validator does not prevent trying the others", async () => {
   const silent: Source = {
     name: "silent",
     async *read(_, signal) {
@@ -313,7 +315,7 @@ test("a validator that gives nothing does not keep the others from being asked",
     },
   };
   const run = await runOf(openDirectoryStore(folder()), { verify: false, timeout: 1_000 });
-  expect(await take({ ...run, sources: [silent, ...run.sources] })).toMatchObject({
+  expect(await runBackup({ ...run, sources: [silent, ...run.sources] })).toMatchObject({
     written: { chainId: recorded.chainId },
   });
 });

@@ -4,6 +4,7 @@
  * run can continue.
  */
 
+import { type Failure, failed } from "../../protocol/checkpoint/errors.ts";
 import {
   type Chunk,
   chunkKey,
@@ -13,18 +14,17 @@ import {
   manifestKey,
   sha256Hex,
 } from "../../protocol/checkpoint/manifest.ts";
-import { type Failure, failed } from "../../protocol/checkpoint/result.ts";
 import { encodeBlock, encodeHeader } from "../../protocol/codec/block.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block } from "../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../protocol/consensus/types.ts";
-import { type CheckpointPart, takeCheckpoint } from "../driver/catch-up/checkpoint-check.ts";
+import { type CheckpointPart, importCheckpoint } from "../driver/catch-up/checkpoint-verification.ts";
 import { encodeHandovers } from "../driver/catch-up/handover-transfer.ts";
 import type { Store } from "../storage/types.ts";
-import { chainOf, genesisKeys, readChunk, refusalOf } from "./check.ts";
-import type { Source, SourceHead, SourcePart } from "./source.ts";
-import { atOnce, type ObjectStore, together, writeChecked } from "./store.ts";
-import { checkTail, isBatchOf } from "./tail.ts";
+import { mapConcurrently, type ObjectStore, storeConcurrency, writeAndVerify } from "./object-store.ts";
+import { checkTail, isBatchOf } from "./tail-blocks.ts";
+import type { Source, SourceHead, SourcePart } from "./validator-source.ts";
+import { genesisKeys, parseChain, readChunk, toCheckpointFailure } from "./verify.ts";
 
 /** Progress for logs: bytes and chunks so far. */
 export interface Progress {
@@ -42,7 +42,7 @@ export interface WriteOptions {
   readonly height: number;
   /** A checkpoint below this height is stale. */
   readonly notBelow: number;
-  /** Least number of later blocks to include. */
+  /** Minimum number of later blocks to include. */
   readonly replay: number;
   /** An empty volume, used only for the check. */
   readonly volume: Pick<Store, "keys" | "stageKeys">;
@@ -50,7 +50,7 @@ export interface WriteOptions {
   readonly signal: AbortSignal;
 }
 
-export interface Written {
+export interface WrittenCheckpoint {
   readonly kind: "written";
   readonly manifest: Manifest;
   /** Key of the manifest at the destination. */
@@ -65,25 +65,25 @@ export interface Written {
 }
 
 /** Writes a checkpoint. Rejects with `StoreError` or `StorageFaultError` when the destination or the volume fails. */
-export async function writeCheckpoint(options: WriteOptions): Promise<Written | Failure> {
+export async function writeCheckpoint(options: WriteOptions): Promise<WrittenCheckpoint | Failure> {
   const { store, source, volume, signal } = options;
-  const chunks = createChunks(store, options.onProgress);
+  const chunks = createChunkWriter(store, options.onProgress);
   const stream = source.read({ height: options.height, replay: options.replay }, signal)[Symbol.asyncIterator]();
   try {
-    const head = await nextOf(stream, source.name);
+    const head = await readNextPart(stream, source.name);
     if (head.kind === "failed") return head;
     if (head.kind !== "head") return failed("Forged", `${source.name} sent no head`);
-    const chain = chainOf(head.genesis);
+    const chain = parseChain(head.genesis);
     if (!chain) return failed("Forged", `${source.name} sent a genesis document that is none`);
     if (chain.chainId !== options.chainId)
       return failed("AnotherChain", `${source.name} is of the chain ${chain.chainId}, not of ${options.chainId}`);
     if (head.height < options.notBelow)
       return failed("Stale", `${source.name} has height ${head.height}; ${options.notBelow} is known already`);
 
-    const above = await writeAbove(stream, head, chunks, source.name);
+    const above = await writeTailBlocks(stream, head, chunks, source.name);
     if (above.kind === "failed") return above;
-    const content = contentOf(above.next, stream, chunks, source.name);
-    const checked = await takeCheckpoint(
+    const content = teeStateToStore(above.next, stream, chunks, source.name);
+    const checked = await importCheckpoint(
       { chain, keys: genesisKeys(chain), store: volume },
       {
         height: toHeight(head.height),
@@ -93,7 +93,7 @@ export async function writeCheckpoint(options: WriteOptions): Promise<Written | 
       },
     );
     if (content.broken()) return content.broken()!;
-    if (checked.kind !== "believed") return refusalOf(checked);
+    if (checked.kind !== "believed") return toCheckpointFailure(checked);
     const tail = { blocks: above.blocks, certificate: head.lastFinalization, to: toHeight(head.replayTo) };
     const checkedTail = checkTail(checked.keys, checked.checkpoint.height, tail);
     if (checkedTail.kind === "forged") return failed("Forged", checkedTail.reason);
@@ -116,24 +116,24 @@ export async function writeCheckpoint(options: WriteOptions): Promise<Written | 
       replay: { to: head.replayTo, blocks: above.written, certificate: hex(encodeCertificate(head.lastFinalization)) },
     };
     await chunks.flush();
-    return await finish(options, encodeManifest(manifest), chunks.written);
+    return await commitManifest(options, encodeManifest(manifest), chunks.written);
   } finally {
     await stream.return?.();
   }
 }
 
 /** Reads back the chunks that were written, whose digests are given, then writes the manifest and reads it back. */
-async function finish(
+async function commitManifest(
   { store, onProgress }: WriteOptions,
   bytes: Uint8Array,
   written: ReadonlySet<string>,
-): Promise<Written | Failure> {
+): Promise<WrittenCheckpoint | Failure> {
   const manifest = JSON.parse(new TextDecoder().decode(bytes)) as Manifest;
-  const different = [...new Map(chunksOf(manifest).map((chunk) => [chunk.digest, chunk])).values()];
+  const distinct = [...new Map(chunksOf(manifest).map((chunk) => [chunk.digest, chunk])).values()];
   let read = 0;
   let size = 0;
   async function check(chunk: Chunk): Promise<Failure | undefined> {
-    if (written.has(chunk.digest) && !(await store.keep(chunkKey(chunk.digest), chunk.digest, chunk.size))) {
+    if (written.has(chunk.digest) && !(await store.retain(chunkKey(chunk.digest), chunk.digest, chunk.size))) {
       const found = await readChunk(store, chunk);
       return found.kind === "failed" ? found : failed("Corrupted", `chunk ${chunk.digest} changed while it was read`);
     }
@@ -142,19 +142,19 @@ async function finish(
     onProgress({ step: "reading-back", chunks: read, bytes: size });
     return undefined;
   }
-  for (let from = 0; from < different.length; from += atOnce) {
-    const checked = await together(different.slice(from, from + atOnce), check);
+  for (let from = 0; from < distinct.length; from += storeConcurrency) {
+    const checked = await mapConcurrently(distinct.slice(from, from + storeConcurrency), check);
     const failure = checked.find((each) => each !== undefined);
     if (failure) return failure;
   }
   const key = manifestKey(manifest);
   const digest = sha256Hex(bytes);
-  await writeChecked(store, key, bytes);
-  const reused = different.length - written.size;
-  return { kind: "written", manifest, key, digest, bytes: size + bytes.length, chunks: different.length, reused };
+  await writeAndVerify(store, key, bytes);
+  const reused = distinct.length - written.size;
+  return { kind: "written", manifest, key, digest, bytes: size + bytes.length, chunks: distinct.length, reused };
 }
 
-interface Chunks {
+interface ChunkWriter {
   /** The chunk is in the store after the next `flush`, at the latest. */
   readonly write: (bytes: Uint8Array) => Promise<Chunk>;
   readonly flush: () => Promise<void>;
@@ -162,7 +162,7 @@ interface Chunks {
   readonly written: ReadonlySet<string>;
 }
 
-function createChunks(store: ObjectStore, onProgress: WriteOptions["onProgress"]): Chunks {
+function createChunkWriter(store: ObjectStore, onProgress: WriteOptions["onProgress"]): ChunkWriter {
   const known = new Set<string>();
   const written = new Set<string>();
   let waiting: { readonly digest: string; readonly content: Uint8Array }[] = [];
@@ -171,7 +171,7 @@ function createChunks(store: ObjectStore, onProgress: WriteOptions["onProgress"]
   async function flush(): Promise<void> {
     const chunks = waiting;
     waiting = [];
-    await together(chunks, async ({ digest, content }) => {
+    await mapConcurrently(chunks, async ({ digest, content }) => {
       if (await store.ensure(chunkKey(digest), content)) written.add(digest);
       stored += 1;
       bytes += content.length;
@@ -185,13 +185,13 @@ function createChunks(store: ObjectStore, onProgress: WriteOptions["onProgress"]
       const digest = sha256Hex(content);
       if (!known.has(digest)) waiting.push({ digest, content });
       known.add(digest);
-      if (waiting.length === atOnce) await flush();
+      if (waiting.length === storeConcurrency) await flush();
       return { digest, size: content.length };
     },
   };
 }
 
-type Above =
+type TailWriteResult =
   | {
       readonly kind: "above";
       readonly blocks: readonly Block[];
@@ -202,12 +202,12 @@ type Above =
   | Failure;
 
 /** Stores the later blocks with their batches as they arrive. */
-async function writeAbove(
+async function writeTailBlocks(
   stream: AsyncIterator<SourcePart>,
   head: SourceHead,
-  chunks: Chunks,
+  chunks: ChunkWriter,
   name: string,
-): Promise<Above> {
+): Promise<TailWriteResult> {
   const blocks: Block[] = [];
   const written: Manifest["replay"]["blocks"] = [];
   for (;;) {
@@ -239,7 +239,12 @@ function missingBatch(
 }
 
 /** Stores state and keys while the check reads them. */
-function contentOf(first: SourcePart | undefined, stream: AsyncIterator<SourcePart>, chunks: Chunks, name: string) {
+function teeStateToStore(
+  first: SourcePart | undefined,
+  stream: AsyncIterator<SourcePart>,
+  chunks: ChunkWriter,
+  name: string,
+) {
   const written: { state: Chunk[]; keys: Chunk[] } = { state: [], keys: [] };
   let failure: Failure | undefined;
   async function* parts(): AsyncGenerator<CheckpointPart> {
@@ -257,7 +262,7 @@ function contentOf(first: SourcePart | undefined, stream: AsyncIterator<SourcePa
   return { parts, written, broken: () => failure };
 }
 
-async function nextOf(stream: AsyncIterator<SourcePart>, name: string): Promise<SourcePart> {
+async function readNextPart(stream: AsyncIterator<SourcePart>, name: string): Promise<SourcePart> {
   const { value, done } = await stream.next();
   return done ? failed("NoSource", `${name} sent nothing`) : value;
 }

@@ -1,6 +1,6 @@
 /** The part of the executed state that the driver reads between two blocks. */
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { totals } from "../../protocol/consensus/power.ts";
+import { computeThresholds } from "../../protocol/consensus/voting-power.ts";
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
 import type { SettlementLedger } from "../../protocol/ledger/execute.ts";
 import { dayOf } from "../../protocol/ledger/transfers.ts";
@@ -14,7 +14,7 @@ export interface ChainView {
    * compares signatures with these.
    */
   keysAt(institution: number, time: number): readonly Uint8Array[];
-  /** Returns the ed25519 key that signs sheets for the institution; undefined if it has none or is suspended. */
+  /** Returns the ed25519 key that signs bundles for the institution; undefined if it has none or is suspended. */
   delegateOf(institution: number): Uint8Array | undefined;
   /** As `SettlementLedger.nextRules`. */
   readonly rules: SettlementLedger["nextRules"];
@@ -34,7 +34,7 @@ interface KeyedInstitution extends DirectoryInstitution {
 }
 
 /** `restored`: where the chain comes from, if its genesis document restores another one. */
-export function chainViewOf(
+export function createChainView(
   ledger: () => SettlementLedger,
   time: () => number,
   restored?: Directory["restored"],
@@ -44,7 +44,7 @@ export function chainViewOf(
   let directory: { readonly height: number; readonly value: Directory } | undefined;
 
   /** Keys are parsed again only when governance has changed an institution: the ledger then has a new array. */
-  function parsed(): readonly KeyedInstitution[] {
+  function getInstitutions(): readonly KeyedInstitution[] {
     const now = ledger().state.institutions;
     if (now === source) return institutions;
     source = now;
@@ -83,11 +83,11 @@ export function chainViewOf(
   }
 
   return {
-    isActive: (institution) => parsed()[institution]?.suspended === false,
+    isActive: (institution) => getInstitutions()[institution]?.suspended === false,
     keysAt: (institution, at) =>
-      (parsed()[institution]?.keys ?? []).filter(({ until }) => at < until).map(({ key }) => key),
+      (getInstitutions()[institution]?.keys ?? []).filter(({ until }) => at < until).map(({ key }) => key),
     delegateOf(institution) {
-      const { suspended, delegate } = parsed()[institution] ?? {};
+      const { suspended, delegate } = getInstitutions()[institution] ?? {};
       return suspended ? undefined : delegate?.key;
     },
     get rules() {
@@ -102,7 +102,8 @@ export function chainViewOf(
     },
     directory() {
       const { height } = ledger().executed;
-      if (directory?.height !== height) directory = { height, value: { ...directoryOf(ledger(), parsed()), restored } };
+      if (directory?.height !== height)
+        directory = { height, value: { ...directoryOf(ledger(), getInstitutions()), restored } };
       return directory.value;
     },
     accounts: (institution) => accountsOf(ledger(), institution, time()),
@@ -115,7 +116,7 @@ function directoryOf({ state, accounts }: SettlementLedger, institutions: readon
     chainId: state.chainId,
     institutions,
     accounts: Array.from({ length: accounts.count }, (_, index) => {
-      const { institution, currency, balance, debitCap } = accounts.underRoot(index);
+      const { institution, currency, balance, debitCap } = accounts.committed(index);
       return {
         index,
         institution,
@@ -127,13 +128,13 @@ function directoryOf({ state, accounts }: SettlementLedger, institutions: readon
     zones: state.zones,
     expiryWindow: state.expiryWindow,
     members: members.map(({ id, power, region, zones }) => ({ seat: id, power, region, zones })),
-    faultPower: totals(members, faultModel).fault,
+    faultPower: computeThresholds(members, faultModel).fault,
   };
 }
 
 function accountsOf({ accounts, executed }: SettlementLedger, institution: number, time: number): AccountStates {
   const limit = (amount: number) => (Number.isFinite(amount) ? BigInt(amount) : undefined);
-  const own = Array.from({ length: accounts.count }, (_, index) => ({ index, ...accounts.underRoot(index) }));
+  const own = Array.from({ length: accounts.count }, (_, index) => ({ index, ...accounts.committed(index) }));
   return {
     height: executed.height,
     time,

@@ -1,24 +1,24 @@
-/** Hands each final block to the log, to the rooms that wait for it, and to execution. */
+/** Hands each final block to the log, to the components that wait for it, and to execution. */
 import type { Block, Certificate } from "../../protocol/consensus/types.ts";
 import type { Checkpoints } from "./execution/checkpoints.ts";
+import type { DivergenceDetector } from "./execution/divergence-detector.ts";
 import type { Executor } from "./execution/executor.ts";
-import type { Shadow } from "./execution/shadow.ts";
-import type { Intake } from "./mempool/intake.ts";
-import type { Common } from "./options.ts";
-import type { Proofs } from "./queries/proofs.ts";
+import type { Mempool } from "./mempool/mempool.ts";
+import type { DriverContext } from "./options.ts";
+import type { Proofs } from "./queries/settlement-proofs.ts";
 import type { Status } from "./queries/status.ts";
 
-export interface CommitsOptions extends Pick<Common, "store" | "state" | "observe">, Pick<Intake, "ordered"> {
+export interface CommitsOptions extends Pick<DriverContext, "store" | "state" | "observe">, Pick<Mempool, "ordered"> {
   readonly checkpoints: Checkpoints;
   readonly proofs: Proofs;
-  readonly shadow: Shadow;
+  readonly shadow: DivergenceDetector;
   readonly status: Status;
   readonly executor: Executor;
 }
 
 export interface Commits {
   commit(block: Block, finalization: Certificate): void;
-  keepCertificate(certificate: Certificate): void;
+  storeCertificate(certificate: Certificate): void;
 }
 
 export function createCommits(options: CommitsOptions): Commits {
@@ -28,7 +28,7 @@ export function createCommits(options: CommitsOptions): Commits {
    * Stores the carriers after a closing block. One of them may carry the finalization of the closing block, and peers
    * that catch up need both.
    */
-  function keepCarriers(closing: Block, finalization: Certificate): void {
+  function storeCarriers(closing: Block, finalization: Certificate): void {
     const { blocks } = state();
     for (let at = blocks.get(finalization.block); at && at.hash !== closing.hash; at = blocks.get(at.header.parent))
       store.keep({ kind: "block", block: at });
@@ -42,7 +42,7 @@ export function createCommits(options: CommitsOptions): Commits {
     commit(block, finalization) {
       const { height, view, closing } = block.header;
       store.keep({ kind: "block", block });
-      if (closing) keepCarriers(block, finalization);
+      if (closing) storeCarriers(block, finalization);
       store.keep({ kind: "final", height, hash: block.hash, finalization });
       const digests = block.body.batches.map((batch) => batch.digest);
       options.ordered(digests);
@@ -54,7 +54,7 @@ export function createCommits(options: CommitsOptions): Commits {
       options.executor.enqueue(block);
       shadow.finalized(block, finalization);
     },
-    keepCertificate(certificate) {
+    storeCertificate(certificate) {
       store.keep({ kind: "certificate", certificate });
       const block = certificate.kind === "finalize" ? state().blocks.get(certificate.block) : undefined;
       if (!block) return;

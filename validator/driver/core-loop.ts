@@ -12,10 +12,10 @@ export interface CoreLoop {
   readonly hasStarted: boolean;
   readonly timers: Pick<Timers, "set" | "clear">;
   /**
-   * Processes the input now, or after the current one. Inputs before `start` and after `stop` are dropped. `onHeeded` is
-   * called before the effects are performed, unless the core ignored the input.
+   * Processes the input now, or after the current one. Inputs before `start` and after `stop` are dropped. `onAccepted`
+   * is called before the effects are performed, unless the core ignored the input.
    */
-  feed(input: Input, onHeeded?: () => void): void;
+  feed(input: Input, onAccepted?: () => void): void;
   /**
    * Replaces the state, for a new epoch or another point of the chain. Queued inputs meet the new state, which ignores
    * those that do not fit.
@@ -34,24 +34,24 @@ export function createCoreLoop({ clock, observe }: { readonly clock: Clock; read
   let started: Parameters<CoreLoop["start"]> | undefined;
   let stopped = false;
   let running = false;
-  let queue: { readonly input: Input; readonly onHeeded: (() => void) | undefined }[] = [];
+  let queue: { readonly input: Input; readonly onAccepted: (() => void) | undefined }[] = [];
 
   function current(): State {
     if (!state) throw new Error("the core is not running yet");
     return state;
   }
 
-  function run([perform, onFatal]: Parameters<CoreLoop["start"]>): void {
+  function drainQueue([perform, onFatal]: Parameters<CoreLoop["start"]>): void {
     running = true;
     try {
       for (let i = 0; i < queue.length && !stopped; i++) {
-        const { input, onHeeded } = queue[i]!;
+        const { input, onAccepted } = queue[i]!;
         const before = clock.now();
         const result = step(current(), input, before);
         state = result.state;
         const microseconds = (clock.now().monotonic - before.monotonic) * 1000;
         observe({ kind: "stage", stage: "step", microseconds });
-        if (onHeeded && !result.effects.some(isIgnored)) onHeeded();
+        if (onAccepted && !result.effects.some(isIgnored)) onAccepted();
         for (const effect of result.effects) perform(effect);
       }
     } catch (error) {
@@ -63,10 +63,10 @@ export function createCoreLoop({ clock, observe }: { readonly clock: Clock; read
     }
   }
 
-  function feed(input: Input, onHeeded?: () => void): void {
+  function feed(input: Input, onAccepted?: () => void): void {
     if (!started || stopped) return;
-    queue.push({ input, onHeeded });
-    if (!running) run(started);
+    queue.push({ input, onAccepted });
+    if (!running) drainQueue(started);
   }
 
   return {
@@ -82,8 +82,8 @@ export function createCoreLoop({ clock, observe }: { readonly clock: Clock; read
       timers.clearAll();
       state = next;
     },
-    start(...how) {
-      started = how;
+    start(...handlers) {
+      started = handlers;
     },
     stop() {
       stopped = true;

@@ -1,28 +1,36 @@
 import { describe, expect, test } from "vitest";
 import { buildBatch } from "../../protocol/codec/batch.ts";
+import { checkMessage, messageKey } from "../../protocol/codec/payment-message.ts";
 import {
   decodeBlocks,
   decodeCheckpointPart,
   encodeBatchPush,
   encodeBlocks,
   encodeCheckpointPart,
-} from "../../protocol/codec/exchange.ts";
-import { checkMessage, messageKey } from "../../protocol/codec/payment-message.ts";
+} from "../../protocol/codec/peer-requests.ts";
 import type { Certificate } from "../../protocol/consensus/types.ts";
 import { height } from "../../protocol/consensus/types.ts";
 import { memberKeys } from "../../protocol/crypto/bls.ts";
 import { verifyCertificate as verify } from "../../protocol/crypto/certificates.ts";
-import { setOf } from "../../protocol/ledger/handover.ts";
+import { parseHandoverSet } from "../../protocol/ledger/handover.ts";
 import { exportedKeyBytes } from "../../protocol/ledger/keys-check.ts";
 import { verifyProof } from "../../protocol/ledger/proof.ts";
-import { decodeHandover } from "../../protocol/ledger/proof-bytes.ts";
+import { decodeHandover } from "../../protocol/ledger/proof-codec.ts";
 import { receiptCode } from "../../protocol/ledger/receipts.ts";
 import type { Reply } from "./ports.ts";
-import { keysPart } from "./queries/serving.ts";
+import { keysPart } from "./queries/peer-requests.ts";
 import type { MessageState, PaymentState, ProofResult } from "./services.ts";
-import { anchorOf } from "./testing/anchor.ts";
-import { accept, allSettled, answering, everyone, expectSameRoots, settle, submitted } from "./testing/settling.ts";
 import { createSwarm } from "./testing/swarm.ts";
+import {
+  allMembers,
+  allSettled,
+  expectSameRoots,
+  submitAndAwait,
+  submitUntilAccepted,
+  submitUntilSettled,
+  tamperWithReplies,
+} from "./testing/swarm-helpers.ts";
+import { anchorOf } from "./testing/trust-anchor.ts";
 
 describe("four validators", () => {
   test("a message is accepted, final, executed and settled on every one, and their roots agree", async () => {
@@ -30,7 +38,7 @@ describe("four validators", () => {
     await swarm.startAll();
     await swarm.world.runFor(3_000);
     const before = swarm.world.now();
-    await accept(swarm, 0, "m1");
+    await submitUntilAccepted(swarm, 0, "m1");
     await swarm.until(allSettled(swarm, 10), 2_000);
     expect(swarm.world.now() - before).toBeLessThan(60);
     await expectSameRoots(swarm);
@@ -48,7 +56,7 @@ describe("four validators", () => {
     expect(states(1).accounts).toEqual([{ ...creditor, balance: (creditor?.balance ?? 0n) + 21n }]);
   });
 
-  test("the same message again has the same answer; another under its id is refused", async () => {
+  test("resubmitting a message is idempotent; another message with its id is refused", async () => {
     const swarm = createSwarm({ seed: 2 });
     await swarm.startAll();
     const message = swarm.message({ id: "m1" });
@@ -67,7 +75,7 @@ describe("four validators", () => {
     expect(swarm.settled(0)).toBe(1);
   });
 
-  test("many messages at many validators fill batches while others travel", async () => {
+  test("many messages at many validators fill batches while others are in flight", async () => {
     const swarm = createSwarm({ seed: 3 });
     await swarm.startAll();
     for (let i = 0; i < 200; i++) {
@@ -85,7 +93,7 @@ describe("four validators", () => {
     const swarm = createSwarm({ seed: 4 });
     await swarm.startAll();
     const early = swarm.stream(1, 1);
-    for (let i = 0; i < 5; i++) await accept(swarm, i % 4, `m${i}`);
+    for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, i % 4, `m${i}`);
     await swarm.until(allSettled(swarm, 50), 2_000);
     const late = swarm.stream(1, 1);
     const messages = () => [early, late].map(({ blocks }) => blocks.flatMap((block) => block.messages).length);
@@ -93,7 +101,7 @@ describe("four validators", () => {
     expect(late.blocks).toEqual(early.blocks);
     const heights = early.blocks.map(({ height }) => height);
     expect(heights).toEqual([...new Set(heights)].sort((a, b) => a - b));
-    // Blocks without settled payments still tell the time.
+    // Blocks without settled payments still carry the time.
     const { time } = early.blocks.at(-1)!;
     await swarm.until(() => early.blocks.at(-1)!.time > time + 2_000, 5_000);
     expect(early.blocks.at(-1)?.messages).toEqual([]);
@@ -105,8 +113,8 @@ describe("four validators", () => {
 test("a settled payment's proof is verified offline from genesis; one that was rejected has none", async () => {
   const swarm = createSwarm({ seed: 20 });
   await swarm.startAll();
-  await accept(swarm, 0, "a", 7);
-  await accept(swarm, 1, "poor", 1, 2_000_000_000);
+  await submitUntilAccepted(swarm, 0, "a", 7);
+  await submitUntilAccepted(swarm, 1, "poor", 1, 2_000_000_000);
   await swarm.world.runFor(3_000);
   const ask = async (uetr: Uint8Array): Promise<ProofResult> => {
     const results: ProofResult[] = [];
@@ -138,7 +146,7 @@ test("a settled payment's proof is verified offline from genesis; one that was r
 test("a payment is proven across epochs, from genesis and from a later epoch's set, after a restart too", async () => {
   const swarm = createSwarm({ seed: 36, parameters: { epochBlocks: 6, idleInterval: 50 } });
   await swarm.startAll();
-  await accept(swarm, 0, "a", 7);
+  await submitUntilAccepted(swarm, 0, "a", 7);
   const epochOf = () => swarm.driver(2).services.status().epoch;
   await swarm.until(() => epochOf() >= 3, 20_000);
   swarm.crash(2);
@@ -159,7 +167,7 @@ test("a payment is proven across epochs, from genesis and from a later epoch's s
     return results[0]!;
   };
   const second = decodeHandover(kept[1]![1])!;
-  const { members } = setOf(second)!;
+  const { members } = parseHandoverSet(second)!;
   const configs = [swarm.genesisConfig, { ...swarm.genesisConfig, epoch: second.header.epoch, members }];
   for (const config of configs) {
     const result = await ask(config.epoch);
@@ -175,23 +183,23 @@ describe("crashes", () => {
   test("one dies under load: the others go on; it comes back, catches up and has the same root", async () => {
     const swarm = createSwarm({ seed: 5 });
     await swarm.startAll();
-    for (let i = 0; i < 10; i++) await accept(swarm, i % 4, `a${i}`);
+    for (let i = 0; i < 10; i++) await submitUntilAccepted(swarm, i % 4, `a${i}`);
     swarm.crash(3);
-    for (let i = 0; i < 20; i++) await accept(swarm, i % 3, `b${i}`);
+    for (let i = 0; i < 20; i++) await submitUntilAccepted(swarm, i % 3, `b${i}`);
     await swarm.until(allSettled(swarm, 300, [0, 1, 2]), 20_000);
     await swarm.start(3);
     await swarm.until(
       () => swarm.driver(3).services.status().executedHeight >= swarm.driver(0).services.status().finalizedHeight - 1,
       20_000,
     );
-    await settle(swarm, 3, "back");
+    await submitUntilSettled(swarm, 3, "back");
     await expectSameRoots(swarm);
   });
 
   test("two of four dead: nothing is final; restarted, it goes on and nothing accepted is lost", async () => {
     const swarm = createSwarm({ seed: 6 });
     await swarm.startAll();
-    await accept(swarm, 0, "a");
+    await submitUntilAccepted(swarm, 0, "a");
     swarm.crash(1);
     swarm.crash(2);
     const sent = swarm.submit(0, swarm.message({ id: "b", payments: 10 }));
@@ -207,7 +215,7 @@ describe("crashes", () => {
     await expectSameRoots(swarm);
   });
 
-  test("a batch of a liar, with an institution that no chain can have, keeps nobody from starting again", async () => {
+  test("a Byzantine batch with an impossible institution does not prevent a restart", async () => {
     const swarm = createSwarm({ seed: 8 });
     await swarm.startAll();
     const bytes = swarm.message({ id: "m" });
@@ -222,34 +230,34 @@ describe("crashes", () => {
     expect(replies).toMatchObject([{ kind: "ok" }]);
     swarm.crash(0);
     await swarm.start(0);
-    await settle(swarm, 0, "next");
+    await submitUntilSettled(swarm, 0, "next");
   });
 
   test("all four die at once, right after an acceptance: restarted, the message settles", async () => {
     const swarm = createSwarm({ seed: 7 });
     await swarm.startAll();
-    for (let i = 0; i < 5; i++) await accept(swarm, i % 4, `a${i}`);
-    await accept(swarm, 0, "last");
-    for (const i of everyone) swarm.crash(i);
+    for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, i % 4, `a${i}`);
+    await submitUntilAccepted(swarm, 0, "last");
+    for (const i of allMembers) swarm.crash(i);
     await swarm.world.runFor(500);
     await swarm.startAll();
-    const streams = everyone.map((i) => swarm.stream(i, 1));
+    const streams = allMembers.map((i) => swarm.stream(i, 1));
     await swarm.until(
       () => streams.every(({ blocks }) => blocks.flatMap(({ messages }) => messages).length === 6),
       60_000,
     );
     await expectSameRoots(swarm);
-    await settle(swarm, 1, "next");
+    await submitUntilSettled(swarm, 1, "next");
   });
 });
 
-test("one that is further behind than an answer holds blocks follows while the others go on", async () => {
+test("a validator that is more than one reply behind catches up while the others continue", async () => {
   const swarm = createSwarm({ seed: 14, limits: { replyBlocks: 4 } });
   await swarm.startAll();
   swarm.crash(3);
-  for (let i = 0; i < 60; i++) await accept(swarm, i % 3, `a${i}`);
+  for (let i = 0; i < 60; i++) await submitUntilAccepted(swarm, i % 3, `a${i}`);
   const load = [0, 1, 2].map(async (index) => {
-    for (let i = 0; i < 60; i++) await accept(swarm, index, `b${index} ${i}`);
+    for (let i = 0; i < 60; i++) await submitUntilAccepted(swarm, index, `b${index} ${i}`);
   });
   await swarm.start(3);
   await Promise.all(load);
@@ -260,13 +268,13 @@ test("one that is further behind than an answer holds blocks follows while the o
 });
 
 describe("checkpoints", () => {
-  test("a validator that slept longer than blocks are kept goes on from a certified checkpoint", async () => {
+  test("a validator that was offline longer than blocks are retained resumes from a certified checkpoint", async () => {
     const parameters = { checkpointInterval: 5, idleInterval: 50, suspectAfter: 200 };
     const swarm = createSwarm({ seed: 21, parameters, segmentBytes: 1 << 14 });
     await swarm.startAll();
-    for (let i = 0; i < 4; i++) await accept(swarm, i, `a${i}`);
+    for (let i = 0; i < 4; i++) await submitUntilAccepted(swarm, i, `a${i}`);
     swarm.crash(3);
-    for (let i = 0; i < 30; i++) await accept(swarm, i % 3, `b${i}`);
+    for (let i = 0; i < 30; i++) await submitUntilAccepted(swarm, i % 3, `b${i}`);
     await swarm.until(() => [0, 1, 2].every((i) => swarm.driver(i).services.status().queuedPayments === 0), 20_000);
     await swarm.world.runFor(1_000);
     await swarm.start(3);
@@ -274,7 +282,7 @@ describe("checkpoints", () => {
       swarm.nodes[3]!.events.some((event) => event.kind === "catch-up" && event.source === "checkpoint");
     await swarm.until(jumped, 20_000);
     await expectSameRoots(swarm);
-    await accept(swarm, 3, "c");
+    await submitUntilAccepted(swarm, 3, "c");
     // No block is held that has this message, but its id is still known.
     const { services } = swarm.driver(3);
     let states: readonly [MessageState, PaymentState] | undefined;
@@ -284,12 +292,12 @@ describe("checkpoints", () => {
     await swarm.until(() => states !== undefined, 1_000);
     expect(states?.[0]).toMatchObject({ kind: "settled", outcome: undefined });
     expect(states?.[1]).toMatchObject({ kind: "settled", code: 0, record: new Uint8Array(0) });
-    expect(await submitted(swarm, 3, "b0")).toMatchObject({ kind: "refused", code: "DU01" });
+    expect(await submitAndAwait(swarm, 3, "b0")).toMatchObject({ kind: "refused", code: "DU01" });
     await swarm.until(() => swarm.driver(3).services.status().queuedPayments === 0, 2_000);
     swarm.crash(3);
     await swarm.start(3);
     await expectSameRoots(swarm);
-    await settle(swarm, 3, "d");
+    await submitUntilSettled(swarm, 3, "d");
   });
 });
 
@@ -299,7 +307,7 @@ test("a peer that leaves executed keys out of its checkpoint is refused with the
   const swarm = createSwarm({
     seed: 21,
     parameters: { checkpointInterval: 5, idleInterval: 50, suspectAfter: 200 },
-    port: answering((index, protocol, truth) => {
+    port: tamperWithReplies((index, protocol, truth) => {
       const reply = protocol === "fetch-blocks" ? decodeBlocks(truth) : undefined;
       // No peer keeps the oldest blocks.
       if (reply?.kind === "ok" && (reply.value.blocks[0]?.header.height ?? 0) <= 15)
@@ -313,9 +321,9 @@ test("a peer that leaves executed keys out of its checkpoint is refused with the
     }),
   });
   await swarm.startAll();
-  for (let i = 0; i < 4; i++) await accept(swarm, i, `a${i}`);
+  for (let i = 0; i < 4; i++) await submitUntilAccepted(swarm, i, `a${i}`);
   swarm.crash(3);
-  for (let i = 0; i < 12; i++) await accept(swarm, i % 3, `b${i}`);
+  for (let i = 0; i < 12; i++) await submitUntilAccepted(swarm, i % 3, `b${i}`);
   await swarm.until(() => [0, 1, 2].every((i) => swarm.driver(i).services.status().queuedPayments === 0), 20_000);
   await swarm.world.runFor(1_000);
   await swarm.start(3);
@@ -326,7 +334,7 @@ test("a peer that leaves executed keys out of its checkpoint is refused with the
   await swarm.until(() => events.some((event) => event.kind === "catch-up" && event.source === "checkpoint"), 30_000);
   expect(liar).toBeDefined();
   await expectSameRoots(swarm);
-  await settle(swarm, 3, "c");
+  await submitUntilSettled(swarm, 3, "c");
 });
 
 describe("networks", () => {
@@ -336,43 +344,43 @@ describe("networks", () => {
     for (const from of swarm.nodes)
       for (const to of swarm.nodes)
         if (from !== to) swarm.network.link(from.name, to.name, { loss: 0.1, duplicate: 0.2, delay: [1, 40] });
-    for (let i = 0; i < 10; i++) await accept(swarm, i % 4, `m${i}`);
+    for (let i = 0; i < 10; i++) await submitUntilAccepted(swarm, i % 4, `m${i}`);
     await swarm.until(allSettled(swarm, 100), 60_000);
     await expectSameRoots(swarm);
   });
 
-  test("a minority that was cut off follows once the cut heals", async () => {
+  test("a partitioned minority catches up once the partition heals", async () => {
     const swarm = createSwarm({ seed: 15 });
     await swarm.startAll();
-    await accept(swarm, 0, "a");
+    await submitUntilAccepted(swarm, 0, "a");
     const names = swarm.nodes.map(({ name }) => name);
     swarm.network.partition([names.slice(0, 3), names.slice(3)]);
-    for (let i = 0; i < 10; i++) await accept(swarm, i % 3, `b${i}`);
+    for (let i = 0; i < 10; i++) await submitUntilAccepted(swarm, i % 3, `b${i}`);
     await swarm.until(() => swarm.driver(3).services.status().notReady !== "", 5_000);
     swarm.network.heal();
     await swarm.until(allSettled(swarm, 110), 60_000);
     await expectSameRoots(swarm);
   });
 
-  test("bytes that are no message are refused, and their sender is penalized", async () => {
+  test("malformed messages are refused, and their sender is penalized", async () => {
     const swarm = createSwarm({ seed: 16 });
     await swarm.startAll();
     swarm.nodes[3]!.port.broadcast(new Uint8Array([1, 2, 3, 4]));
     const replies: Reply[] = [];
     const bytes = new Uint8Array(40).fill(255);
     void swarm.nodes[3]!.port.request(swarm.nodes[0]!.name, "batch", bytes, 1_000).then((reply) => replies.push(reply));
-    await accept(swarm, 0, "a");
+    await submitUntilAccepted(swarm, 0, "a");
     await swarm.until(() => replies.length > 0, 1_000);
     expect(replies[0]).toMatchObject({ kind: "failed", failure: { kind: "refused" } });
     expect(swarm.network.penalties.filter(({ peer }) => peer === swarm.nodes[3]!.name).length).toBe(4);
   });
 });
 
-test("a seed is a run: the same events in the same order", async () => {
+test("a seed determines the run: the same events in the same order", async () => {
   const run = async () => {
     const swarm = createSwarm({ seed: 17 });
     await swarm.startAll();
-    for (let i = 0; i < 5; i++) await accept(swarm, i % 4, `m${i}`);
+    for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, i % 4, `m${i}`);
     await swarm.world.runFor(2_000);
     return { events: swarm.world.events(), now: swarm.world.now(), told: swarm.nodes.map(({ events }) => events) };
   };
@@ -380,12 +388,12 @@ test("a seed is a run: the same events in the same order", async () => {
 });
 
 describe("disks", () => {
-  test("one slow disk delays nobody else", async () => {
+  test("one slow disk does not delay the other validators", async () => {
     const swarm = createSwarm({ seed: 8 });
     await swarm.startAll();
     (swarm.nodes[2] ?? swarm.nodes[0])!.syncDelay = 300;
     await swarm.world.runFor(3_000);
-    await accept(swarm, 0, "a");
+    await submitUntilAccepted(swarm, 0, "a");
     await swarm.until(() => [0, 1, 3].every((i) => swarm.driver(i).services.status().queuedPayments === 0), 5_000);
     await swarm.until(allSettled(swarm, 10), 10_000);
     await expectSameRoots(swarm);
@@ -394,7 +402,7 @@ describe("disks", () => {
   test("a full disk stops the votes of its validator, is named, and recovers without a restart", async () => {
     const swarm = createSwarm({ seed: 9 });
     await swarm.startAll();
-    await accept(swarm, 0, "a");
+    await submitUntilAccepted(swarm, 0, "a");
     const node = swarm.nodes[1]!;
     node.disk.failing = "no-space";
     await swarm.until(() => swarm.driver(1).services.status().notReady !== "", 10_000);
@@ -403,10 +411,10 @@ describe("disks", () => {
     const refused = swarm.submit(1, swarm.message({ id: "refused" }));
     await swarm.until(() => refused.result !== undefined, 100);
     expect(refused.result?.kind).toBe("not-ready");
-    for (let i = 0; i < 5; i++) await accept(swarm, 0, `b${i}`);
+    for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, 0, `b${i}`);
     node.disk.failing = undefined;
     await swarm.until(() => swarm.driver(1).services.status().notReady === "", 20_000);
-    await accept(swarm, 1, "c");
+    await submitUntilAccepted(swarm, 1, "c");
     await swarm.until(allSettled(swarm, 70), 20_000);
     await expectSameRoots(swarm);
   });

@@ -2,26 +2,26 @@
  * Runs one validator: feeds the core, performs its effects, and owns every timer and queue. It makes no decision about
  * the protocol. Clock, network and disk are ports, so that the simulator runs the same code.
  */
-import { createTurns } from "../../lib/async/cooperative-scheduler.ts";
+import { createCooperativeScheduler } from "../../lib/async/cooperative-scheduler.ts";
 import { toHex } from "../../protocol/codec/bytes.ts";
-import { createGate } from "../signing/gate.ts";
+import { createSigningGuard } from "../signing/signing-guard.ts";
+import { createAuditLogger } from "./audit-logger.ts";
 import { type CatchUp, createCatchUp } from "./catch-up/catch-up.ts";
-import { recoverCore } from "./catch-up/recovery.ts";
+import { recoverCore } from "./catch-up/crash-recovery.ts";
+import { openChainPosition } from "./chain-position.ts";
 import { createCommits } from "./commits.ts";
 import { type CoreLoop, createCoreLoop } from "./core-loop.ts";
-import { createEffects } from "./effects.ts";
+import { createEffectDispatcher } from "./effects.ts";
+import { beginNextEpoch } from "./epoch-transition.ts";
 import { createExecution, type Execution } from "./execution/execution.ts";
 import { createGuardedClock } from "./guarded-clock.ts";
 import { defaultLimits } from "./limits.ts";
-import { withHeld } from "./mempool/batches.ts";
-import { createIntake, type Intake } from "./mempool/intake.ts";
-import { beginNextEpoch } from "./next-epoch.ts";
-import { createNoting } from "./noting.ts";
-import type { Common, DriverOptions } from "./options.ts";
+import { withHeldBatches } from "./mempool/batch-store.ts";
+import { createMempool, type Mempool } from "./mempool/mempool.ts";
+import type { DriverContext, DriverOptions } from "./options.ts";
 import { createPeers, type Peers } from "./peers.ts";
 import type { PeerName } from "./ports.ts";
-import { openPosition } from "./position.ts";
-import { type Answers, createAnswers } from "./queries/answers.ts";
+import { createQueryLayer, type QueryLayer } from "./queries/query-layer.ts";
 import type { ValidatorServices } from "./services.ts";
 import { createSigning } from "./signing/signing.ts";
 
@@ -31,90 +31,93 @@ export interface Driver {
 }
 
 /** Reads the volume, replays blocks above the checkpoint, and joins the swarm. The store must be open and unused. */
-export async function startDriver({ clock, ...given }: DriverOptions): Promise<Driver> {
-  const options = { ...given, clock: createGuardedClock(clock, given.observe) };
+export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Driver> {
+  const options = { ...rest, clock: createGuardedClock(clock, rest.observe) };
   let stopped = false;
   const core = createCoreLoop(options);
-  const common = commonOf(options, core, () => stopped);
-  const { network, store, gate, noting, ledger, keys, membership, feed } = common;
+  const context = createDriverContext(options, core, () => stopped);
+  const { network, store, gate, noting, ledger, keys, membership, feed } = context;
 
   const signing = createSigning({
-    ...common,
+    ...context,
     onVoting(allowed) {
       if (!core.hasStarted) return;
       feed({ kind: "disk", healthy: allowed });
       answers.status.voting(allowed);
     },
     onEnd: () => execution.executor.stop(),
-    announced: (by, digest, holders) => intake.fetching.announced(by, digest, holders),
+    announced: (by, digest, holders) => mempool.fetching.announced(by, digest, holders),
     ahead(seat) {
-      catchUp.blocks.ask(seat);
-      catchUp.successors.mentioned(seat);
+      catchUp.blocks.probePeer(seat);
+      catchUp.successors.onLaterEpoch(seat);
     },
   });
-  const intake: Intake = createIntake({ ...common, ...signing, answers: () => answers, catchUp: () => catchUp });
+  const mempool: Mempool = createMempool({ ...context, ...signing, answers: () => answers, catchUp: () => catchUp });
   const execution: Execution = await createExecution({
-    ...common,
+    ...context,
     ...signing,
-    ...intake,
-    turnEpoch: (closing, executed) => beginNextEpoch({ ...rooms, peers }, closing, executed),
+    ...mempool,
+    turnEpoch: (closing, executed) => beginNextEpoch({ ...components, peers }, closing, executed),
     onExecuted: () => answers.status.changed(),
   });
-  signing.voting.lookAtRules(ledger());
+  signing.voting.checkProtocolSupport(ledger());
   const { replayed, settlement } = execution;
   const recovered = await recoverCore(store, keys(), membership().self, gate, replayed.executed, settlement.height);
-  core.replace(withHeld(recovered, recovered.blocks, intake.batches));
-  noting.again(core.state, gate);
+  core.replace(withHeldBatches(recovered, recovered.blocks, mempool.batches));
+  noting.logRecovered(core.state, gate);
   const target = () => catchUp.blocks.target;
-  const answers: Answers = createAnswers({ ...common, ...signing, ...intake, ...execution, target });
-  const rooms = { ...common, ...signing, ...intake, ...execution, ...answers };
-  const commits = createCommits(rooms);
-  const catchUp: CatchUp = createCatchUp({ ...rooms, commit: commits.commit, peers: () => peers });
-  const perform = createEffects({ ...rooms, ...catchUp, commits, timers: core.timers });
-  core.start(perform, (error) => signing.comparing.lastWord(error, common.onFatal));
+  const answers: QueryLayer = createQueryLayer({ ...context, ...signing, ...mempool, ...execution, target });
+  const components = { ...context, ...signing, ...mempool, ...execution, ...answers };
+  const commits = createCommits(components);
+  const catchUp: CatchUp = createCatchUp({ ...components, commit: commits.commit, peers: () => peers });
+  const perform = createEffectDispatcher({ ...components, ...catchUp, commits, timers: core.timers });
+  core.start(perform, (error) => signing.comparing.relayBeforeExit(error, context.onFatal));
 
   const peers: Peers = createPeers({
-    ...rooms,
+    ...components,
     learners: () => ledger().state.set.learners,
     newest: catchUp.successors.membership,
     ownKey: toHex(gate.keys.peer),
     connected(seat) {
       signing.witnesses.connected(seat);
-      intake.dissemination.connected(seat);
-      catchUp.blocks.ask(seat);
+      mempool.dissemination.connected(seat);
+      catchUp.blocks.probePeer(seat);
     },
   });
   signing.listen();
   network.onRequest(answers.serve);
   peers.dial();
   if (!signing.voting.allowed) feed({ kind: "disk", healthy: false });
-  intake.fetching.begin();
+  mempool.fetching.begin();
   feed({ kind: "start" });
   for (const block of replayed.rest) execution.executor.enqueue(block);
-  await signing.governance.recall();
-  await intake.offerAgain();
+  await signing.governance.reloadEvidence();
+  await mempool.offerAgain();
   catchUp.fillBack();
 
   return {
     services: answers.services,
     async stop() {
       stopped = true;
-      for (const part of [core, signing, intake.fetching, execution.executor, execution.settlement, answers.status])
+      for (const part of [core, signing, mempool.fetching, execution.executor, execution.settlement, answers.status])
         part.stop();
       await catchUp.stop();
     },
   };
 }
 
-/** Most time for checks in a turn of a busy loop, ms. With less, pushed batches wait so long that they are fetched too. */
-const checksPerTurnMs = 2;
+/**
+ * Time slice for verification per iteration of a busy event loop. With less, pushed batches wait so long that they are
+ * also fetched.
+ */
+const verificationSliceMs = 2;
 
-function commonOf(options: DriverOptions, core: CoreLoop, hasStopped: () => boolean): Common {
-  const { signers, createGate: open = createGate, ...given } = options;
-  const { clock, network, store, observe } = given;
-  // From here on only the gate has the keys.
+function createDriverContext(options: DriverOptions, core: CoreLoop, hasStopped: () => boolean): DriverContext {
+  const { signers, createGate: open = createSigningGuard, ...rest } = options;
+  const { clock, network, store, observe } = rest;
+  // From here on only the signing guard has the keys.
   const gate = open(signers, store.recovered);
-  const position = openPosition(options, toHex(gate.keys.peer));
+  const position = openChainPosition(options, toHex(gate.keys.peer));
   const { membership } = position;
   const state = () => core.state;
   const penalizePeer = (peer: PeerName, reason: string) => {
@@ -122,12 +125,12 @@ function commonOf(options: DriverOptions, core: CoreLoop, hasStopped: () => bool
     network.penalize(peer, reason);
   };
   return {
-    ...given,
+    ...rest,
     ...position,
     limits: { ...defaultLimits, ...options.limits },
     gate,
-    noting: createNoting({ clock, store, membership, state }),
-    inTurns: createTurns(clock, checksPerTurnMs),
+    noting: createAuditLogger({ clock, store, membership, state }),
+    inTurns: createCooperativeScheduler(clock, verificationSliceMs),
     state,
     feed: core.feed,
     replaceCore: core.replace,

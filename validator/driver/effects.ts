@@ -1,26 +1,26 @@
-/** Dispatches the core's effects to the rooms that perform them. */
+/** Dispatches the core's effects to the components that perform them. */
 import type { Effect } from "../../protocol/consensus/types.ts";
 import type { CatchUp } from "./catch-up/catch-up.ts";
 import type { Commits } from "./commits.ts";
 import type { CoreLoop } from "./core-loop.ts";
 import type { Execution } from "./execution/execution.ts";
-import type { Intake } from "./mempool/intake.ts";
-import type { Common } from "./options.ts";
-import type { Answers } from "./queries/answers.ts";
+import type { Mempool } from "./mempool/mempool.ts";
+import type { DriverContext } from "./options.ts";
+import type { QueryLayer } from "./queries/query-layer.ts";
 import type { Signing } from "./signing/signing.ts";
 
 export interface EffectsOptions
-  extends Pick<Common, "observe" | "onFatal" | "noting">,
+  extends Pick<DriverContext, "observe" | "onFatal" | "noting">,
     Pick<Signing, "outbox" | "verify" | "accusing" | "comparing" | "witnesses">,
-    Pick<Intake, "fetching">,
+    Pick<Mempool, "fetching">,
     Pick<Execution, "settlement">,
-    Pick<Answers, "status">,
+    Pick<QueryLayer, "status">,
     Pick<CatchUp, "blocks" | "fetchViews">,
     Pick<CoreLoop, "timers"> {
   readonly commits: Commits;
 }
 
-export function createEffects(options: EffectsOptions): (effect: Effect) => void {
+export function createEffectDispatcher(options: EffectsOptions): (effect: Effect) => void {
   const { observe, onFatal, timers, outbox, comparing, witnesses, fetching, blocks, commits, settlement, status } =
     options;
   return (effect) => {
@@ -38,10 +38,10 @@ export function createEffects(options: EffectsOptions): (effect: Effect) => void
       case "verify-vote":
         return options.verify(effect);
       case "keep-certificate":
-        options.noting.certified(effect.certificate);
+        options.noting.logCertificate(effect.certificate);
         comparing.certified(effect.certificate);
         witnesses.certified(effect.certificate);
-        return commits.keepCertificate(effect.certificate);
+        return commits.storeCertificate(effect.certificate);
       case "broadcast":
         return outbox.send(effect.message);
       case "set-timer":
@@ -60,7 +60,7 @@ export function createEffects(options: EffectsOptions): (effect: Effect) => void
         settlement.settle(effect.height, effect.finalization);
         return status.changed();
       case "report-evidence":
-        return options.accusing.accuse(effect);
+        return options.accusing.reportFromCore(effect);
       case "quarantine":
         observe({ kind: "quarantined", height: effect.height, own: effect.own, certified: effect.certified });
         observe({ kind: "voting", allowed: false, reason: "quarantined: a quorum certified another state root" });

@@ -1,27 +1,33 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
-import { decodeGossip, encodeGossip } from "../../protocol/codec/peer.ts";
+import { decodeGossip, encodeGossip } from "../../protocol/codec/gossip.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Network, PeerAddress } from "./ports.ts";
-import { accept, everyone, expectSameRoots, settle, submitted } from "./testing/settling.ts";
 import { createSwarm } from "./testing/swarm.ts";
+import {
+  allMembers,
+  expectSameRoots,
+  submitAndAwait,
+  submitUntilAccepted,
+  submitUntilSettled,
+} from "./testing/swarm-helpers.ts";
 
 describe("epochs", () => {
   test("a governance transaction closes the epoch: the next begins on every validator, and one that slept follows", async () => {
     const swarm = createSwarm({ seed: 10 });
     await swarm.startAll();
-    await accept(swarm, 0, "a");
+    await submitUntilAccepted(swarm, 0, "a");
     swarm.crash(2);
     const transaction = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 400 } });
     expect(await swarm.driver(0).services.submitGovernance(transaction.bytes)).toMatchObject({ kind: "accepted" });
     await swarm.until(() => [0, 1, 3].every((i) => swarm.driver(i).services.status().epoch === 1), 20_000);
-    await accept(swarm, 1, "b");
+    await submitUntilAccepted(swarm, 1, "b");
     await swarm.start(2);
     await swarm.until(() => swarm.driver(2).services.status().epoch === 1, 20_000);
-    await accept(swarm, 2, "c");
-    const streams = everyone.map((i) => swarm.stream(i, 1));
+    await submitUntilAccepted(swarm, 2, "c");
+    const streams = allMembers.map((i) => swarm.stream(i, 1));
     await swarm.until(
       () => streams.every(({ blocks }) => blocks.flatMap(({ messages }) => messages).length === 3),
       20_000,
@@ -32,10 +38,10 @@ describe("epochs", () => {
   test("short epochs and checkpoints: restarts begin at the checkpoint", async () => {
     const swarm = createSwarm({ seed: 11, parameters: { epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 } });
     await swarm.startAll();
-    for (let i = 0; i < 30; i++) await accept(swarm, i % 4, `a${i}`);
-    for (const i of everyone) swarm.crash(i);
+    for (let i = 0; i < 30; i++) await submitUntilAccepted(swarm, i % 4, `a${i}`);
+    for (const i of allMembers) swarm.crash(i);
     await swarm.startAll();
-    for (let i = 0; i < 5; i++) await settle(swarm, i % 4, `b${i}`);
+    for (let i = 0; i < 5; i++) await submitUntilSettled(swarm, i % 4, `b${i}`);
     await expectSameRoots(swarm);
     expect(swarm.driver(0).services.status().epoch).toBeGreaterThan(0);
   });
@@ -49,11 +55,11 @@ test.each([
   await swarm.startAll();
   const { bytes } = swarm.governance(0, action);
   expect(await swarm.driver(0).services.submitGovernance(bytes)).toMatchObject({ kind: "accepted" });
-  await swarm.until(() => everyone.every((i) => swarm.driver(i).services.status().epoch === 1), 20_000);
+  await swarm.until(() => allMembers.every((i) => swarm.driver(i).services.status().epoch === 1), 20_000);
   expect(await swarm.driver(1).services.submitGovernance(bytes)).toMatchObject({ kind: "refused" });
   swarm.nodes[2]!.port.broadcast(encodeGossip({ kind: "governance", transaction: bytes }));
   await swarm.world.runFor(2_000);
-  expect(everyone.map((i) => swarm.driver(i).services.status().epoch)).toEqual([1, 1, 1, 1]);
+  expect(allMembers.map((i) => swarm.driver(i).services.status().epoch)).toEqual([1, 1, 1, 1]);
 });
 
 test("a transaction that comes between the execution of an epoch's last block and the next epoch closes that one", async () => {
@@ -82,14 +88,14 @@ test("a transaction that comes between the execution of an epoch's last block an
   });
   await swarm.startAll();
   expect(await submit(0, 0)).toMatchObject({ kind: "accepted" });
-  await swarm.until(() => everyone.every((i) => swarm.driver(i).services.status().epoch === 2), 20_000);
+  await swarm.until(() => allMembers.every((i) => swarm.driver(i).services.status().epoch === 2), 20_000);
   expect(epochs).toEqual([0, 0, 0, 0]);
 });
 
-test("an epoch begins before the checkpoint of the one before is durable; killed then, it is gone on with", async () => {
+test("an epoch begins before the previous one's checkpoint is durable, and resumes after a crash at that point", async () => {
   const swarm = createSwarm({ seed: 37, parameters: { idleInterval: 50 } });
   await swarm.startAll();
-  await accept(swarm, 0, "a");
+  await submitUntilAccepted(swarm, 0, "a");
   for (const node of swarm.nodes) node.syncDelay = 100;
   const transaction = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 60 } });
   expect(await swarm.driver(0).services.submitGovernance(transaction.bytes)).toMatchObject({ kind: "accepted" });
@@ -98,25 +104,25 @@ test("an epoch begins before the checkpoint of the one before is durable; killed
     new Set(events().flatMap((event) => (event.kind === "vote-received" && event.epoch === 1 ? [event.from] : [])));
   await swarm.until(() => voters().size === 4, 20_000);
   expect(events().filter(({ kind }) => kind === "checkpoint")).toEqual([]);
-  for (const i of everyone) swarm.crash(i);
+  for (const i of allMembers) swarm.crash(i);
   for (const node of swarm.nodes) node.syncDelay = 0;
   await swarm.startAll();
-  expect(everyone.map((i) => swarm.driver(i).services.status().epoch)).toEqual([1, 1, 1, 1]);
-  await settle(swarm, 1, "b");
+  expect(allMembers.map((i) => swarm.driver(i).services.status().epoch)).toEqual([1, 1, 1, 1]);
+  await submitUntilSettled(swarm, 1, "b");
   await expectSameRoots(swarm);
   expect(events().filter(({ kind }) => kind === "equivocation")).toEqual([]);
 });
 
-test("who joins when the first epochs' blocks are gone stands on a checkpoint of a later one, by way of its handovers", async () => {
+test("a validator that joins after the first epochs were pruned syncs a later checkpoint through its handovers", async () => {
   const swarm = createSwarm({
     seed: 36,
     learners: 2,
     segmentBytes: 1 << 14,
     parameters: { epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 },
   });
-  for (const i of everyone) await swarm.start(i);
-  for (let i = 0; i < 24; i++) await accept(swarm, i % 4, `a${i}`);
-  await swarm.until(() => everyone.every((i) => swarm.nodes[i]!.store!.lowestHeight > 20), 120_000);
+  for (const i of allMembers) await swarm.start(i);
+  for (let i = 0; i < 24; i++) await submitUntilAccepted(swarm, i % 4, `a${i}`);
+  await swarm.until(() => allMembers.every((i) => swarm.nodes[i]!.store!.lowestHeight > 20), 120_000);
   await swarm.until(() => swarm.driver(0).services.status().epoch > 3, 120_000);
   for (const learner of [4, 5]) {
     await swarm.start(learner);
@@ -126,12 +132,12 @@ test("who joins when the first epochs' blocks are gone stands on a checkpoint of
       expect.objectContaining({ kind: "catch-up", source: "checkpoint" }),
     );
   }
-  await settle(swarm, 1, "b");
+  await submitUntilSettled(swarm, 1, "b");
   await swarm.world.runFor(500);
-  // Who trusts an epoch that these two never saw gets a proof from them, too.
+  // They also serve a proof to a client that trusts an epoch which they never saw.
   expect(swarm.nodes[4]!.store!.handovers.has(1)).toBe(false);
   expect(await swarm.driver(4).services.proof(0, swarm.uetr("b", 0), 1)).toMatchObject({ kind: "proof" });
-  await expectSameRoots(swarm, [...everyone, 4, 5]);
+  await expectSameRoots(swarm, [...allMembers, 4, 5]);
   for (const { failures } of swarm.nodes) expect(failures).toEqual([]);
 });
 
@@ -164,14 +170,14 @@ test("a seat that was given new keys is dialled where the seat was", async () =>
   expect(dialled.get(0)?.map(({ peer: name }) => name)).not.toContain(swarm.nodes[3]!.name);
 });
 
-test("a learner of the epoch follows, executes to the same root and votes never; whom the chain does not name is let in nowhere", async () => {
+test("a learner executes to the same root and never votes; a peer that the chain does not name is refused everywhere", async () => {
   const swarm = createSwarm({ seed: 34, learners: 2, parameters: { epochBlocks: 20, idleInterval: 50 } });
   await swarm.startAll();
-  await accept(swarm, 0, "a");
+  await submitUntilAccepted(swarm, 0, "a");
   const learner = swarm.driver(4).services;
   await swarm.until(() => swarm.settled(4) === 10 && swarm.settled(5) === 10, 20_000);
   expect(learner.status()).toMatchObject({ role: "learner", voting: false });
-  expect(await submitted(swarm, 4, "b")).toMatchObject({ kind: "not-ready" });
+  expect(await submitAndAwait(swarm, 4, "b")).toMatchObject({ kind: "not-ready" });
   await expectSameRoots(swarm, [0, 1, 2, 3, 4]);
   // The next epoch begins, in which one of the two is no longer a learner.
   const only = swarm.governance(0, {
@@ -180,7 +186,7 @@ test("a learner of the epoch follows, executes to the same root and votes never;
   });
   expect(await swarm.driver(1).services.submitGovernance(only.bytes)).toMatchObject({ kind: "accepted" });
   await swarm.until(() => [0, 1, 2, 3, 4].every((i) => swarm.driver(i).services.status().epoch >= 1), 20_000);
-  await accept(swarm, 2, "c");
+  await submitUntilAccepted(swarm, 2, "c");
   await swarm.until(() => swarm.settled(4) === 20, 20_000);
   await expectSameRoots(swarm, [0, 1, 2, 3, 4]);
   expect(swarm.nodes[4]!.events.filter(({ kind }) => kind === "vote-cast")).toEqual([]);
@@ -210,13 +216,13 @@ test("a seat proven to equivocate has no power from the next epoch on, and settl
   expect([0, 1, 2].map((i) => swarm.driver(i).services.directory().faultPower)).toEqual([0, 0, 0]);
   swarm.crash(3);
   swarm.crash(4);
-  await accept(swarm, 0, "after");
+  await submitUntilAccepted(swarm, 0, "after");
   await swarm.until(() => [0, 1, 2].every((i) => swarm.settled(i) >= 16), 30_000);
   await expectSameRoots(swarm, [0, 1, 2]);
   // A member that restarts replays to the same state.
   swarm.crash(1);
   await swarm.start(1);
   await swarm.until(() => powers(1).join() === "1,1,1,0", 10_000);
-  await settle(swarm, 1, "again");
+  await submitUntilSettled(swarm, 1, "again");
   await expectSameRoots(swarm, [0, 1, 2]);
 });

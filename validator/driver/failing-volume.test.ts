@@ -1,6 +1,6 @@
 import { test } from "vitest";
-import { expectSameRoots } from "./testing/settling.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
+import { expectSameRoots } from "./testing/swarm-helpers.ts";
 
 const victim = 3;
 /** Failures for each kind of file: more than the writes that it takes to replace one. */

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { buildBatch } from "../../protocol/codec/batch.ts";
-import { encodeBatchPush } from "../../protocol/codec/exchange.ts";
 import { checkMessage, messageHash, messageKey } from "../../protocol/codec/payment-message.ts";
-import { outcomesOf } from "../../protocol/ledger/rows.ts";
+import { encodeBatchPush } from "../../protocol/codec/peer-requests.ts";
+import { outcomesOf } from "../../protocol/ledger/bundle-entries.ts";
 import type { MessageState } from "./services.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
 
-/** Lets the last member send everybody a copy of the message whose signature is false. */
+/** Makes the last member send all peers a copy of the message with an invalid signature. */
 function forge(swarm: Swarm, original: Uint8Array, content: Uint8Array): void {
   const forged = original.slice();
   forged[170]! ^= 1;
@@ -20,7 +20,7 @@ function forge(swarm: Swarm, original: Uint8Array, content: Uint8Array): void {
   for (const { name } of others) void faulty!.port.request(name, "batch", push, 1_000);
 }
 
-test("a member that orders a copy of a payment with a false signature first makes nobody believe that it was rejected", async () => {
+test("ordering a forged copy of a payment first does not make the original appear rejected", async () => {
   const swarm = createSwarm({ seed: 92 });
   await swarm.startAll();
   const followed = swarm.stream(1, 1);

@@ -1,16 +1,21 @@
 /**
- * One liar among four members, slow links, and a member that was cut off. That member gives up on a view, takes the
- * liar's checkpoint of the same epoch, and is shown that view's notarization. If it forgot its own votes, it would
- * finalize the view for one side while the other side continues a different chain.
+ * One Byzantine member among four, slow links, and a member that was partitioned. That member nullifies a view,
+ * installs the Byzantine member's checkpoint of the same epoch, and receives that view's notarization. If it forgot its
+ * own votes, it would finalize the view for one side while the other side continues a different chain.
  */
 import { expect, test } from "vitest";
 import { encodeBlock, sealBlock } from "../../protocol/codec/block.ts";
-import { decodeBlocks, decodeFetchBlocks, encodeBlocks, encodeFetchBlocks } from "../../protocol/codec/exchange.ts";
-import { decodeGossip, encodeGossip, type Gossip } from "../../protocol/codec/peer.ts";
+import { decodeGossip, encodeGossip, type Gossip } from "../../protocol/codec/gossip.ts";
+import {
+  decodeBlocks,
+  decodeFetchBlocks,
+  encodeBlocks,
+  encodeFetchBlocks,
+} from "../../protocol/codec/peer-requests.ts";
 import type { Ballot, Certificate, Digest, Proposal, Vote } from "../../protocol/consensus/types.ts";
 import { height, seatIndex, zeroDigest } from "../../protocol/consensus/types.ts";
 import { memberKeys } from "../../protocol/crypto/bls.ts";
-import { assemble } from "../../protocol/crypto/certificates.ts";
+import { assembleCertificate } from "../../protocol/crypto/certificates.ts";
 import { signProposal } from "../../protocol/crypto/proposals.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Network } from "./ports.ts";
@@ -18,10 +23,10 @@ import { createSwarm } from "./testing/swarm.ts";
 
 const [a, b, behind, liar] = [0, 1, 2, 3] as const;
 
-test("a member that takes a checkpoint does not finalize what it gave up: there is one block at each height", async () => {
+test("a member that installs a checkpoint does not finalize a view that it nullified: there is one block at each height", async () => {
   const finals = [a, b, behind].map(() => new Map<number, Digest>());
   const signedByBehind: string[] = [];
-  /** Votes received by the liar, by ballot and seat. */
+  /** Votes received by the Byzantine member, by ballot and seat. */
   const heard = new Map<string, Map<number, Vote>>();
   const certified = new Set<string>();
   let evil: SimNetworkPort;
@@ -58,18 +63,18 @@ test("a member that takes a checkpoint does not finalize what it gave up: there 
     return { ...ballot, signer: seatIndex(liar), signature };
   };
 
-  /** Returns a certificate of the liar's vote and those received from these seats, once. */
+  /** Returns a certificate of the Byzantine member's vote and those received from these seats, once. */
   function certify(ballot: Ballot, from: readonly number[]): Certificate | undefined {
     const known = heard.get(nameOf(ballot));
     const others = from.flatMap((seat) => known?.get(seat) ?? []);
     if (others.length < from.length || certified.has(nameOf(ballot))) return undefined;
     certified.add(nameOf(ballot));
     const { kind, epoch, view, block } = ballot;
-    const made = assemble(keys, { kind, epoch, view, block }, [...others, votes(ballot)]);
+    const made = assembleCertificate(keys, { kind, epoch, view, block }, [...others, votes(ballot)]);
     return made.kind === "assembled" ? made.certificate : undefined;
   }
 
-  /** Votes for both sides, once the liar's block was shown to two members. */
+  /** Votes for both sides, once the Byzantine member's block was shown to two members. */
   function play(from: number, message: Gossip): void {
     if (message.kind !== "vote") return;
     const { vote } = message;
@@ -104,7 +109,7 @@ test("a member that takes a checkpoint does not finalize what it gave up: there 
       if (certificate) send(behind, { kind: "certificate", certificate });
   }
 
-  /** Shows the liar's own block to only two members, while the links between the others are slow. */
+  /** Shows the Byzantine member's block to only two members, while the links between the others are slow. */
   function begin({ block: { header, body }, finalization }: Proposal): void {
     const { bodyHash: _, reveal, ...rest } = header;
     const block = sealBlock(rest, body, reveal);
@@ -162,7 +167,7 @@ test("a member that takes a checkpoint does not finalize what it gave up: there 
   await swarm.until(() => (finals[behind]?.size ?? 0) >= 3, 20_000);
   apart = true;
   for (const x of [a, b]) link(x, behind, false);
-  // A single member's claim that old blocks are gone is not believed, so the member may never take a checkpoint.
+  // A single member's claim that old blocks are pruned is not trusted, so the member may never install a checkpoint.
   await swarm.world.until(() => moved, 5_000);
   await swarm.world.until(() => false, 200);
   expect(signedByBehind).not.toEqual(expect.arrayContaining(["nullify", "finalize"]));

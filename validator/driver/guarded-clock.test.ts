@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { createSimClock, createSimWorld } from "../simulator/ports/sim-clock.ts";
 import { createGuardedClock } from "./guarded-clock.ts";
-import { accept, allSettled } from "./testing/settling.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
+import { allSettled, submitUntilAccepted } from "./testing/swarm-helpers.ts";
 
 const minute = 60_000;
 const day = 1_440 * minute;
@@ -79,22 +79,22 @@ describe("a swarm", () => {
     swarm.nodes[2]!.clock.stepWall(-67_000);
     for (let sent = 1; sent <= 10; sent++) {
       await swarm.world.runFor(2_500);
-      await accept(swarm, 0, `payment ${sent}`, 1);
+      await submitUntilAccepted(swarm, 0, `payment ${sent}`, 1);
       await swarm.until(allSettled(swarm, sent, [0, 1, 2]), 10_000);
     }
   });
 
-  test("clocks that all stand a day ahead for half a minute keep no payment from settling", async () => {
+  test("payments settle although all clocks are a day ahead for half a minute", async () => {
     const swarm = createSwarm({ seed: 13 });
     await swarm.startAll();
     for (const node of swarm.nodes) node.clock.stepWall(day);
     await swarm.world.runFor(30_000);
     for (const node of swarm.nodes) node.clock.stepWall(-day);
-    await accept(swarm, 1, "a");
+    await submitUntilAccepted(swarm, 1, "a");
     await swarm.until(allSettled(swarm, 10), 10_000);
   });
 
-  test("machines that wake up together go by the date of that moment", async () => {
+  test("machines that resume from suspend together use the current date", async () => {
     const swarm = createSwarm({ seed: 13 });
     await swarm.startAll();
     for (const node of swarm.nodes) node.clock.wakeAfter(day);
@@ -103,7 +103,7 @@ describe("a swarm", () => {
     await swarm.until(allSettled(swarm, 1), 10_000);
   });
 
-  test("a clock that is a day slow, and a liar that says the same, do not hold the chain's time back", async () => {
+  test("a clock that is a day slow, and a Byzantine member that agrees, do not hold the chain's time back", async () => {
     const swarm = createSwarm({ seed: 1 });
     await swarm.startAll();
     await swarm.world.runFor(20_000);
@@ -112,7 +112,7 @@ describe("a swarm", () => {
     await swarm.until(() => behind(swarm) < 2_000, 10_000);
   });
 
-  test("clocks that are put right one after the other take the chain's time along", async () => {
+  test("the chain's time follows clocks that are corrected one after the other", async () => {
     const swarm = createSwarm({ seed: 2 });
     await swarm.startAll();
     for (const node of swarm.nodes) {

@@ -7,17 +7,17 @@ import type { Time } from "../../protocol/consensus/types.ts";
 import type { Clock } from "./ports.ts";
 import type { Observer } from "./services.ts";
 
-/** Largest jump ahead that counts at once, ms. Members follow each other's clocks as far (`consensus/clocks.ts`). */
-const largestStep = 60_000;
+/** Largest jump ahead that counts at once, ms. Members follow each other's clocks as far (`consensus/clock-skew.ts`). */
+const maxStepMs = 60_000;
 /** Time after which a larger one counts, ms. */
-const lastingMs = 600_000;
+const confirmJumpMs = 600_000;
 /** Smallest change that is a jump, ms: time services correct clocks more slowly. */
-const noticeable = 1_000;
+const minJumpMs = 1_000;
 
 /** Returns the same clock with a guarded `wall`. Every jump is observed. */
 export function createGuardedClock(clock: Clock, observe: Observer): Clock {
   const offsetOf = ({ wall, monotonic }: Time) => wall - monotonic;
-  const asleep = () => clock.asleep?.() ?? 0;
+  const asleep = () => clock.suspendedMs?.() ?? 0;
   /** The wall clock minus the monotonic one, as last read and as it counts. */
   let seen = offsetOf(clock.now());
   let trusted = seen;
@@ -25,7 +25,7 @@ export function createGuardedClock(clock: Clock, observe: Observer): Clock {
   let since = 0;
   let slept = asleep();
 
-  function jumped(by: number, at: number): void {
+  function recordJump(by: number, at: number): void {
     // A machine that wakes up has the right date, but its monotonic clock stood still.
     const before = slept;
     slept = asleep();
@@ -39,9 +39,9 @@ export function createGuardedClock(clock: Clock, observe: Observer): Clock {
       const time = clock.now();
       const { wall, monotonic } = time;
       const offset = offsetOf(time);
-      if (Math.abs(offset - seen) > noticeable) jumped(offset - seen, monotonic);
+      if (Math.abs(offset - seen) > minJumpMs) recordJump(offset - seen, monotonic);
       seen = offset;
-      if (Math.abs(offset - trusted) <= largestStep || monotonic - since >= lastingMs) trusted = offset;
+      if (Math.abs(offset - trusted) <= maxStepMs || monotonic - since >= confirmJumpMs) trusted = offset;
       return { monotonic, wall: Math.min(wall, monotonic + trusted) };
     },
     after: (milliseconds, call) => clock.after(milliseconds, call),

@@ -1,13 +1,13 @@
 import { maxBatchPrivateBytes } from "../../protocol/codec/batch.ts";
-import { maxPayload } from "../../protocol/consensus/state.ts";
+import { maxIndexedBatches } from "../../protocol/consensus/state.ts";
 
 /**
  * Returns how many batches in no final block a member accepts from one other member. All members' batches together fit
  * the core's index. A member makes at most half as many itself, so that peers which learn of final blocks a little
  * later refuse nothing.
  */
-export function batchesOfOneMember(members: number): number {
-  return Math.max(2, Math.floor(maxPayload / members));
+export function maxBatchesPerMember(members: number): number {
+  return Math.max(2, Math.floor(maxIndexedBatches / members));
 }
 
 /** Bounds of every queue and answer of the driver, in bytes, payments or milliseconds. */
@@ -44,8 +44,11 @@ export interface Limits {
   readonly executionBacklog: number;
   /** Messages whose outcomes are kept in memory, for status queries and repeated submissions. */
   readonly rememberedMessages: number;
-  /** The same for sheets whose rows all settled. Hundreds come in a second, and each row is found without them. */
-  readonly rememberedSheets: number;
+  /**
+   * The same for bundles whose entries all settled. Hundreds arrive per second, and each entry can be found without
+   * them.
+   */
+  readonly rememberedBundles: number;
   /** Settled blocks kept in memory for the streams, and the payments of all of them. */
   readonly rememberedBlocks: number;
   readonly rememberedPayments: number;
@@ -74,7 +77,7 @@ export const defaultLimits: Limits = {
   requestTimeoutMs: 5_000,
   executionBacklog: 128,
   rememberedMessages: 100_000,
-  rememberedSheets: 8_000,
+  rememberedBundles: 8_000,
   rememberedBlocks: 64,
   rememberedPayments: 100_000,
   rehearsedBlocks: 256,

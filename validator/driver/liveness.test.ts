@@ -1,16 +1,19 @@
-/** Payments go on whatever one member, a clock or a cut does. Where they can't, clients and probes are told. */
+/**
+ * Payments continue despite a faulty member, a wrong clock or a partition. Where they cannot, clients and probes see
+ * it.
+ */
 import { expect, test } from "vitest";
-import { decodeGossip } from "../../protocol/codec/peer.ts";
+import { decodeGossip } from "../../protocol/codec/gossip.ts";
 import { indexFilling } from "../simulator/strategies/index-filling.ts";
 import { regionErasing } from "../simulator/strategies/region-erasing.ts";
-import { swarmWithLiar } from "./testing/lying.ts";
-import { accept, settle, submitted } from "./testing/settling.ts";
+import { createByzantineSwarm } from "./testing/byzantine.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
+import { submitAndAwait, submitUntilAccepted, submitUntilSettled } from "./testing/swarm-helpers.ts";
 
 const status = (swarm: Swarm, index = 0) => swarm.driver(index).services.status();
 
-test("invented batches keep no payment waiting, and their maker is named", async () => {
-  const swarm = swarmWithLiar(3, indexFilling, { seed: 1 });
+test("invented batches delay no payment, and their author is reported", async () => {
+  const swarm = createByzantineSwarm(3, indexFilling, { seed: 1 });
   await swarm.startAll();
   const named = () =>
     swarm.nodes[0]!.events.flatMap((event) =>
@@ -18,14 +21,14 @@ test("invented batches keep no payment waiting, and their maker is named", async
     );
   // Sixteen of its blocks name as many batches as the index has room for.
   for (let i = 0; i < 100 && named().length < 18; i++) {
-    await accept(swarm, i % 3, `m${i}`, 1);
+    await submitUntilAccepted(swarm, i % 3, `m${i}`, 1);
     await swarm.until(() => swarm.settled(0) > i, 1_000);
   }
   expect(named().length).toBeGreaterThanOrEqual(18);
   expect(new Set(named())).toEqual(new Set([3]));
 });
 
-test("a member whose vote is needed fetches what a block names and nobody pushed to it", async () => {
+test("a member whose vote is needed fetches a block's batches that were not pushed to it", async () => {
   const swarm = createSwarm({
     seed: 1,
     port: (node, port) => ({
@@ -36,22 +39,25 @@ test("a member whose vote is needed fetches what a block names and nobody pushed
         ),
     }),
   });
-  // No announcement tells it of the batch either.
+  // It receives no announcement of the batch either.
   swarm.network.tap((_from, _to, bytes) => {
     const said = decodeGossip(bytes);
     return said.kind === "ok" && said.value.kind === "batch" ? undefined : bytes;
   });
   for (const i of [0, 1, 3]) await swarm.start(i);
-  await settle(swarm, 0, "a", 1);
+  await submitUntilSettled(swarm, 0, "a", 1);
   await swarm.until(() => [0, 1, 3].every((i) => status(swarm, i).queuedPayments === 0), 5_000);
   await swarm.until(() => status(swarm, 3).executedHeight > 0, 5_000);
 });
 
-test("a region whose votes come in time stays required, whoever leaves them out", async () => {
-  const swarm = swarmWithLiar(3, regionErasing, { seed: 1, parameters: { suspectAfter: 200, idleInterval: 50 } });
+test("a region whose votes arrive in time stays required, even if a member omits them", async () => {
+  const swarm = createByzantineSwarm(3, regionErasing, {
+    seed: 1,
+    parameters: { suspectAfter: 200, idleInterval: 50 },
+  });
   await swarm.startAll();
   for (let i = 0; i < 10; i++) {
-    await accept(swarm, i % 3, `m${i}`, 1);
+    await submitUntilAccepted(swarm, i % 3, `m${i}`, 1);
     await swarm.world.runFor(60);
   }
   expect(swarm.nodes[1]?.events.filter(({ kind }) => kind === "region-mode")).toEqual([]);
@@ -64,7 +70,7 @@ test("clocks that were ahead together and are put right: blocks go on, and the c
   const step = (by: number) => {
     for (const node of swarm.nodes) node.clock.stepWall(by);
   };
-  await accept(swarm, 0, "a", 1);
+  await submitUntilAccepted(swarm, 0, "a", 1);
   step(20_000);
   await swarm.until(() => status(swarm).blockTime > swarm.nodes[0]!.clock.now().wall - 1_000, 2_000);
   step(-20_000);
@@ -88,14 +94,14 @@ test("a member whose clock has always been 7 s slow comes to vote for every bloc
 test("while no block comes, a message is not accepted and the status says why", async () => {
   const swarm = createSwarm({ seed: 1 });
   await swarm.startAll();
-  await accept(swarm, 0, "a", 1);
+  await submitUntilAccepted(swarm, 0, "a", 1);
   await swarm.until(() => swarm.settled(0) === 1, 1_000);
   // The peers stay connected, but no vote arrives.
   swarm.network.tap(() => undefined);
   await swarm.until(() => status(swarm).notReady !== "", 8_000);
   expect(status(swarm).notReady).toBe("no block becomes final");
-  expect(await submitted(swarm, 0, "b")).toEqual({ kind: "not-ready", reason: "no block becomes final" });
+  expect(await submitAndAwait(swarm, 0, "b")).toEqual({ kind: "not-ready", reason: "no block becomes final" });
   swarm.network.tap((_from, _to, bytes) => bytes);
   await swarm.until(() => status(swarm).notReady === "", 5_000);
-  expect(await submitted(swarm, 0, "b")).toMatchObject({ kind: "accepted" });
+  expect(await submitAndAwait(swarm, 0, "b")).toMatchObject({ kind: "accepted" });
 });

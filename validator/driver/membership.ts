@@ -1,7 +1,8 @@
 /** Maps between the seats of an epoch's consensus and the peers of the network. */
-import { type Totals, totals } from "../../protocol/consensus/power.ts";
+
 import type { EpochConfig, Member, SeatIndex } from "../../protocol/consensus/types.ts";
 import { seatIndex } from "../../protocol/consensus/types.ts";
+import { computeThresholds, type PowerThresholds } from "../../protocol/consensus/voting-power.ts";
 import type { PeerName } from "./ports.ts";
 
 interface Seat {
@@ -12,7 +13,7 @@ interface Seat {
 
 export interface Membership {
   readonly config: EpochConfig;
-  readonly totals: Totals;
+  readonly totals: PowerThresholds;
   /** Undefined for a learner. */
   readonly self: SeatIndex | undefined;
   readonly seats: readonly Seat[];
@@ -23,11 +24,11 @@ export interface Membership {
   /** Returns whether this seat may hold private data of the zone. Every member may for "". */
   inZone(seat: SeatIndex, zone: string): boolean;
   /** Returns whether this process keeps private data of the zone. A learner does only for "". */
-  keeps(zone: string): boolean;
+  storesZone(zone: string): boolean;
 }
 
 /** `peerName` returns the network's name of an ed25519 public key (hexadecimal). */
-export function membershipOf(
+export function createMembership(
   config: EpochConfig,
   ownPeerKey: string,
   peerName: (peerKey: string) => PeerName,
@@ -38,13 +39,13 @@ export function membershipOf(
   const inZone = (seat: SeatIndex, zone: string) => zone === "" || config.members[seat]?.zones.includes(zone) === true;
   return {
     config,
-    totals: totals(config.members, config.faultModel),
+    totals: computeThresholds(config.members, config.faultModel),
     self,
     seats,
     others: seats.filter(({ seat }) => seat !== self),
     seatOf: (peer) => byPeer.get(peer),
     peerOf: (seat) => seats[seat]?.peer,
     inZone,
-    keeps: (zone) => (self === undefined ? zone === "" : inZone(self, zone)),
+    storesZone: (zone) => (self === undefined ? zone === "" : inZone(self, zone)),
   };
 }

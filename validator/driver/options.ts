@@ -1,16 +1,16 @@
-/** The driver's options, and what its rooms have in common. */
-import type { InTurns } from "../../lib/async/cooperative-scheduler.ts";
+/** The driver's options, and the context that its components share. */
+import type { CooperativeScheduler } from "../../lib/async/cooperative-scheduler.ts";
 import type { State } from "../../protocol/consensus/state.ts";
 import type { Parameters, SeatIndex } from "../../protocol/consensus/types.ts";
 import type { Signers } from "../../protocol/crypto/certificates.ts";
-import type { createGate, Gate } from "../signing/gate.ts";
+import type { createSigningGuard, SigningGuard } from "../signing/signing-guard.ts";
 import type { StorageFault, Store } from "../storage/types.ts";
+import type { AuditLogger } from "./audit-logger.ts";
+import type { ChainPosition } from "./chain-position.ts";
 import type { CoreLoop } from "./core-loop.ts";
-import type { Chain } from "./execution/ledger-port.ts";
+import type { Chain } from "./execution/open-ledger.ts";
 import type { Limits } from "./limits.ts";
-import type { Noting } from "./noting.ts";
 import type { Clock, Network, PeerName } from "./ports.ts";
-import type { Position } from "./position.ts";
 import type { Observer } from "./services.ts";
 
 export interface DriverOptions {
@@ -19,8 +19,11 @@ export interface DriverOptions {
   readonly store: Store;
   readonly chain: Chain;
   readonly signers: Signers;
-  /** Creates the gate that every signature must pass (docs/internals/double-sign-protection.md); absent: the real one. */
-  readonly createGate?: typeof createGate;
+  /**
+   * Creates the double-sign protection that every signature must pass (docs/internals/double-sign-protection.md);
+   * absent: the real one.
+   */
+  readonly createGate?: typeof createSigningGuard;
   /** The network's name of an ed25519 public key (hexadecimal). */
   readonly peerName: (peerKey: string) => PeerName;
   /** Returns the addresses to dial for the seat or learner of this name; empty if that one dials this process. */
@@ -42,19 +45,19 @@ export interface DriverOptions {
   readonly onRetired: (fault: StorageFault) => void;
 }
 
-export interface Common extends Omit<DriverOptions, "signers" | "createGate" | "limits">, Position {
+export interface DriverContext extends Omit<DriverOptions, "signers" | "createGate" | "limits">, ChainPosition {
   readonly limits: Limits;
-  /** Only the gate has the keys. */
-  readonly gate: Gate;
-  readonly noting: Noting;
-  readonly inTurns: InTurns;
+  /** Only the signing guard has the keys. */
+  readonly gate: SigningGuard;
+  readonly noting: AuditLogger;
+  readonly inTurns: CooperativeScheduler;
   /** Returns the core's state. Throws before the core runs. */
   readonly state: () => State;
   readonly feed: CoreLoop["feed"];
   readonly replaceCore: (state: State) => void;
   /**
-   * Penalizes a member that sent what no honest member sends. Whoever awaits an answer names the peer that it asked: the
-   * epoch may end meanwhile, and then the seat is another member's.
+   * Penalizes a member for a protocol violation. After awaiting a reply, use `penalizePeer`: the epoch may have ended
+   * meanwhile, and the seat index may now be another member's.
    */
   readonly penalize: (seat: SeatIndex, reason: string) => void;
   readonly penalizePeer: (peer: PeerName, reason: string) => void;

@@ -20,7 +20,7 @@ test.each([
   expect(answer.result?.kind).toBe(kind);
 });
 
-test("messages that wait to be checked take room, and forged ones give it back", async () => {
+test("messages awaiting verification use queue capacity, and forged ones release it", async () => {
   const swarm = createSwarm({ seed: 93, limits: { queuePayments: 16 } });
   await swarm.startAll();
   await swarm.until(() => swarm.driver(0).services.status().executedHeight > 0, 20_000);

@@ -1,12 +1,13 @@
-/** Dials members and learners, and reports their connections to the other rooms. */
+/** Dials members and learners, and reports their connections to the other components. */
 import type { SeatIndex } from "../../protocol/consensus/types.ts";
 import type { Learner } from "../../protocol/ledger/chain-state.ts";
 import type { Membership } from "./membership.ts";
-import type { Common } from "./options.ts";
+import type { DriverContext } from "./options.ts";
 import type { Network, PeerAddress, PeerName } from "./ports.ts";
 import type { Status } from "./queries/status.ts";
 
-export interface PeersOptions extends Pick<Common, "membership" | "peerName" | "addressesOf" | "observe" | "feed"> {
+export interface PeersOptions
+  extends Pick<DriverContext, "membership" | "peerName" | "addressesOf" | "observe" | "feed"> {
   readonly network: Pick<Network, "setPeers" | "onPeer" | "onRoundTrip">;
   readonly learners: () => readonly Learner[];
   /** The newest members known here, perhaps of a later epoch. */
@@ -24,8 +25,8 @@ export interface Peers {
   /** Returns the names of members and learners except this one. */
   all(): readonly PeerName[];
   isConnected(peer: PeerName): boolean;
-  /** Tells the core of a new epoch which members no peer reaches. */
-  tellGone(): void;
+  /** Reports the members that no peer can reach to the core of a new epoch. */
+  reportUnreachable(): void;
 }
 
 export function createPeers(options: PeersOptions): Peers {
@@ -34,7 +35,7 @@ export function createPeers(options: PeersOptions): Peers {
   /** Peers that no other peer reaches. */
   const gone = new Set<PeerName>();
 
-  function tellPresence(peer: PeerName): void {
+  function reportPresence(peer: PeerName): void {
     const seat = membership().seatOf(peer);
     if (seat !== undefined) feed({ kind: "presence", seat, gone: gone.has(peer) });
   }
@@ -51,9 +52,9 @@ export function createPeers(options: PeersOptions): Peers {
   network.onPeer((peer, event) => {
     if (event === "gone") {
       gone.add(peer);
-      return tellPresence(peer);
+      return reportPresence(peer);
     }
-    if (gone.delete(peer)) tellPresence(peer);
+    if (gone.delete(peer)) reportPresence(peer);
     if (event === "relayed") return;
     if (event === "connected") connected.add(peer);
     else connected.delete(peer);
@@ -84,8 +85,8 @@ export function createPeers(options: PeersOptions): Peers {
       network.setPeers(peers);
     },
     isConnected: (peer) => connected.has(peer),
-    tellGone() {
-      for (const peer of gone) tellPresence(peer);
+    reportUnreachable() {
+      for (const peer of gone) reportPresence(peer);
     },
   };
 }

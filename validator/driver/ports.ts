@@ -7,10 +7,10 @@ import type { Time } from "../../protocol/consensus/types.ts";
 export interface Clock {
   now(): Time;
   /** Returns for how long the machine was suspended in all, ms. The monotonic clock may leave that out. */
-  asleep?(): number;
+  suspendedMs?(): number;
   /** Calls `call` once after the delay. The function that it returns cancels the call. */
   after(milliseconds: number, call: () => void): () => void;
-  /** Resolves after everything that waits now (votes, answers) had its turn. Long work yields between slices. */
+  /** Resolves after all pending work (votes, replies) has run. Long work yields between slices. */
   yield(): Promise<void>;
 }
 
@@ -50,17 +50,14 @@ export interface Network {
   broadcast(bytes: Uint8Array): void;
   /** Sends one request on the long-lived stream to the peer and returns the answer. */
   request(peer: PeerName, protocol: StreamProtocol, bytes: Uint8Array, timeoutMs: number): Promise<Reply>;
-  /**
-   * Asks whoever answers at a multiaddress, on the list or not, over a connection for this question only. That peer
-   * gets nothing else.
-   */
+  /** Sends one request to the peer at a multiaddress, allowed or not, over a connection used for nothing else. */
   requestAt(address: string, protocol: StreamProtocol, bytes: Uint8Array, timeoutMs: number): Promise<Reply>;
-  /** Sets the handler of gossip messages, at most one. `from` signed the message, whoever relayed it. */
+  /** Sets the single handler of gossip messages. `from` is the message's signer, not the peer that relayed it. */
   onBroadcast(handler: (from: PeerName, bytes: Uint8Array) => void): void;
   /** Sets the handler of requests, at most one. A rejection becomes `refused`. */
   onRequest(handler: (from: PeerName, protocol: StreamProtocol, bytes: Uint8Array) => Promise<Uint8Array>): void;
   onPeer(handler: (peer: PeerName, event: PeerEvent) => void): void;
   onRoundTrip(handler: (peer: PeerName, milliseconds: number) => void): void;
-  /** Lowers the score of a peer that sent bytes no honest one sends, and disconnects it if it goes on. */
+  /** Lowers the score of a peer that violated the protocol, and disconnects it if it continues. */
   penalize(peer: PeerName, reason: string): void;
 }

@@ -1,14 +1,14 @@
 /** Private payloads while the members of their zone change: two members may disagree about who is in it. */
 import { expect, test } from "vitest";
 import { toHex } from "../../protocol/codec/bytes.ts";
-import { decodeBatches, decodeBatchPush, encodeBatches, encodeBatchPush } from "../../protocol/codec/exchange.ts";
+import { decodeGossip } from "../../protocol/codec/gossip.ts";
 import { messageHash, messageKey } from "../../protocol/codec/payment-message.ts";
-import { decodeGossip } from "../../protocol/codec/peer.ts";
+import { decodeBatches, decodeBatchPush, encodeBatches, encodeBatchPush } from "../../protocol/codec/peer-requests.ts";
 import { zeroDigest } from "../../protocol/consensus/types.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Network, StreamProtocol } from "./ports.ts";
-import { accept, allSettled, everyone, expectSameRoots } from "./testing/settling.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
+import { allMembers, allSettled, expectSameRoots, submitUntilAccepted } from "./testing/swarm-helpers.ts";
 
 const before = [["EU"], ["EU"], ["EU"], []] as const;
 const message = { id: "a", zone: 1, private: "Erika Mustermann" };
@@ -30,7 +30,7 @@ const asking =
       port.request(peer, protocol, ask(index, peer, protocol, bytes), timeoutMs),
   });
 
-test("who was away while its zone changed pushes by the former one, and nobody holds it against it", async () => {
+test("a member that was offline while its zone changed pushes to the former zone, and is not penalized", async () => {
   const swarm = createSwarm({ seed: 40, zones: before });
   await swarm.startAll();
   const names = swarm.nodes.map(({ name }) => name);
@@ -65,7 +65,7 @@ test.each([
       }),
     });
     await swarm.startAll();
-    const others = everyone.filter((i) => i !== away);
+    const others = allMembers.filter((i) => i !== away);
     const isExecuted = (payments: number) => () =>
       swarm.nodes[0]!.events.reduce((sum, event) => sum + (event.kind === "block-executed" ? event.settled : 0), 0) ===
       payments;
@@ -78,14 +78,14 @@ test.each([
     await swarm.until(allSettled(swarm, 1), 5_000);
     // From here on nothing becomes final without the returned member.
     swarm.crash(1);
-    await accept(swarm, away, "b", 1);
+    await submitUntilAccepted(swarm, away, "b", 1);
     await swarm.until(isExecuted(2), 5_000);
     await expectSameRoots(swarm, [0, 2, 3]);
     expect(swarm.network.penalties).toEqual([]);
   },
 );
 
-test("a private payload that is not the one committed to is held against who sends it", async () => {
+test("the sender of a private payload that does not match its commitment is penalized", async () => {
   const other = { ...message, private: "somebody else" };
   const swarm = createSwarm({
     seed: 41,
@@ -105,7 +105,7 @@ test("a private payload that is not the one committed to is held against who sen
     expect([peer, reason]).toEqual([swarm.nodes[0]!.name, "private payloads that are not those committed to"]);
 });
 
-test("a push that is tried again and again carries nothing private to who has left the zone meanwhile", async () => {
+test("a retried push carries no private data to a member that has left the zone meanwhile", async () => {
   const carried: { readonly epoch: number; readonly to: string; readonly isPrivate: boolean }[] = [];
   const swarm = createSwarm({
     seed: 42,
@@ -117,7 +117,7 @@ test("a push that is tried again and again carries nothing private to who has le
           carried.push({ epoch: epochOf(swarm, 0), to, isPrivate: push.value.privates.length > 0 });
         return bytes;
       })(index, port);
-      // Nobody accepts or serves the batch, so it stays on its way.
+      // No peer accepts or serves the batch, so it stays in flight.
       const refusing = (protocol: StreamProtocol) => protocol === "batch" || protocol === "fetch-batches";
       return {
         ...told,
@@ -131,11 +131,11 @@ test("a push that is tried again and again carries nothing private to who has le
   await swarm.startAll();
   swarm.submit(0, swarm.message(message), swarm.privateOf(message));
   await moveZone(swarm);
-  await swarm.until(() => everyone.every((i) => epochOf(swarm, i) === 1), 20_000);
+  await swarm.until(() => allMembers.every((i) => epochOf(swarm, i) === 1), 20_000);
   await swarm.world.runFor(3_000);
   const seats = (epoch: number) => {
     const got = carried.filter((push) => push.epoch === epoch && push.isPrivate).map(({ to }) => to);
-    return everyone.filter((i) => got.includes(swarm.nodes[i]!.name));
+    return allMembers.filter((i) => got.includes(swarm.nodes[i]!.name));
   };
   expect(seats(0)).toEqual([1, 2]);
   expect(seats(1)).toEqual([1, 3]);
@@ -145,7 +145,7 @@ test("a push that is tried again and again carries nothing private to who has le
 const hasPrivate = (swarm: Swarm, index: number, bytes: Uint8Array) =>
   swarm.nodes[index]?.store?.hasPrivate(toHex(messageHash(bytes))) === true;
 
-test("who has not heard yet that it joined a zone does not count as a holder there", async () => {
+test("a member that does not know yet that it joined a zone does not count as a holder there", async () => {
   let isBehind = true;
   const swarm = createSwarm({
     seed: 46,
@@ -162,7 +162,7 @@ test("who has not heard yet that it joined a zone does not count as a holder the
   await swarm.startAll();
   await moveZone(swarm);
   await swarm.until(() => [0, 1, 2].every((i) => epochOf(swarm, i) === 1), 20_000);
-  // The maker is a third of the zone, so acceptance depends on the member that is behind.
+  // The batch's author is a third of the zone, so acceptance depends on the member that is behind.
   swarm.crash(1);
   const bytes = swarm.message(message);
   let whenAccepted: { readonly hasPrivate: boolean } | undefined;
@@ -180,7 +180,7 @@ test("who has not heard yet that it joined a zone does not count as a holder the
   expect(swarm.network.penalties).toEqual([]);
 });
 
-test("who joins a zone signs for its payments that are not settled yet only with their private payloads", async () => {
+test("a member that joins a zone signs for its unsettled payments only once it has their private payloads", async () => {
   const swarm = createSwarm({ seed: 44, zones: before });
   await swarm.startAll();
   // Without this member too little of the zone signs.
@@ -200,7 +200,7 @@ test("who joins a zone signs for its payments that are not settled yet only with
   expect(hasPrivate(swarm, 3, bytes)).toBe(true);
 });
 
-test("private payloads come from whoever has them, however many members outside the zone do not", async () => {
+test("private payloads are fetched from any holder, however many members outside the zone lack them", async () => {
   const swarm = createSwarm({ seed: 45, members: 7, zones: [["EU"], ["EU"], ["EU"], [], [], [], []] });
   await swarm.startAll();
   const names = swarm.nodes.map(({ name }) => name);
@@ -217,7 +217,7 @@ test("private payloads come from whoever has them, however many members outside 
   await swarm.until(() => hasPrivate(swarm, 2, bytes), 5_000);
 });
 
-test("who restarts before it could execute a block gets the private payloads that it lacks of it", async () => {
+test("a member that restarts before executing a block fetches the block's missing private payloads", async () => {
   const late = 2;
   let isBare = true;
   const swarm = createSwarm({
@@ -236,7 +236,7 @@ test("who restarts before it could execute a block gets the private payloads tha
   });
   await swarm.startAll();
   swarm.crash(late);
-  await accept(swarm, 0, "first");
+  await submitUntilAccepted(swarm, 0, "first");
   const order = { id: "second", private: "Erika Mustermann" };
   const bytes = swarm.message(order);
   swarm.submit(0, bytes, swarm.privateOf(order));
@@ -251,7 +251,7 @@ test("who restarts before it could execute a block gets the private payloads tha
   await swarm.until(() => hasPrivate(swarm, late, bytes), 20_000);
 });
 
-test("who gives private payloads to nobody and finalizes nothing holds its zone up for a moment only", async () => {
+test("a member that withholds private payloads and finalize votes delays its zone only briefly", async () => {
   const swarm = createSwarm({
     seed: 46,
     powers: [1, 3, 3, 3],
@@ -279,7 +279,7 @@ test("who gives private payloads to nobody and finalizes nothing holds its zone 
     return from !== swarm.nodes[0]?.name || isNotarize ? bytes : undefined;
   });
   await swarm.startAll();
-  await accept(swarm, 2, "first", 1);
+  await submitUntilAccepted(swarm, 2, "first", 1);
   await swarm.until(() => swarm.settled(1) === 1, 20_000);
   const began = swarm.world.now();
   swarm.submit(0, swarm.message(message), swarm.privateOf(message));
@@ -287,7 +287,7 @@ test("who gives private payloads to nobody and finalizes nothing holds its zone 
   expect(swarm.world.now() - began).toBeLessThan(500);
 });
 
-test("who comes back by a checkpoint calls a zone's payment settled no sooner than its zone has signed for it", async () => {
+test("a member that rejoins by checkpoint reports a zone's payment as settled only after the zone has signed for it", async () => {
   const parameters = { checkpointInterval: 5, idleInterval: 50, suspectAfter: 200 };
   const zones = [["EU"], ["EU"], [], [], [], [], []];
   const swarm = createSwarm({ seed: 47, members: 7, zones, parameters, segmentBytes: 1 << 14 });

@@ -16,12 +16,12 @@ import type {
 import type { FinalityProof } from "../../protocol/ledger/proof-finality.ts";
 import type { CertifiedComponents } from "../../protocol/ledger/proof-report.ts";
 import type { MessageOutcome } from "../../protocol/ledger/types.ts";
-import type { Against, Statement } from "../signing/record.ts";
-import type { Rehearsed } from "./execution/rehearsal.ts";
-import type { ShadowState } from "./execution/shadow.ts";
+import type { SigningConflict, Statement } from "../signing/signing-record.ts";
+import type { ShadowState } from "./execution/divergence-detector.ts";
+import type { RehearsalResult } from "./execution/protocol-rehearsal.ts";
 import type { Overloaded, SubmitResult } from "./mempool/submit-result.ts";
 import type { PeerName } from "./ports.ts";
-import type { GovernanceResult } from "./signing/governance.ts";
+import type { GovernanceResult } from "./signing/governance-pool.ts";
 
 export type { Overloaded, SubmitResult };
 
@@ -70,7 +70,7 @@ export interface ReceivedPayment {
 export type ProofResult =
   /** Canonical bytes, as the offline verifier reads them. */
   | { readonly kind: "proof"; readonly bytes: Uint8Array }
-  /** The payment has not settled, or its block was pruned here; the sentence says which. */
+  /** The payment has not settled, or its block was pruned here; `reason` says which. */
   | { readonly kind: "none"; readonly reason: string };
 
 export type PrivateResult =
@@ -83,7 +83,7 @@ export type PrivateResult =
       readonly institution: number;
       readonly creditors: readonly number[];
     }
-  /** The message has not settled, is of no zone of this member, or was pruned; the sentence says which. */
+  /** The message has not settled, is outside this member's zones, or was pruned; `reason` says which. */
   | { readonly kind: "none"; readonly reason: string };
 
 export interface DirectoryInstitution {
@@ -96,11 +96,11 @@ export interface DirectoryInstitution {
   readonly suspended: boolean;
   /** Agents for which the institution sends and receives payments (`partySchema`). */
   readonly reachableParties: readonly string[];
-  /** Absent if no delegate signs sheets for it. */
+  /** Absent if no delegate signs bundles for it. */
   readonly delegate?: DirectoryDelegate | undefined;
 }
 
-/** A party that signs sheets for an institution. */
+/** A party that signs bundles for an institution. */
 export interface DirectoryDelegate {
   /** ed25519, 32 bytes. */
   readonly key: Uint8Array;
@@ -200,7 +200,7 @@ export interface ValidatorStatus {
   readonly block: Digest;
   readonly blockPayments: number;
   readonly blockView: number;
-  /** Seats whose votes were seen here in the last views (`hearing.ts`). */
+  /** Seats whose votes were seen here in the last views (`liveness-tracker.ts`). */
   readonly heard: readonly string[];
 }
 
@@ -230,7 +230,7 @@ export interface ChainReport {
   /** If there is a mismatch, `final` is the header that shows it. */
   readonly shadow: ShadowState;
   /** Results of rules that are not in force yet; empty if none are tried here. */
-  readonly rehearsed: readonly Rehearsed[];
+  readonly rehearsed: readonly RehearsalResult[];
 }
 
 /**
@@ -258,7 +258,7 @@ export type BackupPart =
 
 export type BackupResult =
   | { readonly kind: "parts"; readonly parts: AsyncIterable<BackupPart> }
-  /** The checkpoint is not kept here, or cannot be proven yet; the sentence says which. */
+  /** The checkpoint is not stored here, or cannot be proven yet; `reason` says which. */
   | { readonly kind: "none"; readonly reason: string };
 
 export interface BackupOptions {
@@ -269,7 +269,7 @@ export interface BackupOptions {
 }
 
 /** The requested block is no longer kept here. */
-export class NotKept extends RangeError {
+export class BlockPrunedError extends RangeError {
   /** Lowest height that is kept. */
   readonly keptFrom: number;
   constructor(keptFrom: number) {
@@ -285,21 +285,23 @@ export interface ValidatorServices {
    * traced) comes back in `batch-sealed`, for spans.
    */
   submit(message: Uint8Array, privatePayload: Uint8Array | undefined, traceparent: string): Promise<SubmitResult>;
-  /** Returns the answer of `submit` if an institution's message of so many payments finds no room; otherwise undefined. */
+  /**
+   * Returns the response of `submit` if there is no capacity for an institution's message of this size; else undefined.
+   */
   shed(header: { readonly institution: number; readonly count: number }): Overloaded | undefined;
   /**
    * Streams settled blocks from a height on (0: from the next one), each once, ascending, without end. Blocks without
-   * messages are included, because they tell the time: a message that expires before a block's time and has not settled
-   * never will. Ends when `signal` aborts. A slow reader costs only its cursor, since blocks are read from the store
-   * again. Throws `NotKept` if `fromHeight` is below the lowest height kept.
+   * messages are included for their time: a message that expires before a block's time and has not settled never will.
+   * Ends when `signal` aborts. A slow reader costs only its cursor, since blocks are reread from the store. Throws
+   * `BlockPrunedError` if `fromHeight` is below the lowest retained height.
    */
   settlements(fromHeight: number, signal: AbortSignal): AsyncIterable<SettledBlock>;
   message(institution: number, messageKey: Uint8Array): Promise<MessageState>;
   /** `uetr`: 16 bytes. */
   payment(institution: number, uetr: Uint8Array): Promise<PaymentState>;
   /**
-   * Finds a payment to the institution, whoever sent it; undefined if there is none whose block is kept here, or once
-   * `signal` aborts.
+   * Finds a payment to the institution, from any sender; undefined if there is none whose block is retained here, or
+   * once `signal` aborts.
    */
   received(institution: number, uetr: Uint8Array, signal: AbortSignal): Promise<ReceivedPayment | undefined>;
   /** `fromEpoch`: the epoch whose validator set the reader trusts; genesis by default. */
@@ -409,14 +411,14 @@ export type DriverEvent =
       readonly evidence: "conflicting-votes" | "conflicting-proposals";
     }
   /** The core asked for a signature that contradicts an earlier one or a final block. It was refused. */
-  | { readonly kind: "signing-refused"; readonly asked: Statement; readonly against: Against }
+  | { readonly kind: "signing-refused"; readonly asked: Statement; readonly against: SigningConflict }
   | { readonly kind: "quarantined"; readonly height: number; readonly own: Digest; readonly certified: Digest }
   /** `fault` names kind and file while the disk is unhealthy, e.g. `no-space: votes.log`. */
   | { readonly kind: "disk"; readonly healthy: boolean; readonly fault: string }
   | { readonly kind: "clock-step"; readonly milliseconds: number }
   | { readonly kind: "voting"; readonly allowed: boolean; readonly reason: string }
   /** The chain has rules from this height on that this release lacks. Height 0 and version 0: it no longer has. */
-  | { readonly kind: "unknown-rules"; readonly version: number; readonly height: number }
+  | { readonly kind: "unsupported-protocol"; readonly version: number; readonly height: number }
   | { readonly kind: "region-mode"; readonly region: string; readonly degraded: boolean; readonly height: number }
   /** `powers`: the members' power by seat. `others`: ids of all members but this one. */
   | {

@@ -1,15 +1,15 @@
 /** Implements the `Clock` port with the machine's own clocks. */
 import { uptime } from "node:os";
-import { afterReading } from "../../lib/async/deadline.ts";
+import { setTimeoutAfterIo } from "../../lib/async/deadline.ts";
 import type { Clock } from "./ports.ts";
 
 export function createSystemClock(): Clock {
   return {
     now: () => ({ monotonic: performance.now(), wall: Date.now() }),
     // Only their difference matters: the system's uptime counts the time asleep.
-    asleep: () => 1_000 * uptime() - performance.now(),
+    suspendedMs: () => 1_000 * uptime() - performance.now(),
     // Timers run after pending socket reads, so that a view is not given up while its votes wait there.
-    after: afterReading,
+    after: setTimeoutAfterIo,
     yield: () => new Promise((resolve) => setImmediate(resolve)),
   };
 }

@@ -8,7 +8,7 @@ export interface Timers {
   clearAll(): void;
 }
 
-export function createTimers(clock: Clock, fired: (timer: Timer, view: View) => void): Timers {
+export function createTimers(clock: Clock, onFire: (timer: Timer, view: View) => void): Timers {
   const running = new Map<Timer, () => void>();
   const clear = (timer: Timer) => {
     running.get(timer)?.();
@@ -20,7 +20,7 @@ export function createTimers(clock: Clock, fired: (timer: Timer, view: View) => 
       clear(timer);
       const cancel = clock.after(milliseconds, () => {
         running.delete(timer);
-        fired(timer, view);
+        onFire(timer, view);
       });
       running.set(timer, cancel);
     },

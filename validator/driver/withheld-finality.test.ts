@@ -1,14 +1,14 @@
 /**
- * A member is cut off while a faulty one helps the others to notarize blocks and withholds finality. Then it is back
- * and the faulty one is silent, so the others need its vote. It first has to learn a chain that no answer holds as a
- * whole.
+ * A member is partitioned while a Byzantine one helps the others to notarize blocks and withholds finality. Then it
+ * rejoins and the Byzantine one goes silent, so the others need its vote. It first has to sync a chain that fits no
+ * single reply.
  */
 import { expect, test } from "vitest";
-import type { Gossip } from "../../protocol/codec/peer.ts";
-import { leader } from "../../protocol/consensus/leader.ts";
+import type { Gossip } from "../../protocol/codec/gossip.ts";
+import { electLeader } from "../../protocol/consensus/leader-election.ts";
 import { type VoteKind, view, zeroDigest } from "../../protocol/consensus/types.ts";
-import { createArena } from "../simulator/mutants/arena.ts";
-import { createPuppet } from "../simulator/mutants/puppet.ts";
+import { createHarness } from "../simulator/mutants/harness.ts";
+import { createScriptedMember } from "../simulator/mutants/scripted-member.ts";
 
 const [away, liar] = [2, 3];
 const others = [0, 1];
@@ -20,7 +20,7 @@ test.each([
   ["became final at once and ended the epoch, so that nobody repeats the finalization", true, 24],
 ])("a member votes again after it missed a long chain that %s", async (_, finalizes, epochBlocks) => {
   const limits = { replyBlocks: 4 };
-  const arena = createArena({ seed: 1, faulty: [liar], parameters: { maxTimeout: 200, epochBlocks }, limits });
+  const arena = createHarness({ seed: 1, faulty: [liar], parameters: { maxTimeout: 200, epochBlocks }, limits });
   const { swarm } = arena;
   for (const i of arena.correct) await swarm.start(i);
   const status = (member: number) => swarm.driver(member).services.status();
@@ -34,11 +34,11 @@ test.each([
 
   let isSilent = false;
   const ends = new Map<number, Gossip>();
-  const puppet = createPuppet(arena, liar, (message) => {
+  const puppet = createScriptedMember(arena, liar, (message) => {
     if (isSilent) return;
     if (message.kind === "certificate" && message.certificate.kind !== "finalize")
       ends.set(message.certificate.view, message);
-    // The absent member hears how a view ended only after it gave up on it, so it may not finalize the view's block.
+    // The absent member learns how a view ended only after nullifying it, so it may not finalize the view's block.
     if (!finalizes && message.kind === "vote" && message.vote.signer === away && message.vote.kind === "nullify") {
       const end = ends.get(message.vote.view);
       if (end) puppet.send(end, [away]);
@@ -54,7 +54,7 @@ test.each([
   const isOver = () => (finalizes ? status(0).finalizedHeight > height : status(away).view > first + views);
   while (!isOver()) {
     const at = status(0).view;
-    if (!others.includes(leader(swarm.genesisConfig, view(at)))) say("nullify", at);
+    if (!others.includes(electLeader(swarm.genesisConfig, view(at)))) say("nullify", at);
     await arena.runFor(50);
   }
 

@@ -45,13 +45,13 @@ export function encodeFrameHeader(into: Uint8Array, frame: Omit<Frame, "payload"
   view.setUint8(9, protocols.indexOf(frame.protocol));
 }
 
-/** Returns undefined if the bytes are no header, or announce a payload of more than `most` bytes. */
-function decodeFrameHeader(bytes: Uint8Array, most: number): FrameHeader | undefined {
+/** Returns undefined if the header is invalid, or announces a payload above `maxBytes`. */
+function decodeFrameHeader(bytes: Uint8Array, maxBytes: number): FrameHeader | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, frameHeaderLength);
   const length = view.getUint32(0, true) - (frameHeaderLength - lengthField);
   const kind = kinds[view.getUint8(4) - 1];
   const protocol = protocols[view.getUint8(9)] ?? "unknown";
-  if (length < 0 || length > most) return undefined;
+  if (length < 0 || length > maxBytes) return undefined;
   if (kind !== undefined && (kind === "request") !== (protocol !== "none")) return undefined;
   return { kind, correlation: view.getUint32(5, true), protocol, length };
 }
@@ -62,10 +62,10 @@ export interface FrameReader {
 }
 
 /**
- * Cuts a stream into frames. Each payload is copied once into its own memory, so a caller that keeps it keeps nothing
- * else, and short reads cost no scan. Holds at most one payload of `mostBytes`.
+ * Splits a stream into frames. Each payload is copied once into its own memory, so a caller that retains it retains
+ * nothing else, and short reads cost no scan. Holds at most one payload of `maxBytes`.
  */
-export function createFrameReader(mostBytes: number, emit: (frame: Frame) => void): FrameReader {
+export function createFrameReader(maxBytes: number, emit: (frame: Frame) => void): FrameReader {
   const headerBytes = new Uint8Array(frameHeaderLength);
   let filled = 0;
   let header: FrameHeader | undefined;
@@ -81,7 +81,7 @@ export function createFrameReader(mostBytes: number, emit: (frame: Frame) => voi
           filled += count;
           at += count;
           if (filled < frameHeaderLength) return "ok";
-          header = decodeFrameHeader(headerBytes, mostBytes);
+          header = decodeFrameHeader(headerBytes, maxBytes);
           if (header === undefined) return "malformed";
           filled = 0;
           payload = Buffer.allocUnsafeSlow(header.length);

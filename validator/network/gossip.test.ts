@@ -1,13 +1,13 @@
 import { type GossipSub, TopicValidatorResult } from "@chainsafe/libp2p-gossipsub";
 import { expect, test } from "vitest";
 import { consensusTopic, createGossip, type GossipCounters } from "./gossip.ts";
+import { createGossipCipher } from "./gossip-encryption.ts";
 import { defaultNetworkLimits as limits } from "./limits.ts";
-import { createSealing } from "./seal.ts";
 
-test("a message that its author sealed with a false key is held against the author, not against who relays it", () => {
+test("a message sealed with a wrong key penalizes its author, not the relay", () => {
   const topicValidators = new Map<string, (relay: unknown, message: unknown) => TopicValidatorResult>();
   const penalized: string[] = [];
-  const [liar, sealing] = [createSealing("chain", "liar"), createSealing("chain", "bob")];
+  const [liar, sealing] = [createGossipCipher("chain", "liar"), createGossipCipher("chain", "bob")];
   createGossip({
     service: { topicValidators } as unknown as GossipSub,
     chainId: "chain",
@@ -17,9 +17,9 @@ test("a message that its author sealed with a false key is held against the auth
     allowed: () => true,
     deliver() {},
     penalize: (peer) => void penalized.push(peer),
-    askKey() {},
+    requestKey() {},
   });
-  sealing.learn("liar", liar.ownKey);
+  sealing.addSenderKey("liar", liar.ownKey);
   const data = liar.seal(Buffer.from("vote"));
   data[data.length - 1] = (data[data.length - 1] ?? 0) ^ 1;
   const receive = topicValidators.get(consensusTopic("chain"));

@@ -6,21 +6,21 @@ import { createHash } from "node:crypto";
 import { type GossipSub, gossipsub, type Message, StrictSign, TopicValidatorResult } from "@chainsafe/libp2p-gossipsub";
 import type { PeerId } from "@libp2p/interface";
 import type { PeerName } from "../driver/ports.ts";
-import type { Authors } from "./authors.ts";
+import { type GossipCipher, sealOverhead } from "./gossip-encryption.ts";
+import type { GossipRateLimiter } from "./gossip-rate-limit.ts";
 import type { NetworkLimits } from "./limits.ts";
-import { type Sealing, sealOverhead } from "./seal.ts";
 
 /** Returns the topic of a chain's consensus messages. */
 export function consensusTopic(chainId: string): string {
   return `${chainId}/validator-swarm/1/consensus`;
 }
 
-/** Most bytes that a message's other fields add to its data on the wire. */
+/** Maximum bytes that a message's other fields add to its data on the wire. */
 const envelopeBytes = 1_024;
 /** Largest gossipsub RPC, bytes. A reply to a request for missed messages may hold several. */
-const rpcBytes = 8 * 1024 * 1024;
-/** Most bytes that wait for a peer that does not read. Beyond that the stream is reset and the peer reconnects. */
-const outboundBytes = 16 * 1024 * 1024;
+const maxRpcBytes = 8 * 1024 * 1024;
+/** Maximum bytes buffered for a peer that does not read. Beyond that the stream is reset and the peer reconnects. */
+const maxOutboundBytes = 16 * 1024 * 1024;
 /**
  * The library's limits, except for messages: each costs a signature check, and all of an RPC are checked at once. Only
  * replies to requests for missed messages have more than one. Longer ones are dropped: consensus repeats what matters.
@@ -61,11 +61,11 @@ const topicScore = {
  * Creates the gossipsub service. `score`: what a peer lost by penalties, at most 0. Messages are published by flooding:
  * all members are connected, so one hop delivers, and the small mesh relays around links that are down.
  */
-export function gossipService(
+export function createGossipService(
   chainId: string,
   score: (peer: PeerName) => number,
   limits: NetworkLimits,
-  authors: Authors,
+  rateLimiter: GossipRateLimiter,
 ) {
   const topic = consensusTopic(chainId);
   return gossipsub({
@@ -73,13 +73,13 @@ export function gossipService(
     msgIdFn(message) {
       if (message.type !== "signed") return none;
       const author = message.from.toMultihash().bytes;
-      authors.count(author, message.data);
+      rateLimiter.count(author, message.data);
       return contentId(author, message.data);
     },
     // This is the same hash before the signature is checked. Only messages that passed the check are remembered by it.
     fastMsgIdFn({ from = none, data = none }) {
-      // The library then drops the message, and holds it against nobody.
-      if (!authors.admits(from, data)) throw unwanted;
+      // The library then drops the message without penalizing any peer.
+      if (!rateLimiter.admits(from, data)) throw rateLimitError;
       return Buffer.from(contentId(from, data)).toString("latin1");
     },
     msgIdToStrFn: (id) => Buffer.from(id.buffer, id.byteOffset, id.byteLength).toString("latin1"),
@@ -101,12 +101,12 @@ export function gossipService(
     Dlazy: 3,
     heartbeatInterval: 1_000,
     seenTTL: 60_000,
-    // Messages are small, so telling the mesh about one costs more than sending a copy.
+    // Messages are small, so an IDONTWANT to the mesh costs more than a duplicate.
     idontwantMinDataSize: limits.gossipBytes,
     maxInboundStreams: 2,
     maxOutboundStreams: 2,
-    maxInboundDataLength: Math.max(rpcBytes, limits.gossipBytes + sealOverhead + envelopeBytes),
-    maxOutboundBufferSize: outboundBytes,
+    maxInboundDataLength: Math.max(maxRpcBytes, limits.gossipBytes + sealOverhead + envelopeBytes),
+    maxOutboundBufferSize: maxOutboundBytes,
     decodeRpcLimits: rpcLimits,
     scoreParams: {
       topics: {
@@ -132,7 +132,7 @@ export function gossipService(
 }
 
 const none = new Uint8Array(0);
-const unwanted = new Error("more gossip than one author may send, or from nobody who is listed");
+const rateLimitError = new Error("gossip above its author's rate limit, or from an unknown author");
 
 /** Returns a hash over sender and data, so that copying another member's bytes makes no duplicate of them. */
 function contentId(from: Uint8Array, data: Uint8Array): Uint8Array {
@@ -160,13 +160,13 @@ export interface GossipCounters {
 export interface GossipOptions {
   readonly service: GossipSub;
   readonly chainId: string;
-  readonly sealing: Sealing;
+  readonly sealing: GossipCipher;
   readonly limits: NetworkLimits;
   readonly counters: GossipCounters;
   readonly allowed: (peer: PeerName) => boolean;
   readonly deliver: (from: PeerName, bytes: Uint8Array) => void;
   readonly penalize: (peer: PeerName, reason: string) => void;
-  readonly askKey: (peer: PeerName) => void;
+  readonly requestKey: (peer: PeerName) => void;
 }
 
 export interface Gossip {
@@ -174,7 +174,7 @@ export interface Gossip {
   join(): void;
   broadcast(bytes: Uint8Array): void;
   /** Takes a sender's key and delivers the frames that waited for it. Returns false if the bytes are no key. */
-  learn(from: PeerName, key: Uint8Array): boolean;
+  addSenderKey(from: PeerName, key: Uint8Array): boolean;
   /** Returns whether the peer wants this chain's messages. It says so once its gossip stream to this process is up. */
   subscribed(peer: PeerName): boolean;
 }
@@ -213,13 +213,13 @@ export function createGossip(options: GossipOptions): Gossip {
       case "dropped":
         if (opened.kind === "parked") counters.parked += 1;
         else counters.unsealedDropped += 1;
-        if (opened.ask) options.askKey(from);
+        if (opened.ask) options.requestKey(from);
         // Other members may have the key, so the frame is relayed.
         return TopicValidatorResult.Accept;
       case "forged":
         counters.refused += 1;
         options.penalize(from, "a gossip message that its own key did not seal");
-        // Only the author is to blame: whoever relayed it may lack the key, or have got another one.
+        // Only the author is to blame: the relay may lack the key, or have received another one.
         return TopicValidatorResult.Ignore;
     }
   }
@@ -235,8 +235,8 @@ export function createGossip(options: GossipOptions): Gossip {
         counters.publishFailed += 1;
       });
     },
-    learn(from, key) {
-      const waiting = sealing.learn(from, key);
+    addSenderKey(from, key) {
+      const waiting = sealing.addSenderKey(from, key);
       if (!waiting) return false;
       for (const frame of waiting) open(from, frame);
       return true;

@@ -6,12 +6,12 @@ import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { Reply } from "../driver/ports.ts";
 import { createFrameReader } from "./frames.ts";
 import type { RunningNetwork as Host } from "./host.ts";
-import { bulkProtocol, urgentProtocol } from "./streams.ts";
+import { bulkProtocol, urgentProtocol } from "./peer-session.ts";
 import {
   addressOf,
   connectAll,
+  createInbox,
   freshSeed,
-  inbox,
   peerEvent,
   startConnected,
   startHost,
@@ -28,7 +28,7 @@ const connected = (count: number, limits = {}) => startConnected(count, limits) 
 describe("members", () => {
   test("gossip reaches each other member once, under its sender's name", async () => {
     const [a, b, c] = await connected(3);
-    const [atB, atC] = [inbox(b), inbox(c)];
+    const [atB, atC] = [createInbox(b), createInbox(c)];
     a.broadcast(bytesOf("one"));
     a.broadcast(bytesOf("two"));
     expect(await Promise.all([atB.next("two"), atC.next("two"), atB.next("one"), atC.next("one")])).toEqual(
@@ -44,7 +44,7 @@ describe("members", () => {
 
   test("with every link up nothing is relayed", async () => {
     const [a, b, c] = await connected(3);
-    const [atB, atC] = [inbox(b), inbox(c)];
+    const [atB, atC] = [createInbox(b), createInbox(c)];
     a.broadcast(bytesOf("straight"));
     await Promise.all([atB.next("straight"), atC.next("straight")]);
     expect(a.stats().gossip).toMatchObject({ messagesOut: 0, directOut: 2, directFailed: 0 });
@@ -56,11 +56,11 @@ describe("members", () => {
     for (let i = 0; i < 5; i += 1) c.penalize(a.self, "a test cuts the link");
     await cut;
     expect((await a.request(c.self, "batch", bytesOf("x"), 1_000)).kind).toBe("failed");
-    const [atB, atC] = [inbox(b), inbox(c)];
+    const [atB, atC] = [createInbox(b), createInbox(c)];
     a.broadcast(bytesOf("around"));
     expect(await atC.next("around")).toBe(a.self);
     expect(await atB.next("around")).toBe(a.self);
-    // Who is connected needs no gossip.
+    // A directly connected peer needs no gossip.
     expect(a.stats().gossip).toMatchObject({ messagesOut: 1, directOut: 1 });
     // The relay also works in the next epoch.
     a.setPeers([addressOf(b), addressOf(c)]);
@@ -74,7 +74,7 @@ describe("members", () => {
     const cut = peerEvent(a, c.self, "disconnected");
     for (let i = 0; i < 5; i += 1) c.penalize(a.self, "a test cuts the link");
     await cut;
-    const atB = inbox(b);
+    const atB = createInbox(b);
     a.broadcast(bytesOf("straight"));
     expect(await atB.next("straight")).toBe(a.self);
     expect(a.stats().gossip).toMatchObject({ messagesOut: 0, directOut: 1 });
@@ -97,7 +97,7 @@ describe("members", () => {
     expect(order.indexOf(100)).toBeLessThan(order.indexOf(4_000_000));
   });
 
-  test("a refusal carries its sentence, a slow answer times out, what was late is ignored", async () => {
+  test("a refusal carries its message, a slow request times out, and a late reply is ignored", async () => {
     const [a, b] = await connected(2);
     b.onRequest(() => Promise.reject(new Error("no such block")));
     expect(await a.request(b.self, "fetch-blocks", bytesOf("7"), 2_000)).toEqual({
@@ -133,7 +133,7 @@ describe("members", () => {
     expect(a.stats().peers[b.self]?.queuedBytes).toBe(0);
   });
 
-  test("whoever answers at an address is asked one question, and can't ask back", async () => {
+  test("an unauthenticated peer at an address gets one request, and cannot send any", async () => {
     const [a, b] = [await startHost(), await startHost()];
     b.setPeers([{ peer: a.self, addresses: [] }]);
     const back: string[] = [];
@@ -146,7 +146,7 @@ describe("members", () => {
     expect(outcome(await ask(b))).toBe("true fetch-checkpoint who?");
     expect(back).toEqual(["unreachable", "unreachable"]);
     expect(a.stats().connections).toBe(0);
-    // Who does not list this host answers nothing.
+    // A peer that does not allow this host does not reply.
     b.setPeers([]);
     expect(outcome(await ask(b))).toBe("unreachable");
   });
@@ -161,7 +161,7 @@ describe("members", () => {
     expect(measured).toBeGreaterThan(0);
   });
 
-  test("requests on their way end as unreachable when the peer goes", async () => {
+  test("requests in flight fail as unreachable when the peer disconnects", async () => {
     const [a, b] = await connected(2);
     b.onRequest(() => {
       void b.stop();
@@ -185,10 +185,10 @@ describe("members", () => {
     const meets = peerEvent(second, a.self, "connected");
     second.setPeers([addressOf(a)]);
     await Promise.all([again, meets]);
-    const heard = inbox(a);
+    const heard = createInbox(a);
     second.onRequest(async () => bytesOf("back"));
     expect(outcome(await a.request(second.self, "batch", bytesOf("x"), 2_000))).toBe("back");
-    await sayUntilHeard(second, "back", heard.next("back"));
+    await broadcastUntilReceived(second, "back", heard.next("back"));
   });
 });
 
@@ -224,7 +224,7 @@ async function listenSilently() {
   return { address: `/ip4/127.0.0.1/tcp/${port}`, close: () => server.close() };
 }
 
-test("an address that answers nothing does not keep a peer's next one from its turn", async () => {
+test("an unresponsive address does not prevent dialling the peer's next one", async () => {
   const silent = await listenSilently();
   const [a, b] = [await startHost({ limits: { dialTimeoutMs: 1_000 } }), await startHost()];
   const connected = peerEvent(a, b.self, "connected");
@@ -235,7 +235,7 @@ test("an address that answers nothing does not keep a peer's next one from its t
   silent.close();
 });
 
-test("a peer whose own address leads to nobody is let in when it dials, whatever its id", async () => {
+test("a peer whose own address is dead is admitted when it dials, whatever its id", async () => {
   const silent = await listenSilently();
   const hosts = [await startHost(), await startHost()].sort((one, other) => (one.self < other.self ? -1 : 1));
   const [a, b] = hosts as [Host, Host];
@@ -248,7 +248,7 @@ test("a peer whose own address leads to nobody is let in when it dials, whatever
   silent.close();
 });
 
-test("a name that takes longer than a dial is asked for once, and then leads to its member", async () => {
+test("a DNS lookup that outlasts a dial is made once, and then reaches its member", async () => {
   const [a, b] = [await startHost({ limits: { dialTimeoutMs: 500 } }), await startHost()];
   const { promise: answered, resolve: answer } = Promise.withResolvers<void>();
   const ask = (_name: string, _options: object, done: (error: null, found: object[]) => void) =>
@@ -266,22 +266,22 @@ test("a name that takes longer than a dial is asked for once, and then leads to 
 });
 
 /** The gossip streams may not be up right after a connection. Consensus repeats its messages then, and so does this. */
-async function sayUntilHeard<T>(from: Host, words: string, heard: Promise<T>): Promise<T> {
-  const saying = setInterval(() => from.broadcast(bytesOf(words)), 20);
+async function broadcastUntilReceived<T>(from: Host, text: string, received: Promise<T>): Promise<T> {
+  const saying = setInterval(() => from.broadcast(bytesOf(text)), 20);
   try {
-    return await heard;
+    return await received;
   } finally {
     clearInterval(saying);
   }
 }
 
-describe("others", () => {
-  test("a stranger is refused in both directions", async () => {
+describe("non-members", () => {
+  test("an unknown peer is refused in both directions", async () => {
     const [a, b] = await connected(2);
     const stranger = await startHost();
     const events: string[] = [];
     for (const host of [a, b, stranger]) host.onPeer((_, event) => events.push(event));
-    // The stranger lists a member, but the member closes the connection after the handshake.
+    // The unknown peer allows a member, but the member closes the connection after the handshake.
     stranger.setPeers([addressOf(a)]);
     await until(() => a.stats().refusedConnections > 0 || stranger.stats().dialsFailed > 0);
     // The handshake shows that another identity is at the address that this member dials.
@@ -294,7 +294,7 @@ describe("others", () => {
 
   test("a removed peer is disconnected, reads no new frame, and may not come back", async () => {
     const [a, b, c, d] = (await startConnected(4, { banMs: 60_000 })) as [Host, Host, Host, Host];
-    const [atB, atC] = [inbox(b), inbox(c)];
+    const [atB, atC] = [createInbox(b), createInbox(c)];
     a.broadcast(bytesOf("before"));
     await Promise.all([atB.next("before"), atC.next("before")]);
     const cut = peerEvent(a, d.self, "disconnected");
@@ -317,7 +317,7 @@ describe("others", () => {
 
   test("a new epoch's list brings a new sender key, and loses no message", async () => {
     const [a, b] = await connected(2);
-    const atB = inbox(b);
+    const atB = createInbox(b);
     for (let i = 0; i < 21; i += 1) {
       if (i === 10) a.setPeers([addressOf(b)]);
       a.broadcast(bytesOf(`${i}`));

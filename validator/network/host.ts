@@ -4,18 +4,18 @@ import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { multiaddr } from "@multiformats/multiaddr";
 import { deadline } from "../../lib/async/deadline.ts";
 import type { Network, PeerName } from "../driver/ports.ts";
-import { createAdmission } from "./admission.ts";
-import { createAuthors } from "./authors.ts";
-import { createDialling, type Dialling } from "./dialing.ts";
+import { createAdmission } from "./connection-gater.ts";
+import { createConnectivity } from "./connectivity.ts";
+import { createDialer, type Dialer } from "./dialer.ts";
 import { createGossip, type Gossip, type GossipCounters } from "./gossip.ts";
+import { createGossipCipher } from "./gossip-encryption.ts";
+import { createGossipRateLimiter } from "./gossip-rate-limit.ts";
+import { createPeerHost } from "./libp2p-node.ts";
 import { defaultNetworkLimits, type NetworkLimits } from "./limits.ts";
-import { createLinks, type Handlers } from "./links.ts";
-import { createPeerHost } from "./peer-host.ts";
-import { createReach } from "./reach.ts";
-import { createSealing } from "./seal.ts";
+import { createOneShotRequester } from "./one-shot-request.ts";
+import { createLinks, type Handlers } from "./peer-links.ts";
+import { bulkProtocol, failed, urgentProtocol } from "./peer-session.ts";
 import type { NetworkStats } from "./stats.ts";
-import { createStrangers } from "./strangers.ts";
-import { bulkProtocol, failed, urgentProtocol } from "./streams.ts";
 
 export interface NetworkOptions {
   /** The 32-byte ed25519 seed of this member's peer key. */
@@ -58,8 +58,8 @@ export async function createNetwork(options: NetworkOptions): Promise<RunningNet
   const limits: NetworkLimits = { ...defaultNetworkLimits, ...options.limits };
   const privateKey = await generateKeyPairFromSeed("Ed25519", options.peerKeySeed);
   const self = peerIdFromPrivateKey(privateKey).toString();
-  const sealing = createSealing(options.chainId, self);
-  const reach = createReach(self);
+  const sealing = createGossipCipher(options.chainId, self);
+  const reach = createConnectivity(self);
   const counters: GossipCounters = { ...noGossip };
   const handlers: Handlers = {
     broadcast() {},
@@ -77,7 +77,7 @@ export async function createNetwork(options: NetworkOptions): Promise<RunningNet
     gossip: () => gossip,
     counters,
     handlers,
-    onLost: (name) => dialling.lost(name),
+    onLost: (name) => dialer.lost(name),
   });
   let dialsFailed = 0;
   /** Resolves to whether the peer answered. */
@@ -99,7 +99,7 @@ export async function createNetwork(options: NetworkOptions): Promise<RunningNet
     limits,
     gate: admission.gate,
     score: (name) => -penalties.of(name),
-    authors: createAuthors(sealing, admission),
+    rateLimiter: createGossipRateLimiter(sealing, admission),
   });
   host.addEventListener("connection:open", ({ detail }) => links.opened(detail));
   host.addEventListener("connection:close", ({ detail }) => links.closed(detail));
@@ -117,9 +117,9 @@ export async function createNetwork(options: NetworkOptions): Promise<RunningNet
     allowed: (name) => admission.allowed.has(name),
     deliver: (from, bytes) => handlers.broadcast(from, bytes),
     penalize: links.penalize,
-    askKey: links.askKey,
+    requestKey: links.requestKey,
   });
-  const dialling: Dialling = createDialling({
+  const dialer: Dialer = createDialer({
     self,
     limits,
     state(name) {
@@ -144,7 +144,7 @@ export async function createNetwork(options: NetworkOptions): Promise<RunningNet
     addresses: host.getMultiaddrs().map((address) => address.decapsulateCode(p2pCode).toString()),
     async stop() {
       clearInterval(ticker);
-      dialling.stop();
+      dialer.stop();
       for (const name of [...links.all.keys()]) links.disconnect(name, "stopping");
       await host.stop();
     },
@@ -159,7 +159,7 @@ export async function createNetwork(options: NetworkOptions): Promise<RunningNet
         sealing.rotate();
         for (const { session } of links.all.values()) session?.sendKey(sealing.ownKey);
       }
-      dialling.setPeers([...allowed.values()]);
+      dialer.setPeers([...allowed.values()]);
     },
     broadcast(bytes) {
       if (bytes.length > limits.gossipBytes) throw new Error(`a broadcast has at most ${limits.gossipBytes} bytes`);
@@ -168,7 +168,7 @@ export async function createNetwork(options: NetworkOptions): Promise<RunningNet
         counters.directOut += 1;
         if (!session.message(bytes)) counters.directFailed += 1;
       }
-      // Not instead of the above: a faulty member can flood gossip, which delays everybody's.
+      // In addition to the direct streams: a Byzantine member can flood gossip, which delays all of it.
       if (reach.needsRelay) gossip.broadcast(bytes);
     },
     async request(name, protocol, bytes, timeoutMs) {
@@ -176,7 +176,7 @@ export async function createNetwork(options: NetworkOptions): Promise<RunningNet
       if (!link?.ready || !link.session) return failed("unreachable", "not connected");
       return await link.session.request(protocol, bytes, timeoutMs);
     },
-    requestAt: createStrangers(privateKey, limits),
+    requestAt: createOneShotRequester(privateKey, limits),
     onBroadcast(handler) {
       handlers.broadcast = handler;
     },

@@ -4,9 +4,9 @@ export interface NetworkLimits {
   readonly frameBytes: number;
   /** Largest gossip message before sealing. */
   readonly gossipBytes: number;
-  /** Most requests to one peer that wait for an answer, and most requests of one peer being answered. */
+  /** Maximum requests in flight per peer, in each direction. */
   readonly requestsInFlight: number;
-  /** Most bytes that wait to be written to one peer, and most bytes of its requests being answered. */
+  /** Maximum bytes queued for one peer, and maximum bytes of its requests being served. */
   readonly queuedBytes: number;
   /** Interval between pings of a peer, idle or busy. */
   readonly pingIntervalMs: number;

@@ -18,7 +18,7 @@ const batchesInFlight = 4;
 const gossipBytes = 200;
 const gossipPerSecond = 100;
 
-type Order =
+type Command =
   | { readonly kind: "peers"; readonly peers: readonly PeerAddress[] }
   | { readonly kind: "batches" | "gossip" | "idle"; readonly seconds: number };
 type Report =
@@ -26,7 +26,7 @@ type Report =
   | { readonly kind: "connected" }
   | { readonly kind: "done"; readonly cpuMs: number; readonly bytes: number; readonly latencies: readonly number[] };
 
-async function member(index: number): Promise<void> {
+async function runMember(index: number): Promise<void> {
   const network = await createNetwork({
     peerKeySeed: sha256(Buffer.from(`bench ${index}`)),
     chainId: "bench",
@@ -47,7 +47,7 @@ async function member(index: number): Promise<void> {
   });
   let others: readonly PeerAddress[] = [];
 
-  async function work(order: Exclude<Order, { kind: "peers" }>): Promise<void> {
+  async function work(order: Exclude<Command, { kind: "peers" }>): Promise<void> {
     latencies = [];
     const cpu = process.cpuUsage();
     const end = performance.now() + order.seconds * 1_000;
@@ -89,7 +89,7 @@ async function member(index: number): Promise<void> {
     await waitUntil(end);
   }
 
-  process.on("message", (order: Order) => {
+  process.on("message", (order: Command) => {
     if (order.kind !== "peers") return void work(order);
     others = order.peers.filter(({ peer }) => peer !== network.self);
     network.setPeers(order.peers);
@@ -105,7 +105,7 @@ function waitUntil(at: number): Promise<void> {
 async function main(seconds: number, only?: string): Promise<void> {
   const children = Array.from({ length: members }, (_, i) => fork(import.meta.filename, ["member", String(i)]));
   const reports = () => Promise.all(children.map(async (child) => ((await once(child, "message")) as [Report])[0]));
-  const order = async (message: Order) => {
+  const order = async (message: Command) => {
     const answers = reports();
     for (const child of children) child.send(message);
     return (await answers).flatMap((answer) => (answer.kind === "done" ? [answer] : []));
@@ -158,5 +158,5 @@ function percentiles(values: readonly number[]): string {
 }
 
 const [role, second] = process.argv.slice(2);
-if (role === "member") await member(Number(second));
+if (role === "member") await runMember(Number(second));
 else await main(Number(role ?? 10), second);

@@ -12,7 +12,7 @@ export interface Penalties {
   readonly total: number;
 }
 
-interface Record {
+interface PenaltyRecord {
   count: number;
   at: number;
   bannedUntil: number;
@@ -20,7 +20,7 @@ interface Record {
 
 /** Memory is bounded by the number of peers that were ever allowed. */
 export function createPenalties(limits: NetworkLimits): Penalties {
-  const records = new Map<PeerName, Record>();
+  const records = new Map<PeerName, PenaltyRecord>();
   let total = 0;
 
   function current(peer: PeerName): number {

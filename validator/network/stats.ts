@@ -1,7 +1,7 @@
 /** Counters of the network, for the metrics. */
 import type { PeerName } from "../driver/ports.ts";
 import type { GossipCounters } from "./gossip.ts";
-import type { StreamCounters } from "./streams.ts";
+import type { StreamCounters } from "./peer-session.ts";
 
 /** The current state of one peer, with counts since the start of the process. */
 export interface PeerStats extends Readonly<StreamCounters> {

@@ -10,8 +10,8 @@ import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { PeerAddress, PeerEvent, PeerName } from "../driver/ports.ts";
 import { createNetwork, type NetworkOptions, type RunningNetwork } from "./host.ts";
 import type { NetworkLimits } from "./limits.ts";
-import { muxing } from "./muxing.ts";
-import { directTls } from "./secure.ts";
+import { muxerOptions } from "./muxer.ts";
+import { directTls } from "./tls.ts";
 
 export const chainId = "11".repeat(32);
 const closers: (() => Promise<void>)[] = [];
@@ -75,7 +75,7 @@ export async function startConnected(count: number, limits: Partial<NetworkLimit
 }
 
 /** Collects every gossip message that a host receives, and returns promises for messages by their text. */
-export function inbox(host: RunningNetwork) {
+export function createInbox(host: RunningNetwork) {
   const all: { readonly from: PeerName; readonly words: string }[] = [];
   const waiting = new Map<string, (from: PeerName) => void>();
   host.onBroadcast((from, bytes) => {
@@ -108,7 +108,7 @@ export async function startRawPeer(): Promise<RawPeer> {
     addresses: { listen: [] },
     transports: [tcp()],
     connectionEncrypters: [directTls()],
-    streamMuxers: [yamux(muxing)],
+    streamMuxers: [yamux(muxerOptions)],
     connectionMonitor: { enabled: false },
     connectionGater: { denyDialMultiaddr: () => false },
     services: { identify: identify() },
@@ -131,7 +131,7 @@ export async function startRawPeer(): Promise<RawPeer> {
 }
 
 /** Resolves when the stream has ended, for whatever reason. */
-export function ended(stream: Stream): Promise<void> {
+export function waitForClose(stream: Stream): Promise<void> {
   if (stream.status !== "open") return Promise.resolve();
   return new Promise((resolve) => stream.addEventListener("close", () => resolve(), { once: true }));
 }

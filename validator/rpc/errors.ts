@@ -2,7 +2,7 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
 
-/** Tells the caller to retry: RESOURCE_EXHAUSTED at a bound, UNAVAILABLE if this validator cannot serve now. */
+/** Returns a retryable error: RESOURCE_EXHAUSTED at a limit, UNAVAILABLE if this validator cannot serve now. */
 export function retryLater(
   code: typeof Code.ResourceExhausted | typeof Code.Unavailable,
   message: string,
@@ -15,7 +15,7 @@ export function retryLater(
   ]);
 }
 
-/** The queue of payments has no room for a message. */
+/** The payment queue is full. */
 export function queueFull(retryAfterMs: number): ConnectError {
   return retryLater(Code.ResourceExhausted, "the queue of payments is full", retryAfterMs);
 }
@@ -25,7 +25,7 @@ export function noChain(why: string): ConnectError {
   return retryLater(Code.Unavailable, `this validator ${why}`, 1_000);
 }
 
-/** Nobody waits for the answer any more. */
+/** The caller has disconnected or cancelled. */
 export function callerGone(): ConnectError {
   return new ConnectError("the caller has gone", Code.Canceled);
 }

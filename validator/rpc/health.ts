@@ -2,13 +2,13 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { monitorEventLoopDelay } from "node:perf_hooks";
-import { inOrder } from "../../lib/net/pipelining.ts";
-import { affordable, rationed } from "../../lib/net/scrapes.ts";
-import { boundProbes } from "../../lib/net/server-connections.ts";
+import { limitProbeConnections } from "../../lib/net/connection-limits.ts";
+import { limitPipelining } from "../../lib/net/pipelining.ts";
+import { cacheScrape, throttleByTime } from "../../lib/net/throttle.ts";
 import { finalityDocument } from "../../protocol/ledger/proof-finality.ts";
-import { type Host, withoutChain } from "./host.ts";
+import { createFairSemaphore } from "./concurrency-limit.ts";
+import { type Host, statusWithoutChain } from "./host.ts";
 import type { Metrics } from "./metrics.ts";
-import { createLine } from "./places.ts";
 
 export interface HealthServer {
   readonly port: number;
@@ -31,20 +31,20 @@ export async function startHealthServer(options: HealthOptions): Promise<HealthS
   // The monitor wakes the process at this interval.
   const loop = monitorEventLoopDelay({ resolution: stuckMs / 10 });
   loop.enable();
-  // Events name a region only when its mode changes, so after a restart none tells of one that is still degraded.
+  // Events name a region only when its mode changes, so after a restart none reports one that is still degraded.
   options.metrics.beforeScrape(() => {
     for (const region of options.process.services()?.status().degradedRegions ?? [])
       options.metrics.set("coverage_degraded", { region }, 1);
   });
 
-  const scrape = affordable(options.metrics.scrape);
-  const finalBlock = rationed(async (height: number) => {
+  const scrape = cacheScrape(options.metrics.scrape);
+  const finalBlock = throttleByTime(async (height: number) => {
     const proof = await options.process.services()?.finality(height);
     return proof && JSON.stringify(finalityDocument(proof));
   });
-  // One question of each address is answered at a time, so that who asks all the time leaves a place for another.
-  const line = createLine<string>(2, 1);
-  const answers: Answers = {
+  // One request per address at a time, so that a flooding client leaves a slot for another.
+  const semaphore = createFairSemaphore<string>(2, 1);
+  const routes: Routes = {
     "/healthz": () => {
       const longest = Math.round(loop.max / 1e6);
       loop.reset();
@@ -63,8 +63,8 @@ export async function startHealthServer(options: HealthOptions): Promise<HealthS
     "/final-block": async (query, response) => {
       const height = query.get("height") ?? "0";
       if (!/^\d{1,15}$/.test(height)) return { status: 400, text: "height is a whole number\n" };
-      const leave = await line.enter(response.socket?.remoteAddress ?? "", response);
-      const text = await finalBlock(Number(height)).finally(leave);
+      const release = await semaphore.acquire(response.socket?.remoteAddress ?? "", response);
+      const text = await finalBlock(Number(height)).finally(release);
       return text === undefined
         ? { status: 404, text: "no such final block is here\n" }
         : { status: 200, text, contentType: "application/json" };
@@ -73,11 +73,11 @@ export async function startHealthServer(options: HealthOptions): Promise<HealthS
 
   const server = createServer(
     { headersTimeout: 5_000, requestTimeout: 10_000, keepAliveTimeout: 30_000, maxHeaderSize: 8_192 },
-    inOrder((request, response) => {
-      respond(request, response, answers).catch(() => response.destroy());
+    limitPipelining((request, response) => {
+      respond(request, response, routes).catch(() => response.destroy());
     }),
   );
-  boundProbes(server);
+  limitProbeConnections(server);
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
     server.listen(options.port, options.host, () => {
@@ -98,25 +98,27 @@ export async function startHealthServer(options: HealthOptions): Promise<HealthS
 
 /** Returns why the process is not ready; "" if it is. */
 function notReady(host: Host): string {
-  return host.services()?.status().notReady ?? withoutChain(host).notReady;
+  return host.services()?.status().notReady ?? statusWithoutChain(host).notReady;
 }
 
-interface Answer {
+interface RouteResponse {
   readonly status: number;
   readonly text: string;
   readonly contentType?: string;
 }
 
-type Answers = Readonly<Record<string, (query: URLSearchParams, response: ServerResponse) => Answer | Promise<Answer>>>;
+type Routes = Readonly<
+  Record<string, (query: URLSearchParams, response: ServerResponse) => RouteResponse | Promise<RouteResponse>>
+>;
 
-async function respond(request: IncomingMessage, response: ServerResponse, answers: Answers): Promise<void> {
+async function respond(request: IncomingMessage, response: ServerResponse, routes: Routes): Promise<void> {
   const [path = "", query] = (request.url ?? "").split("?", 2);
-  const answer = Object.hasOwn(answers, path) ? answers[path] : undefined;
-  if (!answer) return void response.writeHead(404).end();
+  const route = Object.hasOwn(routes, path) ? routes[path] : undefined;
+  if (!route) return void response.writeHead(404).end();
   if (request.method !== "GET" && request.method !== "HEAD")
     return void response.writeHead(405, { allow: "GET, HEAD" }).end();
-  const given = await answer(new URLSearchParams(query), response);
-  const { status, text, contentType = "text/plain; charset=utf-8" } = given;
+  const result = await route(new URLSearchParams(query), response);
+  const { status, text, contentType = "text/plain; charset=utf-8" } = result;
   response
     .writeHead(status, { "content-type": contentType, "cache-control": "no-store" })
     .end(request.method === "HEAD" ? undefined : text);

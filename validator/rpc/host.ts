@@ -1,8 +1,8 @@
 /** The services' interface to their process, implemented by `main.ts`. */
-import type { StatePart } from "../driver/catch-up/restored-state.ts";
+import type { StatePart } from "../driver/catch-up/state-receiver.ts";
 import type { ValidatorServices } from "../driver/services.ts";
 import type { AuditTrail } from "../storage/trail.ts";
-import type { NoteAct } from "./administration.ts";
+import type { RecordAction } from "./call-audit.ts";
 
 /** Public keys of the seat's identity. */
 export interface PublicIdentity {
@@ -49,8 +49,8 @@ export interface Host {
   readonly provideGenesis: (document: Uint8Array) => Promise<GenesisResult>;
   /** Takes the initial state of a restored chain, part by part. */
   readonly provideState: (part: StatePart) => Promise<StateResult>;
-  /** Notes an administrator's act in the audit trail. */
-  readonly note: NoteAct;
+  /** Records an administrator's action in the audit trail. */
+  readonly note: RecordAction;
   /** Reads files of the audit trail; undefined if none is kept. */
   readonly readTrail: ReadTrail;
   /** Returns what a process without a chain is waiting for. */
@@ -61,7 +61,7 @@ export interface Host {
 export const waitsForState = "waits for the state that its chain is restored from";
 
 /** Returns role and readiness of a process that runs no chain. */
-export function withoutChain(host: Host): { readonly role: "waiting" | "retired"; readonly notReady: string } {
+export function statusWithoutChain(host: Host): { readonly role: "waiting" | "retired"; readonly notReady: string } {
   const reason = host.retired();
   return reason === ""
     ? { role: "waiting", notReady: host.waitsFor() === "state" ? waitsForState : "waits for its genesis document" }

@@ -45,7 +45,7 @@ export const logEvents = {
     fields: ["signal"],
     help: "The process was asked to stop: it stops voting, then closes everything.",
   },
-  stopped: { level: "info", fields: [], help: "The process has closed everything in order." },
+  stopped: { level: "info", fields: [], help: "The process has shut down gracefully." },
   fatal: {
     level: "fatal",
     fields: ["error", "stack"],
@@ -67,7 +67,7 @@ export const logEvents = {
     fields: ["path"],
     help: "Another process uses the volume, so this one exits with code 6. Find out why it was started twice.",
   },
-  "volume-of-later-release": {
+  "volume-format-unsupported": {
     level: "fatal",
     fields: ["path", "reason"],
     help: "A later release wrote the volume, and this one cannot read it. The process changes nothing and exits with code 8. Start the later release.",
@@ -77,7 +77,7 @@ export const logEvents = {
     fields: ["reason"],
     help: "The validator refused the genesis document. Provide the one that the other members have.",
   },
-  "address-taken": {
+  "address-in-use": {
     level: "fatal",
     fields: ["error"],
     help: "A port is already in use, or this process may not use it, so it exits with code 4. Stop the other process or change the port.",
@@ -102,7 +102,7 @@ export const logEvents = {
   "batches-withheld": {
     level: "warn",
     fields: ["view", "leader", "batches"],
-    help: "The leader's block named batches that no member delivered in time, so the view was lost. Once, a link was slow; again and again, the leader invents batches.",
+    help: "The leader's block named batches that no member delivered in time, so the view was lost. A single event means a slow link; repeated ones mean that the leader invents batches.",
   },
   "batch-dropped": {
     level: "warn",
@@ -126,7 +126,7 @@ export const logEvents = {
   "peer-penalized": {
     level: "warn",
     fields: ["peer", "reason"],
-    help: "The member sent data that no correct validator sends. Once, it may run an old version; again and again, investigate that member.",
+    help: "The member sent data that no correct validator sends. A single event may mean an old version; if it repeats, investigate that member.",
   },
   equivocation: {
     level: "error",
@@ -146,14 +146,14 @@ export const logEvents = {
   "bad-vote": {
     level: "warn",
     fields: ["signer", "vote"],
-    help: "The signature of a member's vote is not valid. Tell the member's owner: its key or its software is wrong.",
+    help: "The signature of a member's vote is not valid. Notify the member's owner: its key or its software is wrong.",
   },
   quarantined: {
     level: "error",
     fields: ["height", "own", "certified"],
     help: "A quorum certified another state root than this validator computed, so it has stopped voting. Replace the seat, and keep its volume as evidence.",
   },
-  "unknown-rules": {
+  "unsupported-protocol": {
     level: "error",
     fields: ["version", "height"],
     help: "At this height the chain begins to use a protocol version that this release does not know. The validator will stop there and sign nothing. Install a later release before that.",

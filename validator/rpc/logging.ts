@@ -10,8 +10,8 @@ type LogValue = string | number | boolean;
 /** Writes one event with exactly its fields. */
 export type Log = <Name extends LogEventName>(event: Name, fields: Readonly<Record<FieldsOf<Name>, LogValue>>) => void;
 
-const longestText = 256;
-const longestStack = 4_096;
+const maxTextLength = 256;
+const maxStackLength = 4_096;
 
 /**
  * Creates a log of lines at or above `level`, by default to standard output. Writing is synchronous, so that the last
@@ -45,7 +45,7 @@ function pick(names: readonly string[], fields: Readonly<Record<string, LogValue
   for (const name of names) {
     const value = fields[name];
     if (value === undefined) continue;
-    kept[name] = typeof value === "string" ? value.slice(0, name === "stack" ? longestStack : longestText) : value;
+    kept[name] = typeof value === "string" ? value.slice(0, name === "stack" ? maxStackLength : maxTextLength) : value;
   }
   return kept;
 }

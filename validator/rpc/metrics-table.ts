@@ -68,7 +68,7 @@ export const metricTable = {
     owner: "consensus",
     help: "Blocks that became final.",
   },
-  consensus_blocks_held: {
+  consensus_blocks_in_memory: {
     type: "gauge",
     labels: {},
     unit: "blocks",
@@ -122,7 +122,7 @@ export const metricTable = {
     labels: {},
     unit: "events",
     owner: "driver",
-    help: "Signatures that the signing gate refused, because they would contradict earlier ones.",
+    help: "Signatures that the double-sign protection refused, because they would contradict earlier ones.",
   },
   signing_record_outdated: {
     type: "gauge",
@@ -131,7 +131,7 @@ export const metricTable = {
     owner: "storage",
     help: "1 if other members have signatures of this validator that its volume does not know. The volume was restored from an old copy, and the validator signs nothing any more.",
   },
-  ledger_unknown_rules_height: {
+  ledger_unsupported_protocol_height: {
     type: "gauge",
     labels: {},
     unit: "blocks",
@@ -159,7 +159,7 @@ export const metricTable = {
     labels: { outcome: ["accepted", "refused", "overloaded", "not-ready", "forbidden"] },
     unit: "messages",
     owner: "rpc",
-    help: "Submitted payment messages by answer.",
+    help: "Submitted payment messages by outcome.",
   },
   ingress_accept_seconds: {
     type: "histogram",
@@ -183,7 +183,13 @@ export const metricTable = {
     owner: "driver",
     help: "Payments that this validator holds and that wait for a block.",
   },
-  ingress_queue_bytes: { type: "gauge", labels: {}, unit: "bytes", owner: "driver", help: "Bytes of these payments." },
+  ingress_queue_bytes: {
+    type: "gauge",
+    labels: {},
+    unit: "bytes",
+    owner: "driver",
+    help: "Bytes of the payments that wait for a block.",
+  },
   batches_total: {
     type: "counter",
     labels: { source: ["own", "pushed", "fetched"] },
@@ -196,7 +202,7 @@ export const metricTable = {
     labels: { source: ["own", "pushed", "fetched"] },
     unit: "bytes",
     owner: "driver",
-    help: "Bytes of these batches.",
+    help: "Bytes of the batches that this validator has stored on disk.",
   },
   batch_available_seconds: {
     type: "histogram",
@@ -269,12 +275,12 @@ export const metricTable = {
     owner: "storage",
     help: "Bytes of the storage log: blocks, their payments, and what this validator signed.",
   },
-  storage_left_bytes: {
+  storage_available_bytes: {
     type: "gauge",
     labels: {},
     unit: "bytes",
     owner: "storage",
-    help: "Bytes that the storage log can take besides: free space and the history's, as of the last scrape.",
+    help: "Bytes still available to the storage log: free space plus the history's, as of the last scrape.",
   },
   storage_checkpoint_height: {
     type: "gauge",
@@ -309,7 +315,7 @@ export const metricTable = {
     labels: {},
     unit: "bytes",
     owner: "storage",
-    help: "Most bytes that the audit trail may take on the volume.",
+    help: "Size limit of the audit trail on the volume.",
   },
   audit_trail_written_bytes_total: {
     type: "counter",
@@ -318,7 +324,7 @@ export const metricTable = {
     owner: "storage",
     help: "Bytes written to the audit trail.",
   },
-  audit_trail_unfiled_bytes: {
+  audit_trail_unarchived_bytes: {
     type: "gauge",
     labels: {},
     unit: "bytes",

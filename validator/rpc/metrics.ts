@@ -62,7 +62,7 @@ export function createMetrics(seat: string): Metrics {
     return sample;
   }
 
-  function passOn(): void {
+  function flushSamples(): void {
     for (const [name, series] of samples)
       for (const { labels, value } of series.values()) {
         counters.get(name)?.inc(labels, value);
@@ -82,7 +82,7 @@ export function createMetrics(seat: string): Metrics {
     beforeScrape: (refresh) => void refreshers.push(refresh),
     scrape: async () => {
       for (const refresh of refreshers) refresh();
-      passOn();
+      flushSamples();
       return { contentType: registry.contentType, text: await registry.metrics() };
     },
   };

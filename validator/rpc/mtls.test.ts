@@ -5,25 +5,31 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import * as x509 from "@peculiar/x509";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Authority, type Issued, issue, makeAuthority, revoke } from "../../lib/testing/certificates.ts";
+import {
+  type Authority,
+  createCrl,
+  type Issued,
+  issueCertificate,
+  makeAuthority,
+} from "../../lib/testing/certificates.ts";
 import {
   SubmitResponse_Outcome as Outcome,
   GetMessageResponse_State as State,
   type WatchSettlementsRequest,
   WatchSettlementsRequestSchema,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { subjectOf } from "./caller.ts";
-import { allInstitutions } from "./settlement.ts";
+import { subjectOf } from "./authorization.ts";
+import { allInstitutions } from "./settlement-service.ts";
 import {
-  clients,
   configFrom,
+  createClients,
+  paymentBundle,
   paymentMessage,
-  paymentSheet,
   type Script,
   scriptedHost,
   scriptedServices,
-  serve,
   settledBlock,
+  startTestServer,
   type TestServer,
 } from "./testing/servers.ts";
 
@@ -37,9 +43,9 @@ let gateway: Issued;
 
 beforeAll(async () => {
   authority = await makeAuthority("CN=authority");
-  const own = await issue(authority, "CN=validator one");
+  const own = await issueCertificate(authority, "CN=validator one");
   const subjects = ["C=DE, O=Bank A, CN=gateway", "C=FR, O=Bank B, CN=gateway", "CN=operator", "O=bank, CN=swarm"];
-  const issued = await Promise.all(subjects.map((name) => issue(authority, name)));
+  const issued = await Promise.all(subjects.map((name) => issueCertificate(authority, name)));
   [bankA, bankB, operator, gateway] = issued as [Issued, Issued, Issued, Issued];
   script = scriptedServices();
   const tls = {
@@ -50,14 +56,14 @@ beforeAll(async () => {
     gateways: ["CN=swarm,O=bank"],
     backups: ["CN=backup"],
   };
-  server = await serve(scriptedHost(script.services), {
+  server = await startTestServer(scriptedHost(script.services), {
     config: configFrom({ rpc: { host: "127.0.0.1", port: 0, tls } }).rpc,
     tls: { cert: own.cert, key: own.key, clientCa: authority.cert },
   });
 });
 afterAll(() => server.rpc.close());
 
-const as = (issued: Partial<Issued>) => clients(server.url, { ca: authority.cert, ...issued });
+const as = (issued: Partial<Issued>) => createClients(server.url, { ca: authority.cert, ...issued });
 
 /** Opens more connections with these certificates than one caller may have, so that one is refused. */
 async function connectTooOften(callers: readonly Issued[]): Promise<readonly ClientHttp2Session[]> {
@@ -97,7 +103,7 @@ describe("who may connect", () => {
     expect(await codeOf(as({}).admin.getStatus({}))).not.toBe("ok");
   });
 
-  test("one certificate has a part of the connections, and leaves the others to others", async () => {
+  test("one certificate is limited to its quota of the connections", async () => {
     const sessions = await connectTooOften([bankA]);
     expect(await codeOf(as(bankA).admin.getStatus({}))).toBe(Code.Unavailable);
     // A client that is cut off at once returns at once, and every handshake delays the others.
@@ -108,7 +114,7 @@ describe("who may connect", () => {
 
   test("another authority's certificate with the right subject, no answer", async () => {
     const other = await makeAuthority("CN=authority");
-    const forged = await issue(other, "C=DE, O=Bank A, CN=gateway");
+    const forged = await issueCertificate(other, "C=DE, O=Bank A, CN=gateway");
     const before = script.submitted.length;
     expect(await codeOf(as(forged).settlement.submit({ message: paymentMessage(0) }))).not.toBe("ok");
     expect(script.submitted.length).toBe(before);
@@ -117,7 +123,9 @@ describe("who may connect", () => {
 
 describe("a certificate of another swarm, by the same authority", () => {
   test("reads nothing, watches nothing, and leaves the connections to others", async () => {
-    const others = await Promise.all(["a", "b", "c", "d", "e"].map((name) => issue(authority, `O=else, CN=${name}`)));
+    const others = await Promise.all(
+      ["a", "b", "c", "d", "e"].map((name) => issueCertificate(authority, `O=else, CN=${name}`)),
+    );
     const [stranger] = others as [Issued];
     const { admin, settlement } = as(stranger);
     const watch = async () => {
@@ -131,7 +139,7 @@ describe("a certificate of another swarm, by the same authority", () => {
     for (const session of sessions) session.destroy();
   });
 
-  test("one that is known has a part of the watchers' places", async () => {
+  test("a known certificate is limited to its quota of the watchers", async () => {
     const leave = new AbortController();
     const watch = ({ admin }: ReturnType<typeof as>) => {
       const stream = admin.watchStatus({ intervalMs: 50 }, { signal: leave.signal });
@@ -146,7 +154,7 @@ describe("a certificate of another swarm, by the same authority", () => {
 });
 
 describe("what a certificate allows", () => {
-  test("an institution submits its own messages and nobody else's", async () => {
+  test("an institution submits only its own messages", async () => {
     expect((await as(bankA).settlement.submit({ message: paymentMessage(0) })).outcome).toBe(Outcome.ACCEPTED);
     const before = script.submitted.length;
     expect(await codeOf(as(bankB).settlement.submit({ message: paymentMessage(0) }))).toBe(Code.PermissionDenied);
@@ -155,18 +163,18 @@ describe("what a certificate allows", () => {
     expect((await server.metrics.scrape()).text).toContain('ingress_messages_total{outcome="forbidden",seat="one"} 2');
   });
 
-  test("a sheet is handed in by who acts for every institution in it", async () => {
+  test("submitting a bundle requires acting for every institution in it", async () => {
     const outcomeOf = async (caller: Issued, institutions: readonly number[]) =>
-      codeOf(as(caller).settlement.submit({ message: paymentSheet(institutions) }));
+      codeOf(as(caller).settlement.submit({ message: paymentBundle(institutions) }));
     expect(await outcomeOf(gateway, [0, 1, 2])).toBe("ok");
     expect(await outcomeOf(bankA, [0, 0])).toBe("ok");
     expect(await outcomeOf(bankA, [0, 1])).toBe(Code.PermissionDenied);
     expect(await outcomeOf(operator, [0])).toBe(Code.PermissionDenied);
   });
 
-  test("what became of a sheet is told to who might have handed it in", async () => {
+  test("a bundle's outcome is visible only to callers that may submit it", async () => {
     const stateFor = async (caller: Issued, institutions: readonly number[]) => {
-      script.sheet = institutions;
+      script.bundle = institutions;
       const request = { institution: allInstitutions, messageKey: new Uint8Array(32) };
       return (await as(caller).settlement.getMessage(request)).state;
     };
@@ -176,14 +184,14 @@ describe("what a certificate allows", () => {
     expect(await stateFor(operator, [0])).toBe(State.UNKNOWN);
   });
 
-  test("an institution reads its own balances and nobody else's", async () => {
+  test("an institution reads only its own balances", async () => {
     expect((await as(bankA).settlement.getAccounts({ institution: 0 })).accounts).toHaveLength(1);
     expect(await codeOf(as(bankB).settlement.getAccounts({ institution: 0 }))).toBe(Code.PermissionDenied);
     expect(await codeOf(as(bankB).settlement.getAccounts({ institution: 4_000_000_000 }))).toBe(Code.PermissionDenied);
     expect(await codeOf(as(operator).settlement.getAccounts({ institution: 0 }))).toBe("ok");
   });
 
-  test("an institution without a registered certificate, or that does not exist, is nobody's", async () => {
+  test("no caller acts for an institution that has no registered certificate or does not exist", async () => {
     expect(await codeOf(as(bankA).settlement.submit({ message: paymentMessage(2) }))).toBe(Code.PermissionDenied);
     expect(await codeOf(as(bankA).settlement.submit({ message: paymentMessage(4_000_000_000) }))).toBe(
       Code.PermissionDenied,
@@ -202,7 +210,7 @@ describe("what a certificate allows", () => {
   });
 
   test("messages, payments and proofs are read by their parties and by operators", async () => {
-    const stranger = await issue(authority, "CN=stranger");
+    const stranger = await issueCertificate(authority, "CN=stranger");
     const uetr = new Uint8Array(16);
     for (const party of [bankA, bankB, operator]) {
       expect(await codeOf(as(party).settlement.getPayment({ institution: 0, uetr }))).toBe("ok");
@@ -256,8 +264,8 @@ describe("the backup role", () => {
     for await (const _ of as(who).admin.readCheckpoint({ height: 0n, replay })) return;
   };
 
-  test("checkpoints are read by who is named for it and by operators, and by no institution", async () => {
-    const backup = await issue(authority, "CN=backup");
+  test("checkpoints are read by backup clients and operators, and by no institution", async () => {
+    const backup = await issueCertificate(authority, "CN=backup");
     // The caller is allowed, but this validator has no checkpoint.
     expect(await codeOf(read(backup))).toBe(Code.Unavailable);
     expect(await codeOf(read(operator))).toBe(Code.Unavailable);
@@ -266,7 +274,7 @@ describe("the backup role", () => {
   });
 
   test("it may give a restored state, and nothing else that an operator may", async () => {
-    const backup = await issue(authority, "CN=backup");
+    const backup = await issueCertificate(authority, "CN=backup");
     const part = { case: "state", value: Uint8Array.of(1) } as const;
     expect(await codeOf(as(backup).admin.provideState({ index: 0, part }))).toBe(Code.FailedPrecondition);
     expect(await codeOf(as(backup).admin.provideState({ index: 0 }))).toBe(Code.InvalidArgument);
@@ -292,7 +300,7 @@ test("a bank that does not read its settlements fills no memory: its next stream
   script.blocks.pop();
 });
 
-test("who no longer stands for an institution hears no more of its settlements", async () => {
+test("a certificate that no longer represents an institution stops receiving its settlements", async () => {
   const { directory, settlements } = script.services;
   script.services.settlements = async function* () {
     yield settledBlock(1);
@@ -308,18 +316,18 @@ test("who no longer stands for an institution hears no more of its settlements",
 
 test("a subject is written as RFC 4514 does, so that no value can pass for two", async () => {
   const certificate = async (subject: string): Promise<string> =>
-    subjectOf(new Uint8Array(x509.PemConverter.decodeFirst((await issue(authority, subject)).cert)));
+    subjectOf(new Uint8Array(x509.PemConverter.decodeFirst((await issueCertificate(authority, subject)).cert)));
   expect(await certificate("C=DE, O=Bank A, CN=gateway")).toBe("CN=gateway,O=Bank A,C=DE");
   expect(await certificate("C=DE, O=Bank\\, A, CN=gate\\+way")).toBe("CN=gate\\+way,O=Bank\\, A,C=DE");
 });
 
 test("a revoked certificate does not get in, and ends the connections that it opened", async () => {
-  const own = await issue(authority, "CN=validator one");
+  const own = await issueCertificate(authority, "CN=validator one");
   const [lost, kept] = [as(bankA), as(bankB)];
   const states = () => Promise.all([lost, kept, as(bankA), as(bankB)].map((who) => codeOf(who.admin.getStatus({}))));
   expect(await states()).toEqual(["ok", "ok", "ok", "ok"]);
   const renew = (clientCa: string) => server.rpc.renew({ cert: own.cert, key: own.key, clientCa });
-  renew(authority.cert + (await revoke(authority, bankA)));
+  renew(authority.cert + (await createCrl(authority, bankA)));
   const [first, second, again, other] = await states();
   expect([first === "ok", second, again === "ok", other]).toEqual([false, "ok", false, "ok"]);
   renew(authority.cert);
@@ -327,10 +335,13 @@ test("a revoked certificate does not get in, and ends the connections that it op
 
 test("a renewed certificate is shown to new connections; what is no certificate changes nothing", async () => {
   const next = await makeAuthority("CN=next authority");
-  const [own, caller] = await Promise.all([issue(next, "CN=validator one"), issue(next, "CN=operator")]);
+  const [own, caller] = await Promise.all([
+    issueCertificate(next, "CN=validator one"),
+    issueCertificate(next, "CN=operator"),
+  ]);
   const open = as(operator);
   expect(await codeOf(open.admin.getStatus({}))).toBe("ok");
-  const withNext = () => clients(server.url, { ca: next.cert, ...caller });
+  const withNext = () => createClients(server.url, { ca: next.cert, ...caller });
   expect(() => server.rpc.renew({ cert: own.cert, key: operator.key, clientCa: next.cert })).toThrow();
   expect(await codeOf(withNext().admin.getStatus({}))).not.toBe("ok");
   server.rpc.renew({ cert: own.cert, key: own.key, clientCa: next.cert });

@@ -2,15 +2,15 @@ import { readFileSync } from "node:fs";
 import { afterEach, describe, expect, test } from "vitest";
 import { digest, epoch, height, seatIndex, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { DriverEvent } from "../driver/services.ts";
-import { rpcDocuments } from "./documents.ts";
 import { type HealthServer, startHealthServer } from "./health.ts";
 import { logEvents } from "./log-events.ts";
 import { createLog } from "./logging.ts";
 import { createMetrics } from "./metrics.ts";
 import { type MetricRow, metricTable } from "./metrics-table.ts";
 import { createObservation, observeStore } from "./observer.ts";
-import { createPhaseClock } from "./phases.ts";
+import { createPhaseClock } from "./phase-timing.ts";
 import { createReachability } from "./reachability.ts";
+import { generateValidatorDocs } from "./reference-docs.ts";
 import { scriptedHost, scriptedServices, status } from "./testing/servers.ts";
 
 /** Feeds a driver's events at chosen times. */
@@ -155,21 +155,21 @@ describe("counters", () => {
     expect(await value("storage_healthy")).toBe(1);
     expect(await value("storage_faults_total")).toBe(1);
     expect(await value('coverage_degraded{region="us-east"}')).toBe(1);
-    at(4, { kind: "unknown-rules", version: 2, height: 900 });
-    expect(await value("ledger_unknown_rules_height")).toBe(900);
-    at(5, { kind: "unknown-rules", version: 0, height: 0 });
-    expect(await value("ledger_unknown_rules_height")).toBe(0);
+    at(4, { kind: "unsupported-protocol", version: 2, height: 900 });
+    expect(await value("ledger_unsupported_protocol_height")).toBe(900);
+    at(5, { kind: "unsupported-protocol", version: 0, height: 0 });
+    expect(await value("ledger_unsupported_protocol_height")).toBe(0);
     expect(lines.map(({ event }) => event)).toEqual([
       "disk-fault",
       "disk-recovered",
       "quarantined",
       "region-degraded",
-      "unknown-rules",
+      "unsupported-protocol",
     ]);
     expect(lines[0]).toMatchObject({ level: "error", seat: "one", fault: "no-space: log/7" });
   });
 
-  test("a refused signature is told with both statements", async () => {
+  test("a refused signature is logged with both statements", async () => {
     const { at, value, lines } = observed();
     const place = { epoch: epoch(2), view: view(7) };
     const against = { kind: "nullify", ...place, block: zeroDigest } as const;
@@ -184,7 +184,7 @@ describe("counters", () => {
 });
 
 describe("partitions", () => {
-  test("one event per silence, not per look", async () => {
+  test("one event per silence, not per check", async () => {
     const { at, tick, value, lines } = observed(["two"]);
     const events = (): Promise<number> => value('network_partition_events_total{peer="two"}');
     tick(900);
@@ -211,15 +211,15 @@ describe("partitions", () => {
   test("a member that only flaps within the bound is no partition", () => {
     const reachability = createReachability({ unreachableAfterMs: 1_000, expected: [], now: 0 });
     for (let now = 0; now < 10_000; now += 500) {
-      reachability.lost("two", now);
+      reachability.recordDisconnect("two", now);
       expect(reachability.check(now)).toEqual([]);
-      expect(reachability.heard("two", now + 400)).toBeUndefined();
+      expect(reachability.recordContact("two", now + 400)).toBeUndefined();
     }
   });
 });
 
 describe("the tables", () => {
-  test.each(rpcDocuments().map(({ path, content }) => [path, content]))(
+  test.each(generateValidatorDocs().map(({ path, content }) => [path, content]))(
     "%s is what the tables say (npm run generate)",
     (path, content) => {
       expect(readFileSync(new URL(`../../${path}`, import.meta.url), "utf8")).toBe(content);
@@ -329,14 +329,14 @@ describe("health", () => {
   test("a volume that was enlarged counts from the next scrape on, also while nothing is written", async () => {
     const metrics = createMetrics("one");
     const space = { log: 2, left: 1 };
-    const makeRoom = async () => {
+    const reclaimSpace = async () => {
       space.left = 9;
       return 9;
     };
     const recovered = { finalized: undefined, settled: undefined };
-    observeStore(metrics, { recovered, space, history: { makeRoom } });
+    observeStore(metrics, { recovered, space, history: { reclaimSpace } });
     await metrics.scrape();
-    expect((await metrics.scrape()).text).toContain('storage_left_bytes{seat="one"} 9');
+    expect((await metrics.scrape()).text).toContain('storage_available_bytes{seat="one"} 9');
   });
 
   test("a region that was degraded before the process began is in its metrics", async () => {

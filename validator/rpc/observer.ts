@@ -1,13 +1,13 @@
 /** Passes every event of the driver to the metrics, the log and the settlement statistics. */
 import type { VoteKind } from "../../protocol/consensus/types.ts";
 import type { DriverEvent, Observer } from "../driver/services.ts";
-import { describe } from "../signing/record.ts";
+import { describeStatement } from "../signing/signing-record.ts";
 import type { Recovered, Store } from "../storage/types.ts";
 import type { Log } from "./logging.ts";
-import { createMemberViews } from "./member-views.ts";
 import type { Metrics } from "./metrics.ts";
-import { createPhaseClock } from "./phases.ts";
+import { createPhaseClock } from "./phase-timing.ts";
 import { createReachability } from "./reachability.ts";
+import { createParticipationTracker } from "./vote-participation.ts";
 
 export interface Observation {
   readonly observe: Observer;
@@ -40,7 +40,7 @@ const latencyWindow = 256;
 export function createObservation(options: ObservationOptions): Observation {
   const { metrics, log, now } = options;
   const phases = createPhaseClock();
-  const memberViews = createMemberViews(options.peers);
+  const memberViews = createParticipationTracker(options.peers);
   const reachability = createReachability({
     unreachableAfterMs: options.unreachableAfterMs,
     expected: options.peers,
@@ -54,8 +54,8 @@ export function createObservation(options: ObservationOptions): Observation {
   metrics.set("consensus_voting", {}, 0);
   metrics.set("storage_healthy", {}, 1);
 
-  const heard = (seat: string): void => {
-    const change = reachability.heard(seat, now());
+  const markReachable = (seat: string): void => {
+    const change = reachability.recordContact(seat, now());
     if (change) log("peer-reachable", { peer: seat, silentMs: Math.round(change.silentMs) });
   };
   const countVote = (vote: VoteKind): void => metrics.count("consensus_votes_total", { result: voteResults[vote] });
@@ -117,7 +117,7 @@ export function createObservation(options: ObservationOptions): Observation {
         else connected.delete(event.seat);
         metrics.set("network_peers_connected", {}, connected.size);
         log(event.connected ? "peer-connected" : "peer-disconnected", { peer: event.seat });
-        return event.connected ? heard(event.seat) : reachability.lost(event.seat, now());
+        return event.connected ? markReachable(event.seat) : reachability.recordDisconnect(event.seat, now());
       }
       case "round-trip": {
         // RFC 6298 §2: alpha = 1/8.
@@ -125,14 +125,17 @@ export function createObservation(options: ObservationOptions): Observation {
         const smoothed = before + (event.milliseconds - before) / 8;
         roundTrips.set(event.seat, smoothed);
         metrics.set("peer_rtt_seconds", { peer: event.seat }, smoothed / 1000);
-        return heard(event.seat);
+        return markReachable(event.seat);
       }
       case "peer-penalized":
         metrics.count("network_penalties_total", {});
         return log("peer-penalized", { peer: event.peer, reason: event.reason });
       case "signing-refused":
         metrics.count("signing_refused_total", {});
-        return log("signing-refused", { asked: describe(event.asked), against: describe(event.against) });
+        return log("signing-refused", {
+          asked: describeStatement(event.asked),
+          against: describeStatement(event.against),
+        });
       case "equivocation":
         metrics.count("consensus_equivocations_total", { evidence: event.evidence });
         return log("equivocation", { peer: event.offender, evidence: event.evidence });
@@ -165,7 +168,7 @@ function observeConsensus(
 ): void {
   switch (event.kind) {
     case "entered-view":
-      metrics.set("consensus_blocks_held", {}, event.blocks);
+      metrics.set("consensus_blocks_in_memory", {}, event.blocks);
       return metrics.set("consensus_view", {}, event.view);
     case "nullified":
       return metrics.count("consensus_nullifications_total", {});
@@ -195,7 +198,7 @@ type StateEvent = Extract<
       | "disk"
       | "clock-step"
       | "voting"
-      | "unknown-rules"
+      | "unsupported-protocol"
       | "region-mode"
       | "epoch"
       | "catch-up"
@@ -219,9 +222,11 @@ function observeState(event: StateEvent, metrics: Metrics, log: Log): void {
     case "voting":
       metrics.set("consensus_voting", {}, event.allowed ? 1 : 0);
       return log(event.allowed ? "voting-resumed" : "voting-stopped", { reason: event.reason });
-    case "unknown-rules":
-      metrics.set("ledger_unknown_rules_height", {}, event.height);
-      return event.version === 0 ? undefined : log("unknown-rules", { version: event.version, height: event.height });
+    case "unsupported-protocol":
+      metrics.set("ledger_unsupported_protocol_height", {}, event.height);
+      return event.version === 0
+        ? undefined
+        : log("unsupported-protocol", { version: event.version, height: event.height });
     case "region-mode":
       metrics.set("coverage_degraded", { region: event.region }, event.degraded ? 1 : 0);
       return log(event.degraded ? "region-degraded" : "region-restored", {
@@ -249,7 +254,7 @@ export function observeStore(
   metrics: Metrics,
   store: Pick<Store, "space"> & {
     readonly recovered: Pick<Recovered, "finalized" | "settled">;
-    readonly history: Pick<Store["history"], "makeRoom">;
+    readonly history: Pick<Store["history"], "reclaimSpace">;
   },
 ): void {
   const { finalized, settled } = store.recovered;
@@ -258,9 +263,9 @@ export function observeStore(
     metrics.set("consensus_height", { state }, finalized?.block.header.height ?? 0);
   metrics.set("consensus_height", { state: "settled" }, settled?.height ?? 0);
   metrics.beforeScrape(() => {
-    // Removes nothing, but looks at the volume for the next scrape: somebody may have enlarged it.
-    store.history.makeRoom(0).catch(() => {});
+    // Removes nothing, but refreshes the free space for the next scrape: the volume may have been enlarged.
+    store.history.reclaimSpace(0).catch(() => {});
     metrics.set("storage_log_bytes", {}, store.space.log);
-    metrics.set("storage_left_bytes", {}, store.space.left);
+    metrics.set("storage_available_bytes", {}, store.space.left);
   });
 }

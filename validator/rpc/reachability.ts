@@ -9,9 +9,9 @@ type ReachabilityChange = {
 
 export interface Reachability {
   /** Records that the member was heard (a connection opened, a round trip ended) at a monotonic time in ms. */
-  readonly heard: (seat: string, now: number) => ReachabilityChange | undefined;
+  readonly recordContact: (seat: string, now: number) => ReachabilityChange | undefined;
   /** Records a closed connection. The member's silence counts from when it was last heard. */
-  readonly lost: (seat: string, now: number) => void;
+  readonly recordDisconnect: (seat: string, now: number) => void;
   /** Returns the members whose silence has just crossed the bound. Must be called regularly. */
   readonly check: (now: number) => readonly ReachabilityChange[];
 }
@@ -26,12 +26,12 @@ export function createReachability(options: {
     options.expected.map((seat) => [seat, { heard: options.now, unreachable: false }]),
   );
   return {
-    heard: (seat, now) => {
+    recordContact: (seat, now) => {
       const member = members.get(seat);
       members.set(seat, { heard: now, unreachable: false });
       return member?.unreachable ? { kind: "reachable", seat, silentMs: now - member.heard } : undefined;
     },
-    lost: (seat, now) => {
+    recordDisconnect: (seat, now) => {
       if (!members.has(seat)) members.set(seat, { heard: now, unreachable: false });
     },
     check: (now) => {

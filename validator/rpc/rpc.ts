@@ -1,22 +1,22 @@
 /** Serves all services of one validator on one port. */
 import type { ValidatorConfig } from "../config.ts";
-import { type AdminOptions, routeAdmin } from "./admin.ts";
-import { routeBackup } from "./backup.ts";
-import { type Caller, isKnown } from "./caller.ts";
-import { createCalls } from "./calls.ts";
+import { type AdminOptions, routeAdmin } from "./admin-service.ts";
+import { type Caller, isKnownCaller } from "./authorization.ts";
+import { routeBackup } from "./backup-service.ts";
 import type { Host } from "./host.ts";
+import { shedSubmission } from "./load-shedding.ts";
 import type { Log } from "./logging.ts";
 import type { Metrics } from "./metrics.ts";
-import { type RpcServer, startRpcServer, type TlsTexts } from "./server.ts";
-import { largestMessage, routeSettlement } from "./settlement.ts";
-import { shedSubmission } from "./shedding.ts";
+import { createMiddleware } from "./middleware.ts";
+import { type RpcServer, startRpcServer, type TlsPems } from "./server.ts";
+import { maxPaymentMessageBytes, routeSettlement } from "./settlement-service.ts";
+import { createWatchers } from "./stream-limits.ts";
 import type { Telemetry } from "./telemetry.ts";
-import { createWatchers } from "./watchers.ts";
 
 export interface RpcOptions {
   readonly config: ValidatorConfig["rpc"];
   /** Contents of the files that `config.tls` names. */
-  readonly tls: TlsTexts | undefined;
+  readonly tls: TlsPems | undefined;
   readonly host: Host;
   readonly metrics: Metrics;
   readonly log: Log;
@@ -26,11 +26,11 @@ export interface RpcOptions {
 }
 
 /** Bytes that field tags, lengths and a traceparent add to a submission. */
-const framing = 1_024;
-const largestGenesis = 8 << 20;
-const largestGovernance = 64 << 10;
-const largestStatePart = (1 << 20) + 1_024;
-const smallRequest = 4 << 10;
+const framingBytes = 1_024;
+const maxGenesisBytes = 8 << 20;
+const maxGovernanceBytes = 64 << 10;
+const maxStatePartBytes = (1 << 20) + 1_024;
+const defaultMaxRequestBytes = 4 << 10;
 
 /** Starts listening. Rejects if the address cannot be bound or the TLS files are no certificate and key. */
 export function startRpc(options: RpcOptions): Promise<RpcServer> {
@@ -38,13 +38,13 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
   const watchers = createWatchers(config.limits.watchers);
   const { operators, gateways, backups } = config.tls ?? { operators: [], gateways: [], backups: [] };
   const named = [...operators, ...gateways, ...backups];
-  const knows = (caller: Caller) => isKnown(caller, named, () => host.services()?.directory());
-  const calls = createCalls({ metrics, log, knows, note: host.note });
-  const largest: Readonly<Record<string, number>> = {
-    Submit: largestMessage + config.limits.privateBytes + framing,
-    ProvideGenesis: largestGenesis,
-    SubmitGovernance: largestGovernance,
-    ProvideState: largestStatePart,
+  const knows = (caller: Caller) => isKnownCaller(caller, named, () => host.services()?.directory());
+  const calls = createMiddleware({ metrics, log, knows, note: host.note });
+  const maxBytesByMethod: Readonly<Record<string, number>> = {
+    Submit: maxPaymentMessageBytes + config.limits.privateBytes + framingBytes,
+    ProvideGenesis: maxGenesisBytes,
+    SubmitGovernance: maxGovernanceBytes,
+    ProvideState: maxStatePartBytes,
   };
   return startRpcServer({
     host: config.host,
@@ -52,7 +52,7 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
     tls: options.tls,
     limits: config.limits,
     knows,
-    largestRequest: (method) => largest[method] ?? smallRequest,
+    maxRequestBytes: (method) => maxBytesByMethod[method] ?? defaultMaxRequestBytes,
     shed(method, caller, first) {
       if (method === "Submit") shedSubmission({ host, metrics, gateways }, caller, first);
     },

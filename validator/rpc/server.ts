@@ -19,19 +19,19 @@ import {
 } from "@connectrpc/connect";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import { universalRequestFromNodeRequest, universalResponseToNodeResponse } from "@connectrpc/connect-node";
-import { revokedBy, trustedBy } from "../../lib/net/revocation.ts";
-import { boundConnections } from "../../lib/net/server-connections.ts";
+import { limitConnections } from "../../lib/net/connection-limits.ts";
+import { createRevocationCheck, parseTrustStore } from "../../lib/net/revocation.ts";
 import { isLoopback } from "../config.ts";
-import { createBudget, type Lease } from "./budget.ts";
-import { type Caller, callerKey, callerOf, certificateOf } from "./caller.ts";
+import { type Caller, callerKey, callerOf, certificateOf } from "./authorization.ts";
+import { streamKey } from "./concurrency-limit.ts";
 import { callerGone, invalid, retryLater } from "./errors.ts";
 import type { Log } from "./logging.ts";
+import { createBudget, type Lease } from "./memory-budget.ts";
 import type { Metrics } from "./metrics.ts";
-import { streamKey } from "./places.ts";
-import { answerUnary, discardRest, isPlain, noteUnary, type UnaryCall } from "./unary.ts";
+import { collectUnaryCalls, discardRest, handleUnary, isFastPathRequest, type UnaryCall } from "./unary-fast-path.ts";
 
 /** Contents of the PEM files. */
-export interface TlsTexts {
+export interface TlsPems {
   readonly cert: string;
   readonly key: string;
   readonly clientCa: string;
@@ -41,7 +41,7 @@ export interface RpcServerOptions {
   readonly host: string;
   /** 0 takes a free one. */
   readonly port: number;
-  readonly tls: TlsTexts | undefined;
+  readonly tls: TlsPems | undefined;
   readonly limits: {
     readonly inFlightBytes: number;
     readonly streamsPerConnection: number;
@@ -51,7 +51,7 @@ export interface RpcServerOptions {
   /** Returns whether the caller is known. All unknown callers share one part of the connections. */
   readonly knows: (caller: Caller) => boolean;
   /** Returns the largest request of a method in bytes, framing included. */
-  readonly largestRequest: (method: string) => number;
+  readonly maxRequestBytes: (method: string) => number;
   /** Gets the first piece of a request, and throws a `ConnectError` if the rest need not be kept. */
   readonly shed: (method: string, caller: Caller, first: Uint8Array) => void;
   readonly metrics: Metrics;
@@ -61,7 +61,7 @@ export interface RpcServerOptions {
 export interface RpcServer {
   readonly port: number;
   /** Uses this certificate for new connections only. Throws if it is invalid. Does nothing without TLS. */
-  readonly renew: (tls: TlsTexts) => void;
+  readonly renew: (tls: TlsPems) => void;
   /** Ends every call with UNAVAILABLE, waits briefly for pending answers, then closes all connections. */
   readonly close: () => Promise<void>;
 }
@@ -73,8 +73,8 @@ export interface RpcServer {
 const callDeadlineMs = 30_000;
 const drainMs = 500;
 /** Time between two pings of a client, ms, and how many it may leave without an answer. */
-const pingEveryMs = 20_000;
-const mostUnanswered = 2;
+const pingIntervalMs = 20_000;
+const maxUnansweredPings = 2;
 /** Retry advice when the budget is spent, ms: about the time that an acceptance takes. */
 const busyRetryMs = 50;
 
@@ -84,10 +84,10 @@ const busyRetryMs = 50;
  */
 const sessionLimits = { maxSessionMemory: 64, maxSessionRejectedStreams: 10_000 };
 
-/** Largest share of all connections for one caller, which leaves room for the others. */
-const mostOfOneCertificate = 1 / 4;
+/** Maximum fraction of all connections for one caller. */
+const maxCertificateFraction = 1 / 4;
 
-const nobody: Caller = { kind: "certificate", subject: "" };
+const anonymous: Caller = { kind: "certificate", subject: "" };
 
 /** Starts listening. Rejects with the system's error (`EADDRINUSE`, …) if that fails. */
 export async function startRpcServer(options: RpcServerOptions): Promise<RpcServer> {
@@ -103,7 +103,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
 
   const router = createConnectRouter({ acceptCompression: [], shutdownSignal: shutdown.signal, grpcWeb: false });
   const unary = new Map<string, UnaryCall>();
-  options.routes(noteUnary(router, unary));
+  options.routes(collectUnaryCalls(router, unary));
   const handlers = new Map<string, UniversalHandler>(router.handlers.map((handler) => [handler.requestPath, handler]));
 
   const handle = (request: Http2ServerRequest, response: Http2ServerResponse): void => {
@@ -122,11 +122,11 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     });
     // Errors of a client that went away or broke its stream need no report.
     request.stream.on("error", () => {});
-    const take = meter(options, lease, handler.method.name, caller);
-    const call = isPlain(request.headers) ? unary.get(request.url) : undefined;
+    const onChunk = createRequestMeter(options, lease, handler.method.name, caller);
+    const call = isFastPathRequest(request.headers) ? unary.get(request.url) : undefined;
     const answered = call
-      ? answerUnary(call, values, request, response, take)
-      : answerByLibrary(handler, values, request, response, take);
+      ? handleUnary(call, values, request, response, onChunk)
+      : handleWithConnect(handler, values, request, response, onChunk);
     answered.catch((error: unknown) => {
       const { code, message } = ConnectError.from(error);
       if (code === Code.Aborted || code === Code.Canceled || request.stream.destroyed) return;
@@ -154,27 +154,29 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
       })
     : undefined;
   const server: Http2Server = secured ?? createServer(common);
-  boundConnections(server, { most: options.limits.connections, firstRequestMs: 10_000, admits });
+  limitConnections(server, { maxOpen: options.limits.connections, firstRequestMs: 10_000, admits });
   server.on("request", handle);
   server.on("connection", (socket: Socket) => {
     sockets.add(socket);
     socket.once("close", () => sockets.delete(socket));
   });
-  const most = Math.ceil(options.limits.connections * mostOfOneCertificate);
+  const maxPerCertificate = Math.ceil(options.limits.connections * maxCertificateFraction);
   function admits(session: ServerHttp2Session): boolean {
     session.on("error", (error) => log("rpc-connection-refused", { reason: error.message }));
     const caller = callerOf(session);
     const party = partyOf(caller);
-    const isSame = (other: ServerHttp2Session) => partyOf(callers.get(other) ?? nobody) === party;
-    if (caller.kind === "certificate" && [...sessions].filter(isSame).length >= most) {
-      log("rpc-connection-refused", { reason: `${party || "who is not known here"} has ${most} connections already` });
+    const isSame = (other: ServerHttp2Session) => partyOf(callers.get(other) ?? anonymous) === party;
+    if (caller.kind === "certificate" && [...sessions].filter(isSame).length >= maxPerCertificate) {
+      log("rpc-connection-refused", {
+        reason: `${party || "an unknown caller"} has ${maxPerCertificate} connections already`,
+      });
       // Its connection stays, without answers: a client cut off at once returns at once, and handshakes delay the others.
       return false;
     }
     sessions.add(session);
     callers.set(session, caller);
     session.setLocalWindowSize(8 << 20);
-    dropSilent(session, sockets);
+    enforceKeepalive(session, sockets);
     session.once("close", () => sessions.delete(session));
     return true;
   }
@@ -196,7 +198,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     renew: (tls) => {
       secured?.setSecureContext(secureContext(tls));
       // Open connections were accepted under the previous revocation list.
-      const isRevoked = revokedBy(trustedBy(tls.clientCa));
+      const isRevoked = createRevocationCheck(parseTrustStore(tls.clientCa));
       for (const session of sessions) if (isRevoked(certificateOf(session))) session.destroy();
     },
     close: async () => {
@@ -221,33 +223,33 @@ function limitTime(request: Http2ServerRequest, isUnary: boolean): void {
 }
 
 /**
- * Ends the connection of a client that answers no ping, because it is gone or reads nothing. Its calls would keep their
- * places and answers for as long as the system waits for it: a quarter of an hour, or for ever.
+ * Closes the connection of a client that answers no ping, because it is gone or reads nothing. Its calls would hold
+ * their slots and responses for as long as the system waits for it: a quarter of an hour, or forever.
  */
-function dropSilent(session: ServerHttp2Session, sockets: ReadonlySet<Socket>): void {
+function enforceKeepalive(session: ServerHttp2Session, sockets: ReadonlySet<Socket>): void {
   const { remoteAddress, remotePort } = session.socket;
   let unanswered = 0;
-  const heard = (error: Error | null) => {
+  const onPong = (error: Error | null) => {
     if (!error) unanswered = 0;
   };
   const timer = setInterval(() => {
-    if (!session.destroyed && unanswered++ < mostUnanswered) return void session.ping(heard);
+    if (!session.destroyed && unanswered++ < maxUnansweredPings) return void session.ping(onPong);
     // A session that cannot write never ends by itself.
     for (const socket of sockets)
       if (socket.remotePort === remotePort && socket.remoteAddress === remoteAddress) socket.destroy();
-  }, pingEveryMs).unref();
+  }, pingIntervalMs).unref();
   session.once("close", () => clearInterval(timer));
 }
 
-const secureContext = ({ cert, key, clientCa }: TlsTexts) =>
-  ({ cert, key, ...trustedBy(clientCa), minVersion: "TLSv1.3" }) as const;
+const secureContext = ({ cert, key, clientCa }: TlsPems) =>
+  ({ cert, key, ...parseTrustStore(clientCa), minVersion: "TLSv1.3" }) as const;
 
-async function answerByLibrary(
+async function handleWithConnect(
   handler: UniversalHandler,
   values: ContextValues,
   request: Http2ServerRequest,
   response: Http2ServerResponse,
-  take: (piece: Uint8Array) => void,
+  onChunk: (piece: Uint8Array) => void,
 ): Promise<void> {
   // The library waits until the answer was read, also when the caller has gone. Only an error ends that, and so the
   // call with everything that it holds.
@@ -256,30 +258,38 @@ async function answerByLibrary(
   // The library makes a URL of it, which fails if it names no host. Nothing here depends on it.
   request.headers[":authority"] = "validator";
   const received = universalRequestFromNodeRequest(request, response, undefined, values);
-  const answer = await handler({ ...received, body: metered(request, take) });
+  const answer = await handler({ ...received, body: readMetered(request, onChunk) });
   if (answer.status === constants.HTTP_STATUS_TOO_MANY_REQUESTS) await discardRest(request);
   await universalResponseToNodeResponse(answer, response);
 }
 
 /** Checks a request's bytes as they arrive, because clients need not declare a length. */
-function meter(options: RpcServerOptions, lease: Lease, method: string, caller: Caller): (piece: Uint8Array) => void {
-  const largest = options.largestRequest(method);
+function createRequestMeter(
+  options: RpcServerOptions,
+  lease: Lease,
+  method: string,
+  caller: Caller,
+): (piece: Uint8Array) => void {
+  const maxBytes = options.maxRequestBytes(method);
   let total = 0;
   return (piece) => {
     if (total === 0) options.shed(method, caller, piece);
     total += piece.length;
-    if (total > largest) throw invalid("request", `at most ${largest} bytes for ${method}`);
+    if (total > maxBytes) throw invalid("request", `at most ${maxBytes} bytes for ${method}`);
     if (lease.grow(piece.length)) return;
     lease.release();
     throw retryLater(Code.ResourceExhausted, "too many submissions at once", busyRetryMs);
   };
 }
 
-/** Passes on a request's bytes. Ends when `take` throws. */
-async function* metered(request: Http2ServerRequest, take: (piece: Uint8Array) => void): AsyncIterable<Uint8Array> {
+/** Yields a request's bytes. Ends when `onChunk` throws. */
+async function* readMetered(
+  request: Http2ServerRequest,
+  onChunk: (piece: Uint8Array) => void,
+): AsyncIterable<Uint8Array> {
   // The stream has to outlast an error, whose answer is still to be written.
   for await (const piece of request.iterator({ destroyOnReturn: false })) {
-    take(piece);
+    onChunk(piece);
     yield piece;
   }
 }

@@ -7,17 +7,17 @@ import {
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Metrics } from "./metrics.ts";
-import { allInstitutions, largestMessage } from "./settlement.ts";
+import { allInstitutions, maxPaymentMessageBytes } from "./settlement-service.ts";
 import {
-  clients,
   configFrom,
+  createClients,
   paymentMessage,
   type Script,
   scriptedHost,
   scriptedServices,
-  serve,
   settledBlock,
   sha256,
+  startTestServer,
   status,
   type TestServer,
 } from "./testing/servers.ts";
@@ -27,9 +27,11 @@ afterEach(async () => {
   await Promise.all(open.splice(0).map((server) => server.rpc.close()));
 });
 
-async function start(options: Parameters<typeof serve>[1] = {}): Promise<TestServer & { readonly script: Script }> {
+async function start(
+  options: Parameters<typeof startTestServer>[1] = {},
+): Promise<TestServer & { readonly script: Script }> {
   const script = scriptedServices();
-  const server = await serve(scriptedHost(script.services), options);
+  const server = await startTestServer(scriptedHost(script.services), options);
   open.push(server);
   return { ...server, script };
 }
@@ -52,7 +54,10 @@ for (const protocol of ["connect", "grpc"] as const) {
     test("a message and its private payload reach the validator byte for byte, and its acceptance comes back", async () => {
       const { url, script, metrics } = await start();
       const message = paymentMessage(0, 1_000);
-      const answer = await clients(url, {}, protocol).settlement.submit({ message, private: Uint8Array.of(7, 8) });
+      const answer = await createClients(url, {}, protocol).settlement.submit({
+        message,
+        private: Uint8Array.of(7, 8),
+      });
       expect(answer.outcome).toBe(Outcome.ACCEPTED);
       expect(Buffer.from(answer.message)).toEqual(Buffer.from(sha256(message.subarray(0, 224))));
       expect(
@@ -66,21 +71,21 @@ for (const protocol of ["connect", "grpc"] as const) {
 
     test("no private payload is not an empty one", async () => {
       const { url, script } = await start();
-      await clients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) });
+      await createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) });
       expect(script.submitted[0]?.privatePayload).toBeUndefined();
     });
 
     test("a refusal is an answer with a reason code, not an error", async () => {
       const { url, script } = await start();
       script.answerSubmit = async () => ({ kind: "refused", code: "DU01", reason: "message id used before" });
-      const answer = await clients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) });
+      const answer = await createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) });
       expect(answer).toMatchObject({ outcome: Outcome.REFUSED, reasonCode: "DU01", reason: "message id used before" });
     });
 
     test("a full queue is RESOURCE_EXHAUSTED with advice when to retry", async () => {
       const { url, script } = await start();
       script.answerSubmit = async () => ({ kind: "overloaded", retryAfterMs: 1_250 });
-      const error = await failure(clients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) }));
+      const error = await failure(createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) }));
       expect(error.code).toBe(Code.ResourceExhausted);
       expect(error.metadata.get("retry-after-ms")).toBe("1250");
       expect(error.findDetails(RetryInfoSchema)[0]?.retryDelay).toMatchObject({ seconds: 1n, nanos: 250_000_000 });
@@ -89,7 +94,7 @@ for (const protocol of ["connect", "grpc"] as const) {
     test("a validator that cannot accept now is UNAVAILABLE and says why", async () => {
       const { url, script } = await start();
       script.answerSubmit = async () => ({ kind: "not-ready", reason: "quarantined" });
-      const error = await failure(clients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) }));
+      const error = await failure(createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) }));
       expect([error.code, error.rawMessage, error.metadata.get("retry-after-ms")]).toEqual([
         Code.Unavailable,
         "quarantined",
@@ -102,7 +107,7 @@ for (const protocol of ["connect", "grpc"] as const) {
       script.answerSubmit = async () => {
         throw new Error("table of secrets");
       };
-      const error = await failure(clients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) }));
+      const error = await failure(createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) }));
       expect([error.code, error.rawMessage]).toEqual([Code.Internal, "internal error"]);
       expect(lines).toContainEqual(
         expect.objectContaining({ event: "rpc-failed", method: "Submit", error: "table of secrets", level: "error" }),
@@ -115,7 +120,7 @@ for (const protocol of ["connect", "grpc"] as const) {
       const leave = new AbortController();
       const seen: bigint[] = [];
       const watch = async (): Promise<void> => {
-        for await (const block of clients(url, {}, protocol).settlement.watchSettlements(
+        for await (const block of createClients(url, {}, protocol).settlement.watchSettlements(
           { fromHeight: 2n, institution: allInstitutions },
           { signal: leave.signal },
         )) {
@@ -136,7 +141,7 @@ test("an institution's stream has the messages it sent or receives, and empty bl
   const { url } = await start();
   const heights = async (institution: number): Promise<number[]> => {
     const leave = new AbortController();
-    for await (const block of clients(url).settlement.watchSettlements(
+    for await (const block of createClients(url).settlement.watchSettlements(
       { fromHeight: 1n, institution },
       { signal: leave.signal },
     )) {
@@ -154,14 +159,14 @@ test("an institution's stream has the messages it sent or receives, and empty bl
 test("watching from below what is kept is OUT_OF_RANGE, and says from where on it is", async () => {
   const { url } = await start();
   const watch = async (): Promise<void> => {
-    for await (const _ of clients(url).settlement.watchSettlements({ fromHeight: 99n, institution: 0 })) return;
+    for await (const _ of createClients(url).settlement.watchSettlements({ fromHeight: 99n, institution: 0 })) return;
   };
   const { code, metadata } = await failure(watch());
   expect([code, metadata.get("kept-from")]).toEqual([Code.OutOfRange, "100"]);
 });
 
 test("queries answer what the validator knows", async () => {
-  const { settlement } = clients((await start()).url);
+  const { settlement } = createClients((await start()).url);
   expect(await settlement.getMessage({ institution: 0, messageKey: new Uint8Array(32) })).toMatchObject({
     state: State.SETTLED,
     height: 1n,
@@ -192,7 +197,7 @@ test("queries answer what the validator knows", async () => {
 
 test("private payloads come together: those that are here, in the order asked, as many as fit into an answer", async () => {
   const { url, script } = await start();
-  const { settlement } = clients(url);
+  const { settlement } = createClients(url);
   const named = (...names: readonly number[]) => names.map((name) => new Uint8Array(32).fill(name));
   const sizes = async (...names: readonly number[]) =>
     (await settlement.getPrivate({ messages: named(...names) })).contents.map(({ length }) => length);
@@ -211,7 +216,7 @@ test("private payloads come together: those that are here, in the order asked, a
 });
 
 test("an institution the chain does not have is unknown, whatever its number", async () => {
-  const { settlement } = clients((await start()).url);
+  const { settlement } = createClients((await start()).url);
   const institution = 0xffff_fffe;
   expect(await settlement.getMessage({ institution, messageKey: new Uint8Array(32) })).toMatchObject({
     state: State.UNKNOWN,
@@ -223,7 +228,7 @@ test("an institution the chain does not have is unknown, whatever its number", a
 });
 
 test("keys of a wrong length are refused by name", async () => {
-  const { settlement } = clients((await start()).url);
+  const { settlement } = createClients((await start()).url);
   const errors = await Promise.all([
     failure(settlement.getPayment({ institution: 0, uetr: new Uint8Array(15) })),
     failure(settlement.getMessage({ institution: 0, messageKey: new Uint8Array(31) })),
@@ -237,9 +242,11 @@ test("keys of a wrong length are refused by name", async () => {
 describe("bounds", () => {
   test("a message of the largest size passes, one byte more is refused", async () => {
     const { url, script } = await start();
-    const { settlement } = clients(url);
-    expect((await settlement.submit({ message: new Uint8Array(largestMessage) })).outcome).toBe(Outcome.ACCEPTED);
-    expect((await failure(settlement.submit({ message: new Uint8Array(largestMessage + 1) }))).code).toBe(
+    const { settlement } = createClients(url);
+    expect((await settlement.submit({ message: new Uint8Array(maxPaymentMessageBytes) })).outcome).toBe(
+      Outcome.ACCEPTED,
+    );
+    expect((await failure(settlement.submit({ message: new Uint8Array(maxPaymentMessageBytes + 1) }))).code).toBe(
       Code.InvalidArgument,
     );
     expect(script.submitted.length).toBe(1);
@@ -248,7 +255,7 @@ describe("bounds", () => {
   for (const protocol of ["connect", "grpc"] as const)
     test(`a request above every bound is refused over ${protocol} and the connection lives on`, async () => {
       const { url, script, metrics } = await start();
-      const { settlement } = clients(url, {}, protocol);
+      const { settlement } = createClients(url, {}, protocol);
       const huge = new Uint8Array(6 << 20);
       const error = await failure(settlement.submit({ message: paymentMessage(0), private: huge }));
       expect([error.code, error.rawMessage.split(":")[0]]).toEqual([Code.InvalidArgument, "request"]);
@@ -258,7 +265,7 @@ describe("bounds", () => {
     });
 
   test("small methods take small requests only", async () => {
-    const { admin, settlement } = clients((await start()).url);
+    const { admin, settlement } = createClients((await start()).url);
     const errors = await Promise.all([
       failure(settlement.getPrivate({ messages: [new Uint8Array(8_192)] })),
       failure(admin.submitGovernance({ transaction: new Uint8Array(70_000) })),
@@ -266,11 +273,11 @@ describe("bounds", () => {
     expect(errors.map(({ code }) => code)).toEqual([Code.InvalidArgument, Code.InvalidArgument]);
   });
 
-  test("submissions under way are bounded in bytes: the next is told to retry, and passes once they are answered", async () => {
+  test("submissions in flight are bounded in bytes: the next has to retry, and passes once they are answered", async () => {
     const { url, script, metrics } = await start({
       config: configFrom({ rpc: { host: "127.0.0.1", port: 0, limits: { inFlightBytes: 8_388_608 } } }).rpc,
     });
-    const { settlement } = clients(url);
+    const { settlement } = createClients(url);
     const { promise: released, resolve: release } = Promise.withResolvers<void>();
     script.answerSubmit = async () => {
       await released;
@@ -291,11 +298,11 @@ describe("bounds", () => {
     expect((await settlement.submit({ message: paymentMessage(0) })).outcome).toBe(Outcome.ACCEPTED);
   });
 
-  test("watchers are bounded, and a place is free again when one leaves", async () => {
+  test("watchers are bounded, and a slot is freed when one disconnects", async () => {
     const { url } = await start({
       config: configFrom({ rpc: { host: "127.0.0.1", port: 0, limits: { watchers: 1 } } }).rpc,
     });
-    const { admin } = clients(url);
+    const { admin } = createClients(url);
     const leave = new AbortController();
     const first = admin.watchStatus({ intervalMs: 50 }, { signal: leave.signal })[Symbol.asyncIterator]();
     expect((await first.next()).value).toMatchObject({ seat: "one" });
@@ -364,13 +371,13 @@ describe("malformed requests", () => {
     const { url, script } = await start();
     expect((await send(url, headers, body)).status).toBe(expected);
     expect(script.submitted).toEqual([]);
-    expect((await clients(url).settlement.submit({ message: paymentMessage(0) })).outcome).toBe(Outcome.ACCEPTED);
+    expect((await createClients(url).settlement.submit({ message: paymentMessage(0) })).outcome).toBe(Outcome.ACCEPTED);
   });
 });
 
 describe("administration", () => {
   test("status carries every field", async () => {
-    const { admin } = clients((await start()).url);
+    const { admin } = createClients((await start()).url);
     expect(await admin.getStatus({})).toMatchObject({
       seat: "one",
       region: "eu-west",
@@ -389,7 +396,7 @@ describe("administration", () => {
   test("a watcher sees the status at once, after a change, and when nothing happens for its interval", async () => {
     const { url, script } = await start();
     const leave = new AbortController();
-    const watch = clients(url)
+    const watch = createClients(url)
       .admin.watchStatus({ intervalMs: 60_000 }, { signal: leave.signal })
       [Symbol.asyncIterator]();
     expect((await watch.next()).value).toMatchObject({ view: 7n });
@@ -399,14 +406,14 @@ describe("administration", () => {
     expect((await watch.next()).value).toMatchObject({ view: 8n });
     leave.abort();
     await expect.poll(script.watching).toBe(0);
-    const heartbeat = clients(url).admin.watchStatus({ intervalMs: 30 })[Symbol.asyncIterator]();
+    const heartbeat = createClients(url).admin.watchStatus({ intervalMs: 30 })[Symbol.asyncIterator]();
     for (let i = 0; i < 3; i++) expect((await heartbeat.next()).value).toMatchObject({ view: 8n });
   });
 
   test("identity and genesis are served before there is a chain, everything else waits", async () => {
-    const server = await serve(scriptedHost(undefined));
+    const server = await startTestServer(scriptedHost(undefined));
     open.push(server);
-    const { admin, settlement } = clients(server.url);
+    const { admin, settlement } = createClients(server.url);
     expect((await admin.getIdentity({})).blsKey.length).toBe(48);
     expect((await admin.getStatus({})).notReady).toBe("waits for its genesis document");
     expect((await failure(settlement.submit({ message: paymentMessage(0) }))).code).toBe(Code.Unavailable);
@@ -417,7 +424,7 @@ describe("administration", () => {
   });
 
   test("governance answers with the hash or the reason", async () => {
-    const { admin } = clients((await start()).url);
+    const { admin } = createClients((await start()).url);
     expect((await admin.submitGovernance({ transaction: Uint8Array.of(1, 2) })).transactionHash.length).toBe(32);
     const error = await failure(admin.submitGovernance({ transaction: Uint8Array.of(1) }));
     expect([error.code, error.rawMessage]).toEqual([
@@ -429,8 +436,8 @@ describe("administration", () => {
 
 test("closing ends open streams with UNAVAILABLE and frees the port", async () => {
   const script = scriptedServices();
-  const server = await serve(scriptedHost(script.services));
-  const stream = clients(server.url)
+  const server = await startTestServer(scriptedHost(script.services));
+  const stream = createClients(server.url)
     .settlement.watchSettlements({ fromHeight: 1n, institution: 0 })
     [Symbol.asyncIterator]();
   await stream.next();
@@ -442,5 +449,5 @@ test("closing ends open streams with UNAVAILABLE and frees the port", async () =
 
 test("without TLS only a loopback address is bound", async () => {
   const config = { ...configFrom().rpc, host: "0.0.0.0" };
-  await expect(serve(scriptedHost(undefined), { config })).rejects.toThrow("TLS is required");
+  await expect(startTestServer(scriptedHost(undefined), { config })).rejects.toThrow("TLS is required");
 });

@@ -13,7 +13,7 @@ import {
   startTelemetry,
   type Telemetry,
 } from "./telemetry.ts";
-import { clients, paymentMessage, scriptedHost, scriptedServices, serve } from "./testing/servers.ts";
+import { createClients, paymentMessage, scriptedHost, scriptedServices, startTestServer } from "./testing/servers.ts";
 
 function recorded(): { readonly telemetry: Telemetry; readonly exporter: InMemorySpanExporter } {
   const exporter = new InMemorySpanExporter();
@@ -46,11 +46,11 @@ function settle(telemetry: Telemetry, traceparents: readonly string[]): void {
   telemetry.observe({ kind: "block-settled", height: 10 });
 }
 
-test("a payment's way is one trace, from the gateway's span to its settlement", async () => {
+test("a payment is one trace, from the gateway's span to its settlement", async () => {
   const { telemetry, exporter } = recorded();
   const script = scriptedServices();
-  const server = await serve(scriptedHost(script.services), { telemetry });
-  await clients(server.url).settlement.submit({ message: paymentMessage(0), traceparent: gateway });
+  const server = await startTestServer(scriptedHost(script.services), { telemetry });
+  await createClients(server.url).settlement.submit({ message: paymentMessage(0), traceparent: gateway });
   await server.rpc.close();
   settle(
     telemetry,
@@ -132,7 +132,7 @@ test("without an endpoint nothing is exported; with one, spans arrive by OTLP ov
   collector.close();
 });
 
-test("a collector that takes nothing makes no failure of the end", async () => {
+test("an unresponsive collector does not fail the shutdown", async () => {
   const collector = createServer((request, response) => {
     request.resume().on("end", () => response.writeHead(400).end());
   });

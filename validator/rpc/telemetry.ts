@@ -46,25 +46,25 @@ export interface TracingApi {
 }
 
 /** Spans of one traced message, or of several in the same batch. */
-interface Way {
+interface BatchTrace {
   readonly parents: readonly SpanContext[];
   spans: readonly Span[];
 }
 
-/** Most batches tracked at once. Beyond that the oldest is dropped and its spans end. */
-const mostWays = 1_024;
+/** Maximum batches tracked at once. Beyond that the oldest is dropped and its spans end. */
+const maxTracedBatches = 1_024;
 
 /** Creates spans with the given tracer. Memory is bounded: traces of messages that never settle are dropped. */
 export function createTracing(api: TracingApi, close: () => Promise<void>): Telemetry {
-  const ways = new Map<string, Way>();
-  const settling = new Map<number, Way[]>();
+  const traces = new Map<string, BatchTrace>();
+  const settling = new Map<number, BatchTrace[]>();
 
-  const begin = (way: Way, name: string, attributes: Record<string, string | number>): void => {
-    way.spans = way.parents.map((parent) => api.tracer.startSpan(name, { attributes }, api.under(parent)));
+  const startSpans = (trace: BatchTrace, name: string, attributes: Record<string, string | number>): void => {
+    trace.spans = trace.parents.map((parent) => api.tracer.startSpan(name, { attributes }, api.under(parent)));
   };
-  const end = (way: Way): void => {
-    for (const span of way.spans) span.end();
-    way.spans = [];
+  const endSpans = (trace: BatchTrace): void => {
+    for (const span of trace.spans) span.end();
+    trace.spans = [];
   };
 
   const observe = (event: DriverEvent): void => {
@@ -72,43 +72,43 @@ export function createTracing(api: TracingApi, close: () => Promise<void>): Tele
       case "batch-sealed": {
         const parents = event.traceparents.map(parseTraceparent).filter((context) => context !== undefined);
         if (parents.length === 0) return;
-        const way: Way = { parents, spans: [] };
-        begin(way, "batch", {
+        const trace: BatchTrace = { parents, spans: [] };
+        startSpans(trace, "batch", {
           "batch.digest": event.digest,
           "batch.payments": event.payments,
           "batch.bytes": event.bytes,
         });
-        ways.set(event.digest, way);
-        const [oldest] = ways;
-        if (ways.size > mostWays && oldest) {
-          end(oldest[1]);
-          ways.delete(oldest[0]);
+        traces.set(event.digest, trace);
+        const [oldest] = traces;
+        if (traces.size > maxTracedBatches && oldest) {
+          endSpans(oldest[1]);
+          traces.delete(oldest[0]);
         }
         return;
       }
       case "batch-available": {
-        const way = ways.get(event.digest);
-        if (!way) return;
-        end(way);
-        begin(way, "block", { "batch.digest": event.digest });
+        const trace = traces.get(event.digest);
+        if (!trace) return;
+        endSpans(trace);
+        startSpans(trace, "block", { "batch.digest": event.digest });
         return;
       }
       case "block-final": {
-        if (ways.size === 0) return;
+        if (traces.size === 0) return;
         for (const digest of event.batches) {
-          const way = ways.get(digest);
-          if (!way) continue;
-          ways.delete(digest);
-          end(way);
-          begin(way, "settlement", { "block.hash": event.block, "block.height": event.height });
-          settling.set(event.height, [...(settling.get(event.height) ?? []), way]);
+          const trace = traces.get(digest);
+          if (!trace) continue;
+          traces.delete(digest);
+          endSpans(trace);
+          startSpans(trace, "settlement", { "block.hash": event.block, "block.height": event.height });
+          settling.set(event.height, [...(settling.get(event.height) ?? []), trace]);
         }
         return;
       }
       case "block-settled":
         for (const [height, settled] of settling) {
           if (height > event.height) continue;
-          for (const way of settled) end(way);
+          for (const trace of settled) endSpans(trace);
           settling.delete(height);
         }
         return;
@@ -135,7 +135,7 @@ export function createTracing(api: TracingApi, close: () => Promise<void>): Tele
 }
 
 /** Longest wait for the collector when the process ends, ms. The library would try again for 10 s. */
-const lastExportMs = 2_000;
+const flushTimeoutMs = 2_000;
 
 /** The OpenTelemetry variables that are read here. The exporter reads others itself. */
 export interface TracingEnvironment {
@@ -179,7 +179,7 @@ export async function startTelemetry(
   });
   const under = (parent: SpanContext | undefined): Context =>
     parent ? api.trace.setSpanContext(api.ROOT_CONTEXT, parent) : api.ROOT_CONTEXT;
-  // A collector that is gone makes no failure of a validator's end.
-  const close = () => Promise.race([provider.shutdown().catch(() => {}), wait(lastExportMs)]);
+  // An unreachable collector must not fail the validator's shutdown.
+  const close = () => Promise.race([provider.shutdown().catch(() => {}), wait(flushTimeoutMs)]);
   return createTracing({ tracer: provider.getTracer("validator-swarm", version), under }, close);
 }

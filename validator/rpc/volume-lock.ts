@@ -6,7 +6,7 @@ import { createServer } from "node:net";
  * process on this machine (precisely: in this network namespace) holds it. The kernel releases the lock when the
  * process ends for any reason. Only Linux has such names; elsewhere nothing is locked.
  */
-export function holdVolume(volume: { readonly dev: number; readonly ino: number }): Promise<boolean> {
+export function lockVolume(volume: { readonly dev: number; readonly ino: number }): Promise<boolean> {
   if (process.platform !== "linux") return Promise.resolve(true);
   const server = createServer((socket) => socket.destroy());
   return new Promise((resolve, reject) => {

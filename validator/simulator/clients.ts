@@ -1,9 +1,10 @@
 /** Simulated banks that submit payments, often repeatedly, and remember what was submitted and acknowledged. */
+
+import { hashEntry } from "../../protocol/codec/bundle.ts";
 import { toHex } from "../../protocol/codec/bytes.ts";
-import { messageHash, messageHeaderLength, rowLength } from "../../protocol/codec/payment-message.ts";
-import { rowName } from "../../protocol/codec/sheet.ts";
-import { type MessageOptions, usualLife } from "../driver/testing/messages.ts";
-import { living, type Swarm } from "../driver/testing/swarm.ts";
+import { entryLength, messageHash, messageHeaderLength } from "../../protocol/codec/payment-message.ts";
+import { defaultLifetimeMs, type MessageOptions } from "../driver/testing/messages.ts";
+import { type Swarm, watchProcess } from "../driver/testing/swarm.ts";
 import type { SubmittedMessage } from "./history.ts";
 import type { Recorder } from "./recorder.ts";
 
@@ -26,18 +27,23 @@ export function createClients({ swarm, recorder, correct }: ClientsOptions) {
   }
 
   /** Submits at a running member. If it is accepted, the messages with these names count as acknowledged. */
-  function handIn(node: number, message: Uint8Array, content: Uint8Array | undefined, names: readonly string[]): void {
-    const alive = living(swarm, node);
+  function submitTo(
+    node: number,
+    message: Uint8Array,
+    content: Uint8Array | undefined,
+    names: readonly string[],
+  ): void {
+    const alive = watchProcess(swarm, node);
     void swarm.nodes[node]?.driver?.services.submit(message, content, "").then((result) => {
       if (!alive() || result.kind !== "accepted" || !correct.includes(node)) return;
-      for (const name of names) recorder.note({ kind: "acknowledged", node, message: name });
+      for (const name of names) recorder.record({ kind: "acknowledged", node, message: name });
     });
   }
 
-  /** Records what a message asks for, or the row of a sheet with this name. Repeated ones keep their first deadline. */
-  function remember(
+  /** Records the payments of a message or bundle entry by hash. Repeated ones keep their first deadline. */
+  function recordSubmission(
     name: string,
-    { id, institution = 0, amount = 1, payments = 1, life = usualLife }: MessageOptions,
+    { id, institution = 0, amount = 1, payments = 1, life = defaultLifetimeMs }: MessageOptions,
   ): void {
     if (submitted.has(name)) return;
     const payment = { debtor: institution, creditor: (institution + 1) % 4, amount };
@@ -54,21 +60,21 @@ export function createClients({ swarm, recorder, correct }: ClientsOptions) {
       if (!swarm.nodes[node]?.driver) return undefined;
       const message = messageOf(options);
       const hash = toHex(messageHash(message));
-      remember(hash, options);
+      recordSubmission(hash, options);
       // One with a life of its own may expire before a block has it, or share its id with one that is executed first.
-      handIn(node, message, swarm.privateOf(options), options.life === undefined ? [hash] : []);
+      submitTo(node, message, swarm.privateOf(options), options.life === undefined ? [hash] : []);
       return hash;
     },
-    submitSheet(node: number, rows: readonly MessageOptions[]): void {
+    submitBundle(node: number, entries: readonly MessageOptions[]): void {
       if (!swarm.nodes[node]?.driver) return;
-      const sheet = swarm.sheet(rows, rows.map(messageOf));
-      const names = rows.map((row, i) => {
-        const start = messageHeaderLength + i * rowLength;
-        const name = toHex(rowName(sheet.message.subarray(start, start + rowLength)));
-        remember(name, row);
+      const bundle = swarm.bundle(entries, entries.map(messageOf));
+      const names = entries.map((entry, i) => {
+        const start = messageHeaderLength + i * entryLength;
+        const name = toHex(hashEntry(bundle.message.subarray(start, start + entryLength)));
+        recordSubmission(name, entry);
         return name;
       });
-      handIn(node, sheet.message, sheet.private, names);
+      submitTo(node, bundle.message, bundle.private, names);
     },
   };
 }

@@ -2,7 +2,7 @@
 import type { Swarm } from "../driver/testing/swarm.ts";
 import type { SimDisk } from "./ports/sim-disk.ts";
 
-export function createDiskFaults(swarm: Swarm, tell: (line: string) => void) {
+export function createDiskFaults(swarm: Swarm, log: (line: string) => void) {
   /** Copies of the disks from when each process last started. */
   const copies = new Map<number, SimDisk>();
 
@@ -11,15 +11,15 @@ export function createDiskFaults(swarm: Swarm, tell: (line: string) => void) {
     if (disk) copies.set(node, disk.copy());
   }
 
-  function putBack(node: number): void {
+  function restoreOldCopy(node: number): void {
     const [member, copy] = [swarm.nodes[node], copies.get(node)?.copy()];
     if (!member || !copy) return;
     copy.crash(swarm.world.random);
     member.disk = copy;
-    tell(`${node} has its volume of an earlier time`);
+    log(`${node} has its volume of an earlier time`);
   }
 
-  function rot(node: number): void {
+  function flipBit(node: number): void {
     const disk = swarm.nodes[node]?.disk;
     const files = [...(disk?.files() ?? [])].filter(([, size]) => size > 0);
     const found = files[Math.floor(swarm.world.random() * files.length)];
@@ -27,8 +27,8 @@ export function createDiskFaults(swarm: Swarm, tell: (line: string) => void) {
     const [path, size] = found;
     const offset = Math.floor(swarm.world.random() * size);
     disk.flip(path, offset, 1 << Math.floor(swarm.world.random() * 8));
-    tell(`${node} has a flipped bit in ${path} at ${offset}`);
+    log(`${node} has a flipped bit in ${path} at ${offset}`);
   }
 
-  return { copy, putBack, rot };
+  return { copy, putBack: restoreOldCopy, rot: flipBit };
 }

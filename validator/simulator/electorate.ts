@@ -1,6 +1,7 @@
 /** The power by which an epoch counts votes, computed by the checkers independently of the members. */
-import { totals } from "../../protocol/consensus/power.ts";
+
 import { type FaultModel, power } from "../../protocol/consensus/types.ts";
+import { computeThresholds } from "../../protocol/consensus/voting-power.ts";
 
 export interface Electorate {
   /** Power by seat. */
@@ -23,7 +24,7 @@ export function hasQuorum(electorate: Electorate | undefined, seats: Iterable<nu
 }
 
 export function faultPower(powers: readonly number[], faultModel: FaultModel = "Byzantine"): number {
-  return totals(
+  return computeThresholds(
     powers.map((units) => ({ power: power(units) })),
     faultModel,
   ).fault;

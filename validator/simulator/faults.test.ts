@@ -5,18 +5,21 @@ import { drawScenario } from "./scenario.ts";
 import { createTrace } from "./trace.ts";
 import { createWorld } from "./world.ts";
 
-test.each([false, true])("a power cut that is due after a word comes unless all has healed: %s", async (heals) => {
-  const world = createWorld(drawScenario(7, { strategies: [], members: 4 }), createTrace(), heard);
-  let speaker: number | undefined;
-  function heard(fact: Fact): void {
-    if (speaker !== undefined || fact.kind !== "said-vote" || !world.correct.every(world.isUp)) return;
-    speaker = fact.node;
-    world.crashOnceSaid(speaker);
-    // The power cut is scheduled when this word has left, and comes with a later event.
-    if (heals) queueMicrotask(() => void healAll(world));
-  }
-  for (const node of world.swarm.nodes.keys()) await world.start(node);
-  await world.until(() => false, 3_000);
-  expect(speaker).toBeDefined();
-  expect(world.isUp(speaker ?? 0)).toBe(heals);
-});
+test.each([false, true])(
+  "a power cut armed for the next send happens unless everything has healed: %s",
+  async (heals) => {
+    const world = createWorld(drawScenario(7, { strategies: [], members: 4 }), createTrace(), heard);
+    let speaker: number | undefined;
+    function heard(fact: Fact): void {
+      if (speaker !== undefined || fact.kind !== "sent-vote" || !world.correct.every(world.isUp)) return;
+      speaker = fact.node;
+      world.crashAfterSend(speaker);
+      // The power cut is scheduled when this message is sent, and happens in a later event.
+      if (heals) queueMicrotask(() => void healAll(world));
+    }
+    for (const node of world.swarm.nodes.keys()) await world.start(node);
+    await world.until(() => false, 3_000);
+    expect(speaker).toBeDefined();
+    expect(world.isUp(speaker ?? 0)).toBe(heals);
+  },
+);

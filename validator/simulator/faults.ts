@@ -18,10 +18,10 @@ function onNode(world: HostileWorld, act: (node: number) => string): string | un
   return node === undefined ? undefined : act(node);
 }
 
-/** Returns by how many ms a clock steps: up to `most` ahead or back, and each fourth time a day. */
-function step({ swarm: { world } }: HostileWorld, most: number): number {
+/** Draws a clock step in ms: up to `maxMs` ahead or back, and one time in four a day. */
+function drawClockStep({ swarm: { world } }: HostileWorld, maxMs: number): number {
   const by = 2 * (world.random() - 0.5);
-  return world.random() < 0.25 ? Math.sign(by) * 86_400_000 : Math.round(most * by);
+  return world.random() < 0.25 ? Math.sign(by) * 86_400_000 : Math.round(maxMs * by);
 }
 
 const faults: readonly FaultKind[] = [
@@ -50,12 +50,12 @@ const faults: readonly FaultKind[] = [
     },
   },
   {
-    name: "crash-once-said",
+    name: "crash-after-send",
     weight: 5,
     apply: (world) =>
       onNode(world, (node) => {
-        world.crashOnceSaid(node);
-        return `${node} will lose power after its next word`;
+        world.crashAfterSend(node);
+        return `${node} will lose power after its next send`;
       }),
   },
   {
@@ -143,8 +143,8 @@ const faults: readonly FaultKind[] = [
     weight: 2,
     apply: (world) =>
       onNode(world, (node) => {
-        const by = step(world, 10_000);
-        world.recorder.note({ kind: "clock-step", milliseconds: by });
+        const by = drawClockStep(world, 10_000);
+        world.recorder.record({ kind: "clock-step", milliseconds: by });
         world.swarm.nodes[node]?.clock.stepWall(by);
         return `clock of ${node} steps by ${by} ms`;
       }),
@@ -153,8 +153,8 @@ const faults: readonly FaultKind[] = [
     name: "time-service",
     weight: 1,
     apply(world) {
-      const by = step(world, 20_000);
-      world.recorder.note({ kind: "clock-step", milliseconds: by });
+      const by = drawClockStep(world, 20_000);
+      world.recorder.record({ kind: "clock-step", milliseconds: by });
       for (const { clock } of world.swarm.nodes) clock.stepWall(by);
       return `every clock steps by ${by} ms`;
     },
@@ -162,13 +162,13 @@ const faults: readonly FaultKind[] = [
 ];
 const totalWeight = faults.reduce((sum, { weight }) => sum + weight, 0);
 
-export function strike(world: HostileWorld): void {
+export function injectFault(world: HostileWorld): void {
   let rest = world.swarm.world.random() * totalWeight;
   for (const fault of faults) {
     rest -= fault.weight;
     if (rest >= 0) continue;
     const line = fault.apply(world);
-    if (line !== undefined) world.tell(line);
+    if (line !== undefined) world.log(line);
     return;
   }
 }
@@ -189,19 +189,19 @@ export function makeDiskFlaky(world: HostileWorld): void {
       disk.failing = undefined;
     });
   };
-  world.tell(`disk of ${node} fails now and then`);
+  world.log(`disk of ${node} fails now and then`);
 }
 
 /** Ends all faults of this file, and corrects the clocks. */
 export async function healAll(world: HostileWorld): Promise<void> {
   world.swarm.network.heal();
-  world.spareAll();
+  world.cancelPendingCrashes();
   for (const node of world.swarm.nodes) {
     node.disk.failing = undefined;
     node.disk.failsSync = undefined;
     node.disk.beforeWrite = undefined;
     node.syncDelay = 0;
-    node.clock.setRight();
+    node.clock.resetWall();
   }
   for (const node of nodes(world)) await world.start(node);
 }

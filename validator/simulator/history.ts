@@ -15,8 +15,8 @@ export interface SettledMessage {
 /** `node` is a seat, because a correct member runs one process. `at`: virtual milliseconds. */
 export type Fact = { readonly at: number } & (
   | { readonly kind: "started"; readonly node: number }
-  | { readonly kind: "said-vote"; readonly node: number; readonly ballot: Ballot }
-  | { readonly kind: "said-proposal"; readonly node: number; readonly block: Digest }
+  | { readonly kind: "sent-vote"; readonly node: number; readonly ballot: Ballot }
+  | { readonly kind: "sent-proposal"; readonly node: number; readonly block: Digest }
   /** The member's driver made the block and is about to write it down. It may send it much later, after a restart. */
   | { readonly kind: "made-block"; readonly node: number; readonly block: Digest }
   /** A genuine vote (one signer) or certificate reached the member. */
@@ -48,8 +48,8 @@ export type Fact = { readonly at: number } & (
   /** The world has healed, and the member lacks the private payload of a new message of its zone. */
   | { readonly kind: "private-missing"; readonly node: number; readonly message: string }
   /**
-   * The member accused another: of a bad signature, a provable contradiction, or bytes that no honest peer sends.
-   * `why` is "evidence" when it passed on or committed a proof, whoever found it.
+   * The member accused another: of a bad signature, a provable contradiction, or bytes that no honest peer sends. `why`
+   * is "evidence" when it relayed or committed a proof, regardless of which member found it.
    */
   | { readonly kind: "accused"; readonly node: number; readonly of: number; readonly why: string }
   /** The member began an epoch with this set: power by seat. */
@@ -97,7 +97,7 @@ export interface History {
   readonly openings: readonly bigint[];
   /** Every block that any member proposed or served. */
   readonly blocks: ReadonlyMap<Digest, Block>;
-  /** Submitted messages by messageHash, hexadecimal, and the rows of sheets by their names. */
+  /** Submitted messages by messageHash, hexadecimal, and bundle entries by their hashes. */
   readonly submitted: ReadonlyMap<string, SubmittedMessage>;
   readonly facts: readonly Fact[];
 }
@@ -109,4 +109,4 @@ export interface Violation {
   readonly at: number;
 }
 
-export const short = (hash: string): string => hash.slice(0, 8);
+export const shortHash = (hash: string): string => hash.slice(0, 8);

@@ -1,8 +1,8 @@
 /** `npm run simulate`: runs seeds of hostile worlds. Ends with `N passed, N failed`. */
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
-import { type RunOptions, runSeed, type Verdict } from "./hostile-world.ts";
 import { runMutants } from "./mutants/run.ts";
+import { type RunOptions, runSeed, type SeedResult } from "./run-seed.ts";
 import { strategies } from "./strategies/all.ts";
 import { runInWorkers, serveSeeds } from "./workers.ts";
 
@@ -15,8 +15,8 @@ npm run simulate -- --mutants
   --minutes M      start seeds for M minutes; the last lines name the seed to continue from
   --from K         the first one (default 1; with --minutes a new one for each search, taken from the clock)
   --workers N      processes that run seeds (default: one for each core, ${availableParallelism()} here)
-  --seed S         one world again, with its story: who was faulty and how, what went wrong, which rule was broken
-  --everything     with --seed: the story has every message and every block
+  --seed S         replay one run and print its log: who was faulty and how, what went wrong, which rule was broken
+  --everything     with --seed: the log has every message and every block
   --strategy NAME  faulty members play these, in this order, instead of what the seed draws:
                    ${strategies.map(({ name }) => name).join(", ")}
   --members N      with this many members, instead of 4, 5 or 7 as the seed draws
@@ -46,9 +46,9 @@ function refuse(reason: string): never {
   process.exit(2);
 }
 
-function whole(name: string, text: string, least: number): number {
+function parseInteger(name: string, text: string, min: number): number {
   const value = Number(text);
-  if (!Number.isSafeInteger(value) || value < least) refuse(`--${name} is a whole number, at least ${least}`);
+  if (!Number.isSafeInteger(value) || value < min) refuse(`--${name} is a whole number, at least ${min}`);
   return value;
 }
 
@@ -56,12 +56,12 @@ for (const name of values.strategy ?? [])
   if (!strategies.some((known) => known.name === name)) refuse(`there is no strategy ${name}`);
 const options: RunOptions = {
   ...(values.strategy ? { strategies: values.strategy } : {}),
-  ...(values.members === undefined ? {} : { members: whole("members", values.members, 4) }),
+  ...(values.members === undefined ? {} : { members: parseInteger("members", values.members, 4) }),
   everything: values.everything,
 };
 
 /** Returns the command that runs this world again. */
-function replay(seed: number): string {
+function replayCommand(seed: number): string {
   const chosen = (values.strategy ?? []).map((name) => ` --strategy ${name}`).join("");
   const members = values.members === undefined ? "" : ` --members ${values.members}`;
   return `npm run simulate -- --seed ${seed}${chosen}${members}`;
@@ -78,7 +78,7 @@ async function runOne(seed: number): Promise<never> {
 interface Search {
   /** The first seed. */
   readonly first: number;
-  /** The most seeds to run. Infinite when only time limits the search. */
+  /** Maximum number of seeds. Infinite when only time limits the search. */
   readonly count: number;
   /** Milliseconds after which no further seed starts. One always runs. */
   readonly limit: number;
@@ -88,14 +88,15 @@ interface Search {
 /** Advances by 100 a second, faster than seeds run: searches by time do not repeat each other. */
 const clockSeed = () => Math.floor(Date.now() / 10) % 2 ** 32;
 
-function searchOf({ seeds, minutes, from, workers }: typeof values): Search {
+function parseSearch({ seeds, minutes, from, workers }: typeof values): Search {
   const limit = minutes === undefined ? Number.POSITIVE_INFINITY : Number(minutes) * 60_000;
   if (!(limit > 0)) refuse("--minutes is a number above 0");
   return {
-    first: from === undefined ? (minutes === undefined ? 1 : clockSeed()) : whole("from", from, 0),
-    count: seeds === undefined ? (minutes === undefined ? 100 : Number.POSITIVE_INFINITY) : whole("seeds", seeds, 1),
+    first: from === undefined ? (minutes === undefined ? 1 : clockSeed()) : parseInteger("from", from, 0),
+    count:
+      seeds === undefined ? (minutes === undefined ? 100 : Number.POSITIVE_INFINITY) : parseInteger("seeds", seeds, 1),
     limit,
-    workers: whole("workers", workers, 1),
+    workers: parseInteger("workers", workers, 1),
   };
 }
 
@@ -108,27 +109,27 @@ async function runMany({ first, count, limit, workers }: Search): Promise<never>
   let [begun, done, blocks] = [0, 0, 0];
   const every = Math.max(1, Math.min(50, Math.ceil(count / 10)));
   const all = Number.isFinite(count) ? ` of ${count}` : "";
-  function take(verdict: Verdict): void {
+  function recordResult(verdict: SeedResult): void {
     done += 1;
     blocks += verdict.blocks;
     for (const name of verdict.strategies) mix.set(name, (mix.get(name) ?? 0) + 1);
     if (verdict.kind === "passed") healing.push(verdict.healedIn);
     else {
       failed.push(verdict.seed);
-      console.log(`seed ${verdict.seed} failed: ${verdict.reason}\n  replay: ${replay(verdict.seed)}`);
+      console.log(`seed ${verdict.seed} failed: ${verdict.reason}\n  replay: ${replayCommand(verdict.seed)}`);
     }
     if (done % every === 0 || done === count)
       console.log(`${done}${all} seeds, ${failed.length} failed, ${(elapsed() / 1000).toFixed(0)} s`);
   }
   console.log(`seeds from ${first} on`);
   const next = () => (begun === 0 || (begun < count && elapsed() < limit) ? first + begun++ : undefined);
-  await runInWorkers(next, Math.min(workers, count), process.argv.slice(2), take);
+  await runInWorkers(next, Math.min(workers, count), process.argv.slice(2), recordResult);
   const played = [...mix].sort(([a], [b]) => a.localeCompare(b)).map(([name, times]) => `${name} ${times}`);
   healing.sort((a, b) => a - b);
   const at = (share: number) => ((healing[Math.floor(share * (healing.length - 1))] ?? 0) / 1000).toFixed(1);
   console.log(`faulty members: ${played.join(", ") || "none"}`);
-  console.log(`settled blocks ${blocks}; virtual time to heal: p50 ${at(0.5)} s, p99 ${at(0.99)} s, most ${at(1)} s`);
-  for (const seed of failed) console.log(`failed: ${replay(seed)}`);
+  console.log(`settled blocks ${blocks}; virtual time to heal: p50 ${at(0.5)} s, p99 ${at(0.99)} s, max ${at(1)} s`);
+  for (const seed of failed) console.log(`failed: ${replayCommand(seed)}`);
   console.log(`continue with: --from ${first + begun}`);
   console.log(`${done - failed.length} passed, ${failed.length} failed`);
   process.exit(failed.length === 0 ? 0 : 1);
@@ -141,7 +142,7 @@ if (values.help) {
 } else if (values.mutants) {
   process.exit((await runMutants()) ? 0 : 1);
 } else if (values.seed !== undefined) {
-  await runOne(whole("seed", values.seed, 0));
+  await runOne(parseInteger("seed", values.seed, 0));
 } else {
-  await runMany(searchOf(values));
+  await runMany(parseSearch(values));
 }

@@ -2,10 +2,10 @@
 import type { Fact } from "./history.ts";
 
 export interface Progress {
-  heard(fact: Fact): void;
+  onFact(fact: Fact): void;
   isAcknowledged(message: string): boolean;
   /** Returns whether everything acknowledged is settled, at a height that all these members have settled. */
-  everywhere(members: readonly number[], settledHeight: (node: number) => number): boolean;
+  isSettledEverywhere(members: readonly number[], settledHeight: (node: number) => number): boolean;
   /** Returns the height of the newest settled block with payments. */
   height(): number;
   /** Returns the newest height that any member's settlement stream has delivered. */
@@ -26,7 +26,7 @@ export function createProgress(): Progress {
   let doneAt = 0;
   let fresh: string | undefined;
   return {
-    heard(fact) {
+    onFact(fact) {
       if (fact.kind === "settled") streamed = Math.max(streamed, fact.height);
       if (fact.kind === "acknowledged") {
         acknowledged.add(fact.message);
@@ -43,7 +43,7 @@ export function createProgress(): Progress {
       } else if (fact.kind === "caught-up") doneAt = fact.at;
     },
     isAcknowledged: (message) => acknowledged.has(message),
-    everywhere: (members, settledHeight) =>
+    isSettledEverywhere: (members, settledHeight) =>
       open.size === 0 &&
       fresh !== undefined &&
       settled.has(fresh) &&

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { evidenceAgainst } from "../driver/testing/requests.ts";
+import { evidenceAgainst } from "../driver/testing/governance-transactions.ts";
 import { drawScenario } from "./scenario.ts";
 import { createTrace } from "./trace.ts";
 import { createWorld } from "./world.ts";

@@ -4,7 +4,7 @@
  */
 import type { FaultModel } from "../../protocol/consensus/types.ts";
 import { faultPower } from "./electorate.ts";
-import { generator, type SimClockOptions } from "./ports/sim-clock.ts";
+import { createRandom, type SimClockOptions } from "./ports/sim-clock.ts";
 import { drawZone } from "./residency.ts";
 import { strategies } from "./strategies/all.ts";
 import { payloadWithholding } from "./strategies/payload-withholding.ts";
@@ -13,7 +13,7 @@ import type { Strategy } from "./strategies/strategy.ts";
 export interface Scenario {
   readonly seed: number;
   readonly powers: readonly number[];
-  /** `Crash`: nobody lies, and a quorum is a majority. */
+  /** `Crash`: no Byzantine members, and a quorum is a majority. */
   readonly faultModel: FaultModel;
   /** Protocol version that the chain begins with. */
   readonly protocolVersion: number;
@@ -53,24 +53,24 @@ export interface ScenarioOptions {
 }
 
 export function drawScenario(seed: number, options: ScenarioOptions = {}): Scenario {
-  const random = generator(seed ^ 0x5eed);
+  const random = createRandom(seed ^ 0x5eed);
   const draw = <T>(from: readonly T[]): T => from[Math.floor(random() * from.length)] as T;
   const count = options.members ?? draw([4, 4, 5, 7]);
   // This draw has its own generator, like `owned` below, so that it does not change the other draws of a seed.
-  const isHonest = options.strategies === undefined && generator(seed ^ 0xc4a5)() < 0.1;
+  const isHonest = options.strategies === undefined && createRandom(seed ^ 0xc4a5)() < 0.1;
   const faultModel: FaultModel = isHonest ? "Crash" : "Byzantine";
   const powers = drawPowers(count, faultModel, random);
   const rounds = options.rounds ?? 12;
   const drawn = drawFaulty(powers, isHonest ? [] : options.strategies, random);
-  const faulty = options.strategies === undefined ? withWithholding(drawn, generator(seed ^ 0x2e0)) : drawn;
+  const faulty = options.strategies === undefined ? withWithholding(drawn, createRandom(seed ^ 0x2e0)) : drawn;
   const scenario = {
     seed,
     powers,
     faultModel,
-    protocolVersion: generator(seed ^ 0x4e5)() < 0.7 ? 8 : 1,
+    protocolVersion: createRandom(seed ^ 0x4e5)() < 0.7 ? 8 : 1,
     faulty,
-    regions: drawRegions(count, generator(seed ^ 0x4e61)),
-    zone: drawZone({ powers, faulty }, generator(seed ^ 0x20e5)),
+    regions: drawRegions(count, createRandom(seed ^ 0x4e61)),
+    zone: drawZone({ powers, faulty }, createRandom(seed ^ 0x20e5)),
     divided: random() < 0.5,
     clocks: powers.map(() => ({ offset: 2_000 * (random() - 0.5), rate: 1 + 0.02 * (random() - 0.5) })),
     syncDelays: powers.map(() => draw([0, 0, 2, 10, 40])),
@@ -85,9 +85,9 @@ export function drawScenario(seed: number, options: ScenarioOptions = {}): Scena
     },
     segmentBytes: draw([1 << 14, 1 << 16, 1 << 18]),
     rounds,
-    owned: generator(seed ^ 0x0e4)() < 0.25,
-    trails: generator(seed ^ 0x7a11)() < 0.1,
-    flakyDisk: generator(seed ^ 0xf1a4)() < 0.2,
+    owned: createRandom(seed ^ 0x0e4)() < 0.25,
+    trails: createRandom(seed ^ 0x7a11)() < 0.1,
+    flakyDisk: createRandom(seed ^ 0xf1a4)() < 0.2,
   };
   // The value may also be after the last round, when everything has healed.
   const newcomer = random() < 0.4 ? Math.floor((rounds + 1) * random()) : undefined;
@@ -96,7 +96,7 @@ export function drawScenario(seed: number, options: ScenarioOptions = {}): Scena
   return { ...scenario, parameters, segmentBytes: 1 << 14, newcomer, aged: true };
 }
 
-/** Draws powers, usually unequal. Nobody gets more than F, because losing one member could otherwise stop the swarm. */
+/** Draws powers, usually unequal. No member gets more than F, because losing it could otherwise stop the swarm. */
 function drawPowers(count: number, faultModel: FaultModel, random: () => number): readonly number[] {
   for (let i = 0; i < 20 && random() < 0.7; i++) {
     const powers = Array.from({ length: count }, () => 1 + Math.floor(random() * 4));
@@ -107,8 +107,8 @@ function drawPowers(count: number, faultModel: FaultModel, random: () => number)
 
 /** Draws four regions, or one for each member: then several faulty members may each be alone in theirs. */
 function drawRegions(count: number, random: () => number): readonly string[] {
-  const most = random() < 0.5 ? 4 : count;
-  return Array.from({ length: count }, (_, seat) => `region-${seat % most}`);
+  const regionCount = random() < 0.5 ? 4 : count;
+  return Array.from({ length: count }, (_, seat) => `region-${seat % regionCount}`);
 }
 
 /** Draws the faulty members, as many as F allows in random order. One world in twelve has none. */
@@ -138,7 +138,7 @@ function drawFaulty(
   return faulty;
 }
 
-/** Lets the first faulty member withhold payloads in every third world: in a small residency zone that tells. */
+/** Makes the first faulty member withhold payloads in every third run, which matters in a small residency zone. */
 function withWithholding(faulty: ReadonlyMap<number, Strategy>, random: () => number): ReadonlyMap<number, Strategy> {
   const [first] = faulty.keys();
   return first === undefined || random() > 1 / 3 ? faulty : new Map([...faulty, [first, payloadWithholding]]);
@@ -151,5 +151,5 @@ export function describeScenario(scenario: Scenario): string {
     ([seat, { name, twin }]) => `${seat} ${name}${twin ? (divided ? " (divided)" : " (heard by all)") : ""}`,
   );
   const words = Object.entries(parameters).map(([name, value]) => `${name} ${value}`);
-  return `powers ${powers.join(" ")}; ${faultModel === "Crash" ? "majorities decide; " : ""}faulty: ${mix.join(", ") || "nobody"}; zone of ${zone.join(" ")}; ${newcomer === undefined ? "" : `a learner comes ${aged ? "late, " : ""}in round ${newcomer}; `}${words.join(", ")}`;
+  return `powers ${powers.join(" ")}; ${faultModel === "Crash" ? "majorities decide; " : ""}faulty: ${mix.join(", ") || "none"}; zone of ${zone.join(" ")}; ${newcomer === undefined ? "" : `a learner comes ${aged ? "late, " : ""}in round ${newcomer}; `}${words.join(", ")}`;
 }

@@ -1,10 +1,10 @@
-/** The story of a run, line by line, with a digest of all of it. Equal digests mean equal runs of a seed. */
+/** The log of a run, line by line, with a digest of all of it. Equal digests mean equal runs of a seed. */
 import { createHash } from "node:crypto";
-import { type Fact, short } from "./history.ts";
+import { type Fact, shortHash } from "./history.ts";
 
 export interface Trace {
   /** Adds a line for human readers: the scenario, faults, epochs, violations. */
-  tell(at: number, line: string): void;
+  log(at: number, line: string): void;
   /** Adds a fact to the digest, and on request to the story. */
   fact(fact: Fact): void;
   readonly story: readonly string[];
@@ -21,16 +21,16 @@ export function createTrace(everything = false): Trace {
     hash.update(fresh);
     fresh = "";
   };
-  const add = (line: string, told: boolean) => {
+  const add = (line: string, isLogged: boolean) => {
     fresh += `${line}\n`;
     if (fresh.length > 1 << 16) hashFresh();
-    if (told) story.push(line);
+    if (isLogged) story.push(line);
   };
   const stamp = (at: number, line: string) => `${at.toFixed(2).padStart(10)} ${line}`;
   return {
     story,
-    tell: (at, line) => add(stamp(at, line), true),
-    fact: (fact) => add(stamp(fact.at, describeFact(fact)), everything || isTelling(fact)),
+    log: (at, line) => add(stamp(at, line), true),
+    fact: (fact) => add(stamp(fact.at, describeFact(fact)), everything || isNotable(fact)),
     digest() {
       hashFresh();
       return hash.copy().digest("hex");
@@ -38,7 +38,7 @@ export function createTrace(everything = false): Trace {
   };
 }
 
-function isTelling({ kind }: Fact): boolean {
+function isNotable({ kind }: Fact): boolean {
   return ["started", "quarantined", "payload-missing", "not-durable", "healed"].includes(kind);
 }
 
@@ -46,34 +46,34 @@ function describeFact(fact: Fact): string {
   switch (fact.kind) {
     case "started":
       return `${fact.node} started`;
-    case "said-vote": {
+    case "sent-vote": {
       const { kind, epoch, view, block } = fact.ballot;
-      return `${fact.node} says ${kind} ${epoch}/${view} ${short(block)}`;
+      return `${fact.node} says ${kind} ${epoch}/${view} ${shortHash(block)}`;
     }
-    case "said-proposal":
-      return `${fact.node} proposes ${short(fact.block)}`;
+    case "sent-proposal":
+      return `${fact.node} proposes ${shortHash(fact.block)}`;
     case "made-block":
-      return `${fact.node} makes ${short(fact.block)}`;
+      return `${fact.node} makes ${shortHash(fact.block)}`;
     case "reached": {
       const { kind, epoch, view, block } = fact.ballot;
-      return `${fact.node} hears ${kind} ${epoch}/${view} ${short(block)} by ${fact.signers.join(" ")}`;
+      return `${fact.node} hears ${kind} ${epoch}/${view} ${shortHash(block)} by ${fact.signers.join(" ")}`;
     }
     case "final":
-      return `${fact.node} commits ${fact.height} ${short(fact.block)}`;
+      return `${fact.node} commits ${fact.height} ${shortHash(fact.block)}`;
     case "executed":
-      return `${fact.node} executed ${fact.height} ${short(fact.root)}`;
+      return `${fact.node} executed ${fact.height} ${shortHash(fact.root)}`;
     case "settled":
-      return `${fact.node} settled ${fact.height} ${fact.messages.map(({ hash, codes }) => `${short(hash)}:${codes.join("")}`).join(" ")}`;
+      return `${fact.node} settled ${fact.height} ${fact.messages.map(({ hash, codes }) => `${shortHash(hash)}:${codes.join("")}`).join(" ")}`;
     case "acknowledged":
-      return `${fact.node} accepted ${short(fact.message)}`;
+      return `${fact.node} accepted ${shortHash(fact.message)}`;
     case "payload-missing":
-      return `${fact.node} has lost batch ${short(fact.batch)} of block ${short(fact.block)}`;
+      return `${fact.node} has lost batch ${shortHash(fact.batch)} of block ${shortHash(fact.block)}`;
     case "not-durable":
       return `${fact.node} has sent what its disk lacks, ${fact.statement}`;
     case "private-dropped":
-      return `${fact.node} answers a push without the private payload of ${short(fact.message)}`;
+      return `${fact.node} answers a push without the private payload of ${shortHash(fact.message)}`;
     case "private-missing":
-      return `${fact.node} lacks the private payload of ${short(fact.message)}`;
+      return `${fact.node} lacks the private payload of ${shortHash(fact.message)}`;
     case "accused":
       return `${fact.node} finds fault with ${fact.of}: ${fact.why}`;
     case "epoch":
@@ -83,7 +83,7 @@ function describeFact(fact: Fact): string {
     case "clock-step":
       return `clocks step by ${fact.milliseconds} ms`;
     case "healed":
-      return `healed; message ${short(fact.message)} has to settle`;
+      return `healed; message ${shortHash(fact.message)} has to settle`;
     case "caught-up":
       return `${fact.node} has settled up to ${fact.height}`;
     case "readiness":

@@ -1,30 +1,30 @@
 /** Distributes seeds over processes. Each asks for the next seed when it has finished one. */
 import { fork } from "node:child_process";
 import { join } from "node:path";
-import type { Verdict } from "./hostile-world.ts";
+import type { SeedResult } from "./run-seed.ts";
 
 /**
- * Runs the seeds that `next` returns, until it returns none, in child processes with these command-line arguments. `take`
- * gets each verdict as it arrives, in any order. Rejects when a child dies.
+ * Runs the seeds that `next` returns, until it returns none, in child processes with these command-line arguments.
+ * `onResult` gets each result as it arrives, in any order. Rejects when a child dies.
  */
 export async function runInWorkers(
   next: () => number | undefined,
   workers: number,
   args: readonly string[],
-  take: (verdict: Verdict) => void,
+  onResult: (verdict: SeedResult) => void,
 ): Promise<void> {
   const run = () =>
     new Promise<void>((resolve, reject) => {
       const child = fork(join(import.meta.dirname, "main.ts"), [...args, "--worker"]);
       let running: number | undefined;
-      const give = () => {
+      const dispatch = () => {
         running = next();
         if (running === undefined) child.disconnect();
         else child.send(running);
       };
       child.on("message", (message) => {
-        if (message !== "ready") take(message as Verdict);
-        give();
+        if (message !== "ready") onResult(message as SeedResult);
+        dispatch();
       });
       child.on("error", reject);
       child.on("exit", (code) => {
@@ -36,7 +36,7 @@ export async function runInWorkers(
 }
 
 /** Runs in the child: processes seeds until the parent disconnects. */
-export function serveSeeds(run: (seed: number) => Promise<Verdict>): void {
+export function serveSeeds(run: (seed: number) => Promise<SeedResult>): void {
   process.on("message", (seed) => {
     void run(Number(seed)).then((verdict) => process.send?.({ ...verdict, story: [] }));
   });

@@ -1,19 +1,19 @@
-/** Builds the world of a scenario: drivers on simulated ports, shells around the faulty ones, all recorded. */
+/** Builds the world of a scenario: drivers on simulated ports, strategies around the faulty ones, all recorded. */
 import { seatIndex } from "../../protocol/consensus/types.ts";
 import type { MessageOptions } from "../driver/testing/messages.ts";
-import { createSwarm, isDiskFailure, living, type Swarm } from "../driver/testing/swarm.ts";
-import { describe } from "../signing/record.ts";
+import { createSwarm, isDiskFailure, type Swarm, watchProcess } from "../driver/testing/swarm.ts";
+import { describeStatement } from "../signing/signing-record.ts";
+import { createByzantineNetwork } from "./byzantine-network.ts";
 import { createClients } from "./clients.ts";
 import { createDiskFaults } from "./disk-faults.ts";
+import { createDurabilityTracker } from "./durability-tracker.ts";
 import type { Fact, History, Violation } from "./history.ts";
-import { ownerKey } from "./owners.ts";
+import { createMemberMonitor } from "./member-monitor.ts";
 import { createRecorder, type Recorder } from "./recorder.ts";
 import { zoneName } from "./residency.ts";
 import type { Scenario } from "./scenario.ts";
-import { shell } from "./shell.ts";
+import { ownerKey } from "./seat-owners.ts";
 import type { Trace } from "./trace.ts";
-import { createWatching } from "./watching.ts";
-import { createWritten } from "./written.ts";
 
 /** A world to which faults and clients are applied. Nodes are seats, followed by the second processes of twins. */
 export interface HostileWorld {
@@ -33,28 +33,28 @@ export interface HostileWorld {
   /** Kills the node's process. Its disk keeps what was written, synced or not. Does nothing if it is down. */
   kill(node: number): void;
   /** Cuts the node's power right after it next sends a message. */
-  crashOnceSaid(node: number): void;
+  crashAfterSend(node: number): void;
   /** Cancels all pending power cuts. */
-  spareAll(): void;
+  cancelPendingCrashes(): void;
   /** Submits at a running member and records its answer. Returns the message's hash; undefined if it is down. */
   submit(node: number, options: MessageOptions): string | undefined;
-  /** Submits messages of one payment, in one zone, as a sheet under their institutions' delegate. */
-  submitSheet(node: number, rows: readonly MessageOptions[]): void;
+  /** Submits messages of one payment, in one zone, as a bundle under their institutions' delegate. */
+  submitBundle(node: number, entries: readonly MessageOptions[]): void;
   /** Runs until the condition holds. Returns false if time runs out or something was broken. */
   until(condition: () => boolean, limitMs: number): Promise<boolean>;
   /** Returns a violation that needs no checker; undefined if there is none. */
-  broken(): Violation | undefined;
-  tell(line: string): void;
+  violation(): Violation | undefined;
+  log(line: string): void;
   history(): History;
 }
 
 /** Interval at which conditions are checked, virtual ms, because asking for a status costs more than most events. */
-const lookEveryMs = 5;
+const pollIntervalMs = 5;
 
-/** Most events in one world. A usual one has some thousands; more means that answers cause answers without end. */
-const mostEvents = 500_000;
+/** Maximum events in one run. A usual one has some thousands; more indicates an endless message loop. */
+const maxEvents = 500_000;
 
-export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact) => void): HostileWorld {
+export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fact) => void): HostileWorld {
   const { seed, powers, faulty, segmentBytes, parameters } = scenario;
   const twinned = [...faulty].filter(([, { twin }]) => twin).map(([seat]) => seat);
   const newcomer = scenario.newcomer === undefined ? undefined : powers.length + twinned.length;
@@ -62,13 +62,13 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
   const seatOf = (node: number) => seatIndex(node < powers.length ? node : (twinned[node - powers.length] ?? node));
   const members = powers.map((_, seat) => seat).filter((seat) => !faulty.has(seat));
   const correct = newcomer === undefined ? members : [...members, newcomer];
-  const doomed = new Set<number>();
-  const written = createWritten(() => recorder);
+  const pendingCrashes = new Set<number>();
+  const written = createDurabilityTracker(() => recorder);
   let broken: Violation | undefined;
 
   /** Returns the lowest block that the member keeps; infinity if it is down. */
   const lowestOf = (node: number) => swarm.nodes[node]?.store?.lowestHeight ?? Number.POSITIVE_INFINITY;
-  const breaks = (rule: string, detail: string) => {
+  const reportViolation = (rule: string, detail: string) => {
     broken ??= { rule, detail, at: swarm.world.now() };
   };
 
@@ -97,38 +97,40 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
         ...gate,
         vote(config, seat, ballot) {
           // A slow disk may hold the vote back for long.
-          if (ballot.kind === "finalize") watching.checkCovered(node, ballot.block);
+          if (ballot.kind === "finalize") monitor.checkCovered(node, ballot.block);
           return gate.vote(config, seat, ballot);
         },
       };
     },
     store: (node, store) => written.watch(node, store),
     onStarted: (node) =>
-      correct.includes(node) && watching.follow(node).catch((error) => breaks("settlement-stream", String(error))),
+      correct.includes(node) &&
+      monitor.follow(node).catch((error) => reportViolation("settlement-stream", String(error))),
     port(node, port) {
       const strategy = faulty.get(seatOf(node));
       if (!strategy) {
-        watching.checkPayload(node);
-        const alive = living(swarm, node);
+        monitor.checkPayload(node);
+        const alive = watchProcess(swarm, node);
         const recorded = recorder.port(node, port, alive);
         return {
           ...recorded,
           broadcast(bytes) {
             recorded.broadcast(bytes);
-            // The world may heal before this event, and then nobody would start the member again.
-            if (alive() && doomed.has(node)) swarm.world.schedule(0, () => doomed.delete(node) && crash(node));
+            // The world may heal before this event, and then the member would never be restarted.
+            if (alive() && pendingCrashes.has(node))
+              swarm.world.schedule(0, () => pendingCrashes.delete(node) && crash(node));
           },
           onRequest: (handler) =>
             recorded.onRequest(async (from, protocol, bytes) => {
               const answer = await handler(from, protocol, bytes);
-              if (protocol === "batch" && alive()) watching.checkAnswered(node, bytes);
+              if (protocol === "batch" && alive()) monitor.checkAnswered(node, bytes);
               return answer;
             }),
         };
       }
       const seats = powers.map((_, seat) => seatIndex(seat));
       const signers = swarm.signersOf(node);
-      return shell(port, strategy, {
+      return createByzantineNetwork(port, strategy, {
         seat: seatOf(node),
         seats,
         faulty: seats.filter((seat) => faulty.has(seat)),
@@ -142,19 +144,21 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
       if (faulty.has(seatOf(node))) return;
       recorder.observe(node, event);
       if (event.kind === "signing-refused")
-        breaks("the last gate", `${node} asked for ${describe(event.asked)} after ${describe(event.against)}`);
-      if (event.kind === "voting") tell(`${node} ${event.allowed ? "votes again" : `stops voting: ${event.reason}`}`);
-      if (event.kind === "catch-up") tell(`${node} caught up from ${event.from} to ${event.to} by ${event.source}`);
+        reportViolation(
+          "the last gate",
+          `${node} asked for ${describeStatement(event.asked)} after ${describeStatement(event.against)}`,
+        );
+      if (event.kind === "voting") log(`${node} ${event.allowed ? "votes again" : `stops voting: ${event.reason}`}`);
+      if (event.kind === "catch-up") log(`${node} caught up from ${event.from} to ${event.to} by ${event.source}`);
       // A learner that is far behind may always take a checkpoint.
       if (event.kind === "catch-up" && event.source === "checkpoint" && node !== newcomer) {
         const kept = Math.max(...members.filter((other) => other !== node).map(lowestOf));
-        recorder.note({ kind: "jumped", node, from: event.from, kept });
+        recorder.record({ kind: "jumped", node, from: event.from, kept });
       }
-      if (event.kind === "region-mode")
-        tell(`${node} sees ${event.region} ${event.degraded ? "degraded" : "required"}`);
+      if (event.kind === "region-mode") log(`${node} sees ${event.region} ${event.degraded ? "degraded" : "required"}`);
       if (event.kind === "block-executed") {
-        const alive = living(swarm, node);
-        swarm.world.schedule(0, () => alive() && watching.noteExecuted(node));
+        const alive = watchProcess(swarm, node);
+        swarm.world.schedule(0, () => alive() && monitor.noteExecuted(node));
       }
     },
   });
@@ -165,30 +169,30 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
     (peer) => seatIndex(Math.max(0, names.indexOf(peer))),
     (fact) => {
       trace.fact(fact);
-      heard(fact);
+      onFact(fact);
       written.check(fact);
     },
   );
   const clients = createClients({ swarm, recorder, correct });
-  const watching = createWatching({ swarm, recorder, written });
-  const diskFaults = createDiskFaults(swarm, tell);
+  const monitor = createMemberMonitor({ swarm, recorder, written });
+  const diskFaults = createDiskFaults(swarm, log);
   if (scenario.divided) divideTwins(swarm, powers.length, twinned, newcomer);
 
-  function tell(line: string): void {
-    trace.tell(swarm.world.now(), line);
+  function log(line: string): void {
+    trace.log(swarm.world.now(), line);
   }
 
   async function start(node: number): Promise<void> {
     if (isUp(node)) return;
     const isCorrect = !faulty.has(seatOf(node));
-    if (isCorrect) recorder.note({ kind: "started", node });
+    if (isCorrect) recorder.record({ kind: "started", node });
     try {
       await swarm.start(node);
       if (faulty.get(seatOf(node))?.restores) diskFaults.copy(node);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      tell(`${node} cannot start: ${reason}`);
-      if (isCorrect && !isDiskFailure(error)) breaks("volume", `${node} cannot open its volume: ${reason}`);
+      log(`${node} cannot start: ${reason}`);
+      if (isCorrect && !isDiskFailure(error)) reportViolation("volume", `${node} cannot open its volume: ${reason}`);
     }
   }
 
@@ -198,7 +202,7 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
 
   function kill(node: number): void {
     if (!isUp(node)) return;
-    doomed.delete(node);
+    pendingCrashes.delete(node);
     swarm.kill(node);
   }
 
@@ -206,19 +210,19 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
     if (!isUp(node)) return;
     kill(node);
     swarm.nodes[node]?.disk.crash(swarm.world.random);
-    tell(`${node} loses power`);
+    log(`${node} loses power`);
     const { rots, restores } = faulty.get(seatOf(node)) ?? {};
     if (rots && swarm.world.random() < 0.6) diskFaults.rot(node);
     if (restores && swarm.world.random() < 0.6) diskFaults.putBack(node);
   }
 
   function checkFailures(): Violation | undefined {
-    if (swarm.world.events() > mostEvents) breaks("bounded work", `more than ${mostEvents} events`);
+    if (swarm.world.events() > maxEvents) reportViolation("bounded work", `more than ${maxEvents} events`);
     for (const node of correct) {
       const { failures = [], retired = "" } = swarm.nodes[node] ?? {};
-      if (retired !== "") breaks("an intact volume", `${node}: ${retired}`);
+      if (retired !== "") reportViolation("an intact volume", `${node}: ${retired}`);
       const failure = failures[0];
-      if (failure) breaks("fatal", `${node}: ${failure instanceof Error ? failure.message : String(failure)}`);
+      if (failure) reportViolation("fatal", `${node}: ${failure instanceof Error ? failure.message : String(failure)}`);
     }
     return broken;
   }
@@ -234,23 +238,23 @@ export function createWorld(scenario: Scenario, trace: Trace, heard: (fact: Fact
     start,
     crash,
     kill,
-    crashOnceSaid: (node) => doomed.add(node),
-    spareAll: () => doomed.clear(),
+    crashAfterSend: (node) => pendingCrashes.add(node),
+    cancelPendingCrashes: () => pendingCrashes.clear(),
     submit: clients.submit,
-    submitSheet: clients.submitSheet,
+    submitBundle: clients.submitBundle,
     async until(condition, limitMs) {
       let next = 0;
       const holds = () => {
         const now = swarm.world.now();
         if (now < next) return false;
-        next = now + lookEveryMs;
+        next = now + pollIntervalMs;
         return condition();
       };
       await swarm.world.until(() => checkFailures() !== undefined || holds(), limitMs);
       return broken === undefined && condition();
     },
-    broken: checkFailures,
-    tell,
+    violation: checkFailures,
+    log,
     history: () => ({
       electorates: recorder.electorates,
       anchor: swarm.genesisConfig.anchor.hash,

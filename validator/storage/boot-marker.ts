@@ -11,7 +11,7 @@ export interface BootMarker {
   /** Lowest and newest segment that must exist, with all between. */
   readonly lowest: number;
   readonly newest: number;
-  /** Least height of the newest checkpoint that must exist; 0 if none must. */
+  /** Minimum height of the newest checkpoint that must exist; 0 if none must. */
   readonly checkpoint: number;
 }
 

@@ -7,7 +7,7 @@ import { randomBytes, randomFillSync } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { columnOf } from "../../protocol/ledger/key-column.ts";
+import { openKeyColumn } from "../../protocol/ledger/key-column.ts";
 import { openExecutedKeys } from "./executed-keys.ts";
 import { createNodeDisk } from "./node-disk.ts";
 
@@ -27,7 +27,7 @@ for (let height = 1; height <= messages; height++) {
   randomFillSync(source);
   otherWork.fill(height);
   const start = performance.now();
-  const column = columnOf(keys, { kind: 1, institutions, source, offset: 0, stride: 64 });
+  const column = openKeyColumn(keys, { kind: 1, institutions, source, offset: 0, stride: 64 });
   for (let i = 0; i < payments; i++) if (!column.add(i, height, i)) throw new Error("a random key came twice");
   const added = performance.now();
   adds.push((added - start) / payments);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { atOnce } from "../../lib/async/cooperative-scheduler.ts";
+import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { viewOf } from "../../protocol/codec/bytes.ts";
 import { openLedger } from "../../protocol/ledger/execute.ts";
 import { decodeSnapshot } from "../../protocol/ledger/snapshot.ts";
@@ -8,9 +8,9 @@ import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import type { Disk, DiskFile } from "./disk.ts";
 import type { DurableExecutedKeys } from "./executed-keys.ts";
 import { openExecutedKeys } from "./executed-keys.ts";
+import { loadLookupKey } from "./key-prefetch.ts";
 import { readEntries, writeSegment } from "./key-segment.ts";
 import { addToFilter, createFilter, createTable, findSlot, hashSeed, mayContain, slotWords } from "./key-table.ts";
-import { seek } from "./sought-keys.ts";
 import { bytesFrom, seeded } from "./testing.ts";
 
 const options = { random: bytesFrom(seeded(1)), keysInMemory: 64, runKeys: 1024 };
@@ -120,14 +120,14 @@ test("a member that has restarted executes messages from before the window like 
   if (content.kind === "refused") throw new Error(content.error.reason);
   const crypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => true };
   const restarted = openLedger({ genesis: chain.genesis, chainId: chain.chainId, keys: copy, crypto }, content.value);
-  // A liar orders the old message again, then its bank uses the message id again.
+  // A Byzantine leader orders the old message again, then its bank reuses the message id.
   for (const [batch, settled] of [
     [old, 0],
     [salaries(chain, 2, height + 2), 1],
   ] as const) {
     const { root } = chain.execute([batch]);
     restarted.begin(chain.blocks.at(-1)!);
-    atOnce(restarted.apply(batch, () => true));
+    runToCompletion(restarted.apply(batch, () => true));
     expect(restarted.end()).toMatchObject({ root, messages: [{ settled }] });
   }
 });
@@ -155,7 +155,7 @@ test("a file holds a table's keys in hash order, also those that found the table
     const added: Uint32Array[] = [];
     for (let n = 0; n < slots * 0.6; n++) {
       const entry = new Uint32Array(slotWords);
-      seek(seed, entry, 0, viewOf(bytesFrom(draw)(16)), 0, n % 7);
+      loadLookupKey(seed, entry, 0, viewOf(bytesFrom(draw)(16)), 0, n % 7);
       const slot = ~findSlot(table, entry, 0, 0);
       if (slot / slotWords < entry[0]! >>> table.shift) wrapped++;
       entry.set([1 + (n % 100), n], 6);
@@ -234,7 +234,7 @@ test("a column may name institutions that no key can have, as long as nothing is
   expect(() => column?.add(0, 1, 0)).toThrow(RangeError);
 });
 
-test("files that nobody needs are removed, and forgetting bounds the disk", async () => {
+test("unreferenced files are removed, and pruning bounds the disk", async () => {
   const disk = createSimDisk(seeded(3));
   const keys = await openExecutedKeys(disk, "/k", options);
   let most = 0;
@@ -252,7 +252,7 @@ test("files that nobody needs are removed, and forgetting bounds the disk", asyn
   expect(most).toBeLessThan(64 * 200 * 56);
 });
 
-test("however many keys come and go, a new one is seldom sought in a file", async () => {
+test("however many keys come and go, looking up a new one seldom reads a file", async () => {
   const disk = createSimDisk(seeded(11));
   let reads = 0;
   const counting: Disk = {
@@ -279,7 +279,7 @@ test("however many keys come and go, a new one is seldom sought in a file", asyn
   expect(reads).toBeLessThan(20);
 });
 
-test("a filter as full as a run's takes at most one new key in 280 for a known one", () => {
+test("a filter as full as a run's has at most one false positive in 280", () => {
   const [known, others] = [40 << 12, 280_000];
   const filter = createFilter(known);
   const random = seeded(1);
@@ -317,7 +317,7 @@ test("a checkpoint's keys travel to a peer in parts, without those of later bloc
   expect(here.export(2)).toBeUndefined();
 });
 
-test("a damaged page is named by the lookup that meets it", async () => {
+test("a lookup reports the damaged page that it reads", async () => {
   const disk = createSimDisk(seeded(6));
   const keys = await openExecutedKeys(disk, "/k", options);
   for (let n = 0; n < 64; n++) add(keys, n, 1);

@@ -11,6 +11,7 @@ import type { Disk } from "./disk.ts";
 import { exportKeys } from "./key-export.ts";
 import { openKeyFiles } from "./key-files.ts";
 import { decodeManifest, encodeManifest } from "./key-manifest.ts";
+import { createColumnPrefetcher, identityOf, loadLookupKey, lookupKeyWords } from "./key-prefetch.ts";
 import { addToRun, createKeyRuns, findInRun, type Run } from "./key-runs.ts";
 import { writeSegment } from "./key-segment.ts";
 import {
@@ -28,7 +29,6 @@ import {
   slotWords,
 } from "./key-table.ts";
 import { asStorageFault } from "./log.ts";
-import { identityOf, seek, seekColumn, soughtWords } from "./sought-keys.ts";
 import { type PartReader, StorageFaultError } from "./types.ts";
 
 /**
@@ -95,7 +95,7 @@ export async function openExecutedKeys(
   let table: KeyTable = newTable();
   const newTableWords = table.words.length;
   /** The key of a single lookup. */
-  const one = new Uint32Array(soughtWords);
+  const one = new Uint32Array(lookupKeyWords);
   /** The table that is being written to a file. */
   let frozen: KeyTable | undefined;
   /** Height up to which keys are deleted after the next checkpoint. */
@@ -207,17 +207,17 @@ export async function openExecutedKeys(
   return {
     add: (kind, institution, source, offset, height, position) => {
       if (!canBeKey(kind, institution)) throw new RangeError(impossibleKey);
-      seek(seed, one, 0, viewOf(source), offset, identityOf(kind, institution));
+      loadLookupKey(seed, one, 0, viewOf(source), offset, identityOf(kind, institution));
       return add(one, 0, height, position);
     },
     find: (kind, institution, source, offset) => {
       if (!canBeKey(kind, institution)) return undefined;
-      seek(seed, one, 0, viewOf(source), offset, identityOf(kind, institution));
+      loadLookupKey(seed, one, 0, viewOf(source), offset, identityOf(kind, institution));
       return find(one, 0);
     },
     column: (column) => {
       const { kind, institutions } = column;
-      const { keys, wordOf } = seekColumn(seed, column, all, table);
+      const { keys, wordOf } = createColumnPrefetcher(seed, column, all, table);
       return {
         add: (i, height, position) => {
           if (!canBeKey(kind, institutions[i]!)) throw new RangeError(impossibleKey);
@@ -262,7 +262,7 @@ export async function openExecutedKeys(
       for (let at = 0; at < part.length; at += bytes) {
         const height = view.getUint32(at + 20, true);
         if (height <= above) continue;
-        seek(seed, one, 0, view, at, view.getUint32(at + 16, true));
+        loadLookupKey(seed, one, 0, view, at, view.getUint32(at + 16, true));
         add(one, 0, height, view.getUint32(at + 24, true), above);
       }
       if (table.count >= limit) await serially(() => writeTable().then(merge));
@@ -276,6 +276,6 @@ export async function openExecutedKeys(
   };
 }
 
-/** Returns false for values that no key can have: a lookup may come from anybody. */
+/** Returns false for values that no key can have: lookups may come from untrusted callers. */
 const canBeKey = (kind: number, institution: number) => kind <= 0xff && institution <= 0xffffff;
 const impossibleKey = "a key holds kinds up to 255 and institutions up to 16,777,215";

@@ -1,9 +1,9 @@
 /**
- * Encodes and reads the bytes of the log (docs/internals/storage.md). A segment is a header and groups. A group is what one
- * commit made durable: a header, records, a trailer. Group N + 1 is written only after group N was synced, so only the
- * last group of the newest segment can be torn. A power cut loses whole sectors, which then read as zeros, or the end
- * of a file. The writer records how many sectors of a group are zero in its content, which tells a torn group from a
- * flipped byte.
+ * Encodes and reads the bytes of the log (docs/internals/storage.md). A segment is a header and groups. A group is what
+ * one commit made durable: a header, records, a trailer. Group N + 1 is written only after group N was synced, so only
+ * the last group of the newest segment can be torn. A power cut loses whole sectors, which then read as zeros, or the
+ * end of a file. The writer records how many sectors of a group are zero in its content, which distinguishes a torn
+ * group from a flipped byte.
  */
 import { crc32 } from "node:zlib";
 
@@ -86,7 +86,7 @@ export function recordSpan(payload: number): number {
  * Length from which a piece of a payload is written from where it is. Shorter ones are copied into one buffer with all
  * headers, which takes less time than to hand many buffers to the system.
  */
-const ownBuffer = 4_096;
+const zeroCopyMinBytes = 4_096;
 
 /** Returns the buffers of one group for a file that ends at `start`, and each record's offset. */
 export function encodeGroup(
@@ -111,9 +111,9 @@ export function encodeGroup(
     to += recordHeaderBytes;
     offsets.push(at);
     at += recordHeaderBytes;
-    zeros += zeroSectors(record.payload, at);
+    zeros += countZeroSectors(record.payload, at);
     for (const piece of record.payload) {
-      if (piece.length < ownBuffer) {
+      if (piece.length < zeroCopyMinBytes) {
         copied.set(piece, to);
         to += piece.length;
       } else {
@@ -140,7 +140,7 @@ function copiedBytes(records: readonly Record[]): number {
   let sum = groupHeaderBytes + groupTrailerBytes;
   for (const record of records) {
     sum += recordBytes(record);
-    for (const { length } of record.payload) if (length >= ownBuffer) sum -= length;
+    for (const { length } of record.payload) if (length >= zeroCopyMinBytes) sum -= length;
   }
   return sum;
 }
@@ -159,7 +159,7 @@ export function scanGroups(source: Uint8Array, header: SegmentHeader, visit: (re
   while (at < bytes.length) {
     const group = readGroup(bytes, at, header.salt, sequence);
     if (group.kind === "bad") {
-      if (group.torn && !laterGroup(bytes, at + 8, header.salt, sequence))
+      if (group.torn && !hasLaterGroup(bytes, at + 8, header.salt, sequence))
         return { kind: "torn", length: at, sequence };
       return { kind: "damaged", offset: group.offset, message: group.message };
     }
@@ -179,7 +179,7 @@ function readGroup(bytes: Buffer, start: number, salt: number, sequence: number)
   const bad = (offset: number, torn: boolean, message: string): Group => ({ kind: "bad", torn, offset, message });
   if (body > bytes.length) return bad(start, true, "the group's header is cut");
   if (crc32(bytes.subarray(start, start + 28), salt) !== bytes.readUInt32LE(start + 28)) {
-    return bad(start, lostSectors(bytes, start, body) > 0, "the group's header does not match its checksum");
+    return bad(start, countLostSectors(bytes, start, body) > 0, "the group's header does not match its checksum");
   }
   const length = bytes.readUInt32LE(start + 8);
   const expectedZeros = bytes.readUInt32LE(start + 12);
@@ -190,7 +190,7 @@ function readGroup(bytes: Buffer, start: number, salt: number, sequence: number)
   }
   if (end > bytes.length) return bad(start, true, "the group is cut");
 
-  const torn = () => lostSectors(bytes, start, end) > expectedZeros;
+  const torn = () => countLostSectors(bytes, start, end) > expectedZeros;
   const records: ScannedRecord[] = [];
   let at = body;
   for (let i = 0; i < count; i++) {
@@ -236,7 +236,7 @@ function payloadBytes(record: Record): number {
  * Counts the sectors that lie inside the payload, padding included, and hold only zeros. Other sectors hold part of a
  * header or trailer.
  */
-function zeroSectors(payload: readonly Uint8Array[], start: number): number {
+function countZeroSectors(payload: readonly Uint8Array[], start: number): number {
   const last = payload.at(-1);
   if (last === undefined) return 0;
   // All pieces but the last are short prefixes that never fill a sector with zeros.
@@ -251,7 +251,7 @@ function zeroSectors(payload: readonly Uint8Array[], start: number): number {
 }
 
 /** Counts the sectors of [start, end), clipped to it, that hold only zeros. */
-function lostSectors(bytes: Uint8Array, start: number, end: number): number {
+function countLostSectors(bytes: Uint8Array, start: number, end: number): number {
   let lost = 0;
   for (let at = start; at < end; ) {
     const next = Math.min(end, (Math.floor(at / sectorBytes) + 1) * sectorBytes);
@@ -267,7 +267,7 @@ function isZero(bytes: Uint8Array, from: number, to: number): boolean {
 }
 
 /** Returns whether a whole header of a later group follows, which proves that this group had been synced. */
-function laterGroup(bytes: Buffer, from: number, salt: number, sequence: number): boolean {
+function hasLaterGroup(bytes: Buffer, from: number, salt: number, sequence: number): boolean {
   for (let at = bytes.indexOf(groupMagic, from); at >= 0; at = bytes.indexOf(groupMagic, at + 8)) {
     if (at + groupHeaderBytes > bytes.length) return false;
     const good = crc32(bytes.subarray(at, at + 28), salt) === bytes.readUInt32LE(at + 28);

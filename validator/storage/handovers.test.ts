@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { epoch, seatIndex, zeroDigest } from "../../protocol/consensus/types.ts";
 import { initialChainState } from "../../protocol/ledger/chain-state.ts";
-import { bridge } from "../../protocol/ledger/handover.ts";
-import { decodeHandover, encodeHandover, type Handover } from "../../protocol/ledger/proof-bytes.ts";
+import { selectHandoverPath } from "../../protocol/ledger/handover.ts";
+import { decodeHandover, encodeHandover, type Handover } from "../../protocol/ledger/proof-codec.ts";
 import { encodeSet } from "../../protocol/ledger/state-root.ts";
 import { testGenesis } from "../../protocol/ledger/testing/chain.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
@@ -21,7 +21,7 @@ test("handovers come back in the order of their epochs; an epoch's first stays",
   expect([...again.all]).toEqual([1, 2, 10].map((epoch) => [epoch, Uint8Array.of(epoch)]));
 });
 
-test("a flipped byte is named", async () => {
+test("a flipped byte is reported", async () => {
   const here = disk();
   await here.makeDirectory("/v");
   const first = await openHandovers(here, "/v/h");
@@ -50,22 +50,22 @@ function handover(at: number, signers: readonly number[] = [0, 1, 2]): Handover 
 }
 
 /** Returns the epochs through which a reader of genesis comes to the last one. */
-function wayTo(last: Handover, { all }: Handovers) {
+function trustPathTo(last: Handover, { all }: Handovers) {
   const known = [...all.values()].map((bytes) => () => decodeHandover(bytes));
-  return bridge(first, known, last)?.map(({ header }) => header.epoch);
+  return selectHandoverPath(first, known, last)?.map(({ header }) => header.epoch);
 }
 
-test("however many epochs pass, the way from genesis stays: new validators begin there", async () => {
+test("the trust path from genesis, which new validators need, is kept however many epochs pass", async () => {
   const here = await openHandovers(disk(), "/h", 8);
   for (let at = 1; at <= 50; at++) await here.save(at, encodeHandover(handover(at)));
   expect(here.all.size).toBeLessThanOrEqual(8);
-  expect(wayTo(handover(51), here)).toEqual([1, 2]);
+  expect(trustPathTo(handover(51), here)).toEqual([1, 2]);
 });
 
-test("the way from genesis stays, however few finalizations lead on from one of its epochs", async () => {
+test("the trust path from genesis is kept, however few finalizations lead on from one of its epochs", async () => {
   // Later sets share the first two members with that of epoch 2, and need both signatures to follow it.
   const signersAt = (at: number) => (at < 4 || at === 10 || at === 14 ? [0, 1, 2] : [1, 2, 3]);
   const here = await openHandovers(disk(), "/h", 16);
   for (let at = 1; at <= 17; at++) await here.save(at, encodeHandover(handover(at, signersAt(at))));
-  expect(wayTo(handover(18, signersAt(18)), here)).toEqual([1, 2, 3]);
+  expect(trustPathTo(handover(18, signersAt(18)), here)).toEqual([1, 2, 3]);
 });

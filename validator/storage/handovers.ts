@@ -3,8 +3,8 @@
  * anchors need them.
  */
 import { crc32 } from "node:zlib";
-import { bridge, setOf } from "../../protocol/ledger/handover.ts";
-import { decodeHandover } from "../../protocol/ledger/proof-bytes.ts";
+import { parseHandoverSet, selectHandoverPath } from "../../protocol/ledger/handover.ts";
+import { decodeHandover } from "../../protocol/ledger/proof-codec.ts";
 import { replaceFile } from "./boot-marker.ts";
 import type { Disk } from "./disk.ts";
 import { StorageFaultError } from "./types.ts";
@@ -16,11 +16,11 @@ export interface Handovers {
   save(epoch: number, bytes: Uint8Array): Promise<void>;
 }
 
-/** Most epochs kept. */
-const mostKept = 4_096;
+/** Maximum number of epochs retained. */
+const maxRetained = 4_096;
 
 /** Throws `StorageFaultError` that names the file if one does not match its checksum. */
-export async function openHandovers(disk: Disk, directory: string, most = mostKept): Promise<Handovers> {
+export async function openHandovers(disk: Disk, directory: string, capacity = maxRetained): Promise<Handovers> {
   await disk.makeDirectory(directory);
   const path = (epoch: number) => `${directory}/${String(epoch).padStart(16, "0")}.handover`;
   const all = new Map<number, Uint8Array>();
@@ -49,23 +49,23 @@ export async function openHandovers(disk: Disk, directory: string, most = mostKe
       checksum.writeUInt32LE(crc32(bytes));
       await replaceFile(disk, path(epoch), [checksum, bytes]);
       all.set(epoch, bytes);
-      if (all.size <= most) return;
-      // The older half goes at once, because finding the way takes long.
-      const older = [...all].slice(0, most / 2);
-      const needed = wayThrough(older.map(([, old]) => old));
+      if (all.size <= capacity) return;
+      // The older half is pruned at once, because finding the trust path is slow.
+      const older = [...all].slice(0, capacity / 2);
+      const needed = findTrustPath(older.map(([, old]) => old));
       for (const [old] of older) if (!needed.has(old) && all.delete(old)) await disk.remove(path(old));
     },
   };
 }
 
 /**
- * Returns the epochs whose handovers lead from the first of these to the last. New validators, who trust only genesis,
- * need them to follow the chain: each can be believed by whoever trusts the one before.
+ * Returns the epochs whose handovers lead from the first of these to the last. New validators, which trust only
+ * genesis, need them to follow the chain: each can be verified against the one before.
  */
-function wayThrough(older: readonly Uint8Array[]): ReadonlySet<number> {
+function findTrustPath(older: readonly Uint8Array[]): ReadonlySet<number> {
   const [first, ...later] = older.map((bytes) => () => decodeHandover(bytes));
   const [oldest, newest] = [first?.(), later.pop()?.()];
-  const trusted = oldest && setOf(oldest);
-  const way = trusted && newest && bridge(trusted, later, newest, Number.POSITIVE_INFINITY);
+  const trusted = oldest && parseHandoverSet(oldest);
+  const way = trusted && newest && selectHandoverPath(trusted, later, newest, Number.POSITIVE_INFINITY);
   return new Set([oldest, ...(way ?? []), newest].flatMap((each) => each?.header.epoch ?? []));
 }

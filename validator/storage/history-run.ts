@@ -7,7 +7,7 @@ import { crc32 } from "node:zlib";
 import type { Disk } from "./disk.ts";
 
 /** A final block with its finalization and outcome, each in its canonical bytes. */
-export interface KeptBlock {
+export interface ArchivedBlock {
   readonly height: number;
   readonly block: Uint8Array;
   readonly finalization: Uint8Array;
@@ -32,7 +32,7 @@ export interface Run {
 }
 
 /** The part of a block's data that is read before its parts. */
-export interface Head extends KeptBlock {
+export interface Head extends ArchivedBlock {
   readonly parts: ReadonlyMap<string, { readonly offset: number; readonly length: number; readonly checksum: number }>;
 }
 
@@ -40,13 +40,13 @@ const magic = Buffer.from("VSHISTR1");
 const entryBytes = 16;
 const headBytes = 24;
 const partBytes = 44;
-/** Most entries made durable by one sync, so that no more than these can be torn at the end of an index. */
+/** Maximum entries made durable by one sync, which bounds how many can be torn at the end of an index. */
 const entriesPerSync = 1_024;
 const bytesPerSync = 4 << 20;
 const bytesPerAppend = 1 << 20;
 
-export const blocksEnding = ".blocks";
-export const indexEnding = ".index";
+export const blocksSuffix = ".blocks";
+export const indexSuffix = ".index";
 
 export function lowestOf({ first, step, count }: Run): number {
   return step === 1 ? first : first - count + 1;
@@ -68,7 +68,7 @@ export interface RunWriter {
   /** Size including what is not durable yet. */
   readonly bytes: number;
   /** Adds a block. Durable with a later sync, either automatic or the caller's. */
-  add(block: KeptBlock, parts: AsyncIterable<Part>): Promise<void>;
+  add(block: ArchivedBlock, parts: AsyncIterable<Part>): Promise<void>;
   sync(): Promise<void>;
   close(): Promise<void>;
 }
@@ -76,12 +76,12 @@ export interface RunWriter {
 /** Creates the files of a run. */
 export async function beginRun(disk: Disk, directory: string, first: number, step: 1 | -1): Promise<RunWriter> {
   const name = `${directory}/${String(first).padStart(16, "0")}.${step === 1 ? "up" : "down"}`;
-  // Number that tells copies apart: an earlier run of this name may have failed early or contain a damaged block.
+  // Distinguishes copies: an earlier run of this name may have failed early or contain a damaged block.
   let copy = 0;
-  while (await disk.exists(`${name}.${copy}${blocksEnding}`)) copy += 1;
+  while (await disk.exists(`${name}.${copy}${blocksSuffix}`)) copy += 1;
   const path = `${name}.${copy}`;
-  const blocks = await disk.open(path + blocksEnding, { create: true });
-  const index = await disk.open(path + indexEnding, { create: true });
+  const blocks = await disk.open(path + blocksSuffix, { create: true });
+  const index = await disk.open(path + indexSuffix, { create: true });
   await blocks.append([magic]);
   await disk.syncDirectory(directory);
   const run: Run = { path, first, step, count: 0, bytes: magic.length };
@@ -140,8 +140,8 @@ export async function beginRun(disk: Disk, directory: string, first: number, ste
 export async function openRun(disk: Disk, directory: string, name: string): Promise<Run | undefined> {
   const [, digits, way] = /^([0-9]{16})\.(up|down)\.[0-9]+$/.exec(name) ?? [];
   const path = `${directory}/${name}`;
-  if (digits === undefined || !(await disk.exists(path + blocksEnding))) return undefined;
-  const index = await disk.open(path + indexEnding, { create: false });
+  if (digits === undefined || !(await disk.exists(path + blocksSuffix))) return undefined;
+  const index = await disk.open(path + indexSuffix, { create: false });
   try {
     const size = await index.size();
     const from = Math.max(0, Math.floor(size / entryBytes) - entriesPerSync);
@@ -166,10 +166,10 @@ export async function openRun(disk: Disk, directory: string, name: string): Prom
 /** Returns undefined if the bytes are damaged. */
 export async function readHead(disk: Disk, run: Run, height: number): Promise<Head | undefined> {
   const slot = (height - run.first) * run.step;
-  const row = Buffer.from(await readAt(disk, run.path + indexEnding, slot * entryBytes, entryBytes));
+  const row = Buffer.from(await readAt(disk, run.path + indexSuffix, slot * entryBytes, entryBytes));
   const entry = decodeEntry(row, 0, slot);
   if (!entry) return undefined;
-  const bytes = Buffer.from(await readAt(disk, run.path + blocksEnding, entry.offset, entry.length));
+  const bytes = Buffer.from(await readAt(disk, run.path + blocksSuffix, entry.offset, entry.length));
   if (bytes.length !== entry.length || crc32(bytes) !== entry.checksum) return undefined;
   const head = decodeHead(bytes);
   return head.height === height ? head : undefined;
@@ -179,12 +179,12 @@ export async function readHead(disk: Disk, run: Run, height: number): Promise<He
 export async function readPart(disk: Disk, run: Run, head: Head, key: string): Promise<Uint8Array | undefined> {
   const part = head.parts.get(key);
   if (!part) return undefined;
-  const bytes = await readAt(disk, run.path + blocksEnding, part.offset, part.length);
+  const bytes = await readAt(disk, run.path + blocksSuffix, part.offset, part.length);
   return bytes.length === part.length && crc32(bytes) === part.checksum ? bytes : undefined;
 }
 
 export async function removeRun(disk: Disk, { path }: Pick<Run, "path">): Promise<void> {
-  for (const ending of [indexEnding, blocksEnding])
+  for (const ending of [indexSuffix, blocksSuffix])
     if (await disk.exists(path + ending)) await disk.remove(path + ending);
 }
 
@@ -228,7 +228,7 @@ function encodePart(key: string, offset: number, bytes: Uint8Array): Uint8Array 
   return row;
 }
 
-function encodeHead({ height, block, finalization, outcome }: KeptBlock, rows: readonly Uint8Array[]): Uint8Array {
+function encodeHead({ height, block, finalization, outcome }: ArchivedBlock, rows: readonly Uint8Array[]): Uint8Array {
   const head = Buffer.alloc(headBytes);
   head.writeBigUInt64LE(BigInt(height), 0);
   for (const [i, each] of [block, finalization, outcome, rows].entries()) head.writeUInt32LE(each.length, 8 + 4 * i);

@@ -3,16 +3,16 @@ import { height, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
 import { openHistory } from "./history.ts";
 import { openStore } from "./store.ts";
-import { bytesFrom, digestOf, opened, seeded, testBlock, testCertificate, testOutcome } from "./testing.ts";
+import { bytesFrom, digestOf, seeded, testBlock, testCertificate, testOutcome, unwrapStore } from "./testing.ts";
 import type { Store } from "./types.ts";
 
 const contentOf = (at: number) => Buffer.from(`batch ${at} `.repeat(30));
 const digestAt = (at: number) => digestOf(contentOf(at));
-const small = { segmentBytes: 4096, leastFree: 0, batchGrace: 2, keysInMemory: 64 };
+const small = { segmentBytes: 4096, minFreeBytes: 0, batchGrace: 2, keysInMemory: 64 };
 
 async function openAt(disk: SimDisk, seed: number, historyBytes = 1 << 20): Promise<Store> {
   const random = bytesFrom(seeded(seed));
-  return opened(await openStore(disk, "/v", { ...small, random, historyBytes }));
+  return unwrapStore(await openStore(disk, "/v", { ...small, random, historyBytes }));
 }
 
 async function settle(store: Store, at: number): Promise<void> {
@@ -49,7 +49,7 @@ async function answer(store: Store, at: number) {
   return final.block.header.height;
 }
 
-test("what the log lets go of is still answered for, after restarts too", async () => {
+test("blocks pruned from the log are still served, after restarts too", async () => {
   const disk = createSimDisk(seeded(1));
   let store = await openAt(disk, 1);
   for (let at = 1; at <= 60; at++) {
@@ -131,8 +131,8 @@ test("a disk that fills costs the oldest blocks, never a commit", async () => {
   const disk = createSimDisk(seeded(8));
   disk.capacity = 90_000;
   const random = bytesFrom(seeded(8));
-  const sizes = { segmentBytes: 4096, leastFree: 20_000, historyBytes: 80_000 };
-  const store = opened(await openStore(disk, "/v", { ...sizes, batchGrace: 2, random }));
+  const sizes = { segmentBytes: 4096, minFreeBytes: 20_000, historyBytes: 80_000 };
+  const store = unwrapStore(await openStore(disk, "/v", { ...sizes, batchGrace: 2, random }));
   for (let at = 1; at <= 200; at++) {
     await settle(store, at);
     if (at % 10 === 0) await prune(store, at);
@@ -144,7 +144,7 @@ test("a disk that fills costs the oldest blocks, never a commit", async () => {
 test("without a bound of its own the history takes no more than it leaves, whatever else fills the disk", async () => {
   const disk = createSimDisk(seeded(11));
   disk.capacity = 100_000;
-  const store = opened(await openStore(disk, "/v", { ...small, random: bytesFrom(seeded(11)) }));
+  const store = unwrapStore(await openStore(disk, "/v", { ...small, random: bytesFrom(seeded(11)) }));
   const other = await disk.open("/other", { create: true });
   await other.append([new Uint8Array(30_000)]);
   for (let at = 1; at <= 200; at++) {

@@ -9,13 +9,13 @@ import { replaceFile } from "./boot-marker.ts";
 import type { Disk } from "./disk.ts";
 import { DiskError } from "./disk.ts";
 import {
+  type ArchivedBlock,
   beginRun,
-  blocksEnding,
+  blocksSuffix,
   covers,
   type Head,
   highestOf,
-  indexEnding,
-  type KeptBlock,
+  indexSuffix,
   lowestOf,
   openRun,
   type Part,
@@ -35,19 +35,19 @@ export interface History {
   readonly bytes: number;
   /** True if the history is about to drop its oldest blocks, so that there is no room for older ones. */
   readonly isFull: boolean;
-  block(height: number): Promise<KeptBlock | undefined>;
+  block(height: number): Promise<ArchivedBlock | undefined>;
   /** Returns a batch or sealed private payload of the block at this height. */
   part(height: number, key: string): Promise<Uint8Array | undefined>;
   /**
    * Adds a block. Durable after `flush`. `step`: 1 if newer blocks follow, -1 if older ones do. Each direction must
    * have only one caller. Rejects with `StorageFaultError`.
    */
-  add(block: KeptBlock, parts: AsyncIterable<Part>, step: 1 | -1): Promise<void>;
+  add(block: ArchivedBlock, parts: AsyncIterable<Part>, step: 1 | -1): Promise<void>;
   flush(step: 1 | -1): Promise<void>;
-  /** Drops the oldest blocks until `free` bytes of the disk are free. Returns how many are. */
-  makeRoom(free: number): Promise<number>;
-  /** Free bytes of the disk and those of the history, all of which the log can take, as of the last `makeRoom`. */
-  readonly room: number;
+  /** Drops the oldest blocks until `free` bytes of the disk are free. Returns the free bytes. */
+  reclaimSpace(free: number): Promise<number>;
+  /** Free bytes of the disk plus those of the history, all of which the log can use, as of the last `reclaimSpace`. */
+  readonly capacityBytes: number;
   /** Returns the leaves that connect the era ending at this height with later state roots; opaque here. */
   leaves(end: number): Promise<Uint8Array | undefined>;
   hasLeaves(end: number): boolean;
@@ -57,14 +57,14 @@ export interface History {
 }
 
 export interface HistoryOptions {
-  /** Largest size of all files. Absent: half of `room`. */
+  /** Maximum size of all files. Absent: half of `capacityBytes`. */
   readonly bytes?: number | undefined;
 }
 
-const largestRun = 64 << 20;
-const mostBlocks = 65_536;
-/** Least number of runs that the bound allows, because runs are dropped whole. */
-const runsAtLeast = 16;
+const maxRunBytes = 64 << 20;
+const maxRunBlocks = 65_536;
+/** Minimum number of runs that the bound allows, because runs are dropped whole. */
+const minRuns = 16;
 /** Share of the bound from which the history counts as full. */
 const fullShare = 0.9;
 
@@ -77,8 +77,8 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
   for (const name of names) {
     const era = /^([0-9]{16})\.leaves$/.exec(name)?.[1];
     if (era !== undefined) eras.add(Number(era));
-    if (!name.endsWith(indexEnding)) continue;
-    const bare = name.slice(0, -indexEnding.length);
+    if (!name.endsWith(indexSuffix)) continue;
+    const bare = name.slice(0, -indexSuffix.length);
     try {
       const run = await openRun(disk, directory, bare);
       if (run) runs.push(run);
@@ -90,18 +90,18 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
   }
   // These runs were created and never written to.
   for (const name of names)
-    if (name.endsWith(blocksEnding) && !names.includes(name.slice(0, -blocksEnding.length) + indexEnding))
+    if (name.endsWith(blocksSuffix) && !names.includes(name.slice(0, -blocksSuffix.length) + indexSuffix))
       await disk.remove(`${directory}/${name}`);
 
   const bytes = () => runs.reduce((sum, run) => sum + run.bytes, 0);
   const writers = new Map<1 | -1, RunWriter>();
   const damaged = new Set<number>();
-  let room = (await disk.free()) + bytes();
-  const most = () => options.bytes ?? room / 2;
-  const runBytes = () => Math.min(largestRun, most() / runsAtLeast);
+  let capacityBytes = (await disk.free()) + bytes();
+  const maxBytes = () => options.bytes ?? capacityBytes / 2;
+  const runBytes = () => Math.min(maxRunBytes, maxBytes() / minRuns);
   /** Incremented whenever the stored blocks change. */
   let version = 0;
-  let asked: { readonly height: number; readonly version: number; readonly answer: number } | undefined;
+  let cachedGap: { readonly height: number; readonly version: number; readonly answer: number } | undefined;
   /** Cache of the last head, because one answer takes several reads of the same block. */
   let last: { readonly run: Run; readonly head: Head } | undefined;
 
@@ -130,15 +130,15 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
     return true;
   }
 
-  async function makeRoom(free: number): Promise<number> {
+  async function reclaimSpace(free: number): Promise<number> {
     for (;;) {
       const now = await disk.free();
-      room = now + bytes();
+      capacityBytes = now + bytes();
       if (now >= free || !(await dropOldest())) return now;
     }
   }
 
-  async function end(step: 1 | -1): Promise<void> {
+  async function closeWriter(step: 1 | -1): Promise<void> {
     const writer = writers.get(step);
     writers.delete(step);
     if (writer?.run.count === 0) runs.splice(runs.indexOf(writer.run), 1);
@@ -147,9 +147,9 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
 
   async function writerFor(height: number, step: 1 | -1): Promise<RunWriter> {
     const open = writers.get(step);
-    if (open && open.next === height && open.bytes < runBytes() && open.run.count < mostBlocks) return open;
+    if (open && open.next === height && open.bytes < runBytes() && open.run.count < maxRunBlocks) return open;
     await flush(step);
-    await end(step);
+    await closeWriter(step);
     const begun = await beginRun(disk, directory, height, step);
     writers.set(step, begun);
     runs.push(begun.run);
@@ -157,11 +157,11 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
   }
 
   /** Runs writes in one direction. After a disk error synced blocks stay, and the rest goes to a new run. */
-  async function writing(step: 1 | -1, work: () => Promise<void>): Promise<void> {
+  async function runWrite(step: 1 | -1, work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {
-      await end(step);
+      await closeWriter(step);
       throw asStorageFault(error, directory);
     } finally {
       version += 1;
@@ -169,9 +169,9 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
   }
 
   const flush = (step: 1 | -1) =>
-    writing(step, async () => {
+    runWrite(step, async () => {
       await writers.get(step)?.sync();
-      while (bytes() > most() && (await dropOldest()));
+      while (bytes() > maxBytes() && (await dropOldest()));
     });
 
   /** Reads from the first undamaged copy. If there is none, the block counts as missing from now on. */
@@ -202,14 +202,15 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
   return {
     has,
     missingBelow(height) {
-      if (asked?.height !== height || asked.version !== version) asked = { height, version, answer: gapBelow(height) };
-      return asked.answer;
+      if (cachedGap?.height !== height || cachedGap.version !== version)
+        cachedGap = { height, version, answer: gapBelow(height) };
+      return cachedGap.answer;
     },
     get bytes() {
       return bytes();
     },
     get isFull() {
-      return bytes() > fullShare * most();
+      return bytes() > fullShare * maxBytes();
     },
     block: (height) => read(height, async (_, head) => head),
     async part(height, key) {
@@ -220,15 +221,15 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
       return found === "absent" ? undefined : found;
     },
     add: (block, parts, step) =>
-      writing(step, async () => {
+      runWrite(step, async () => {
         const writer = await writerFor(block.height, step);
         await writer.add(block, parts);
         damaged.delete(block.height);
       }),
     flush,
-    makeRoom,
-    get room() {
-      return room;
+    reclaimSpace,
+    get capacityBytes() {
+      return capacityBytes;
     },
     async leaves(end) {
       if (!eras.has(end)) return undefined;
@@ -255,7 +256,7 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
       eras.add(end);
     },
     async close() {
-      for (const step of [...writers.keys()]) await end(step);
+      for (const step of [...writers.keys()]) await closeWriter(step);
     },
   };
 }

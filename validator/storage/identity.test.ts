@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { openIdentity } from "./identity.ts";
 import { openStore } from "./store.ts";
-import { bytesFrom, opened, seeded } from "./testing.ts";
+import { bytesFrom, seeded, unwrapStore } from "./testing.ts";
 
 const random = bytesFrom(seeded(1));
-const options = { segmentBytes: 4096, leastFree: 0, random };
+const options = { segmentBytes: 4096, minFreeBytes: 0, random };
 
 test("keys are made once and stay the same", async () => {
   const disk = createSimDisk(seeded(1));
@@ -14,7 +14,7 @@ test("keys are made once and stay the same", async () => {
   // Nothing was signed yet, so a power cut between creating the keys and the log costs nothing.
   disk.crash(seeded(2));
   const second = await openIdentity(disk, "/v", random);
-  opened(await openStore(disk, "/v", options));
+  unwrapStore(await openStore(disk, "/v", options));
   disk.crash(seeded(3));
   const third = await openIdentity(disk, "/v", random);
   if (first.kind !== "ok" || second.kind !== "ok" || third.kind !== "ok") throw new Error("the identity did not open");
@@ -27,7 +27,7 @@ test("keys are made once and stay the same", async () => {
 test("keys whose log is gone are retired, and a log whose keys are gone is no identity at all", async () => {
   const disk = createSimDisk(seeded(4));
   await openIdentity(disk, "/v", random);
-  await opened(await openStore(disk, "/v", options)).close();
+  await unwrapStore(await openStore(disk, "/v", options)).close();
   const withoutLog = disk.copy();
   for (const name of withoutLog.files().keys()) if (name.startsWith("/v/log/")) await withoutLog.remove(name);
   await withoutLog.remove("/v/boot");
@@ -47,7 +47,7 @@ test("keys whose log is gone are retired, and a log whose keys are gone is no id
 test("keys that have signed what their log does not know stay retired, for releases that do not know why as well", async () => {
   const disk = createSimDisk(seeded(6));
   await openIdentity(disk, "/v", random);
-  const store = opened(await openStore(disk, "/v", options));
+  const store = unwrapStore(await openStore(disk, "/v", options));
   const fault = { kind: "outdated", path: "/v/identity/outdated", offset: undefined, message: "an old copy" };
   expect(await store.retire("an old copy")).toEqual(fault);
   disk.crash(seeded(7));
@@ -56,7 +56,7 @@ test("keys that have signed what their log does not know stay retired, for relea
   expect(await openStore(disk, "/v", options)).toMatchObject({ kind: "fault", fault: { kind: "missing" } });
 });
 
-test("a damaged key is named, never replaced", async () => {
+test("a damaged key is reported, never replaced", async () => {
   const disk = createSimDisk(seeded(5));
   await openIdentity(disk, "/v", random);
   disk.flip("/v/identity/peer.key", 3, 1);

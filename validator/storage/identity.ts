@@ -22,8 +22,7 @@ export interface Identity {
 export type IdentityOpening =
   | { readonly kind: "ok"; readonly identity: Identity }
   /**
-   * The keys exist but the log of their votes does not. They must never vote again, and only serve to tell the
-   * validator's identity.
+   * The keys exist but the log of their votes does not. They must never vote again, and only identify the validator.
    */
   | { readonly kind: "retired"; readonly fault: StorageFault; readonly identity: Identity }
   /** Includes the case of a log without its keys. */

@@ -4,7 +4,7 @@ import type { KeyManifest } from "./key-manifest.ts";
 import type { KeySegment } from "./key-segment.ts";
 import { noCeiling, pageBytes, pageEntries, readEntries } from "./key-segment.ts";
 import type { HashSeed, KeyFilter } from "./key-table.ts";
-import { addToFileFilter, addToFilter, createFileFilter, entryWords, hashAgain } from "./key-table.ts";
+import { addToFileFilter, addToFilter, createFileFilter, entryWords, secondaryHash } from "./key-table.ts";
 import { type PartReader, StorageFaultError } from "./types.ts";
 
 /** Number of pages in one part. */
@@ -54,7 +54,7 @@ export async function restoreSegment(
   withFilter: boolean,
 ): Promise<KeySegment> {
   const fault = (kind: "missing" | "corrupt", message: string) =>
-    new StorageFaultError({ kind, path: path, offset: undefined, message });
+    new StorageFaultError({ kind, path, offset: undefined, message });
   if (!(await disk.exists(path))) throw fault("missing", "a file of executed keys is gone");
   const file = await disk.open(path, { create: false });
   const pages = Math.ceil(row.count / pageEntries);
@@ -70,7 +70,7 @@ export async function restoreSegment(
     }
     if (slot[6]! - 1 > row.ceiling) return;
     if (filter) addToFileFilter(filter, slot[0]!);
-    addToFilter(runFilter, slot[0]!, hashAgain(seed, slot[0]!, slot[1]!, slot[4]!));
+    addToFilter(runFilter, slot[0]!, secondaryHash(seed, slot[0]!, slot[1]!, slot[4]!));
   });
   if (whole !== row.count || (await file.size()) !== pages * pageBytes)
     throw fault("corrupt", "a file of executed keys has another length");

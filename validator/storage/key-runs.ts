@@ -21,7 +21,7 @@ export interface Run {
 }
 
 /** Number of small files in the open run at which they are merged into one. */
-const mostSmallSegments = 40;
+const maxSmallSegments = 40;
 
 /** `keys`: size of a full run. `small`: files with fewer entries count as small. */
 export function createKeyRuns(disk: Disk, files: KeyFiles, keys: number, small: number) {
@@ -35,11 +35,11 @@ export function createKeyRuns(disk: Disk, files: KeyFiles, keys: number, small: 
   const open = () => all.at(-1)!;
   const segments = () => all.flatMap((run) => run.segments);
 
-  function due(): { readonly run: Run; readonly inputs: readonly KeySegment[] } | undefined {
+  function pickMerge(): { readonly run: Run; readonly inputs: readonly KeySegment[] } | undefined {
     const closed = all.find((run) => run !== open() && run.segments.length > 1);
     if (closed) return { run: closed, inputs: [...closed.segments] };
     const inputs = open().segments.filter((segment) => segment.count < small);
-    return inputs.length >= mostSmallSegments ? { run: open(), inputs } : undefined;
+    return inputs.length >= maxSmallSegments ? { run: open(), inputs } : undefined;
   }
 
   async function abandonMerge(): Promise<void> {
@@ -64,7 +64,7 @@ export function createKeyRuns(disk: Disk, files: KeyFiles, keys: number, small: 
     /** Continues the current merge, or starts one that is due, for about this many entries. */
     async merge(seed: HashSeed, entries: number) {
       if (merge === undefined) {
-        const next = due();
+        const next = pickMerge();
         if (next === undefined) return;
         const number = files.next();
         const alone = next.run !== open() && next.inputs.length === next.run.segments.length;

@@ -9,7 +9,9 @@ export const entryWords = 7;
 /** Number of words in a slot: an entry after its hash. */
 export const slotWords = 8;
 
-/** Secret for each volume, so that nobody can choose UETRs that collide. 12 words: odd multipliers and offsets. */
+/**
+ * Secret for each volume, so that an attacker cannot choose UETRs that collide. 12 words: odd multipliers and offsets.
+ */
 export type HashSeed = Uint32Array;
 export const seedWords = 12;
 
@@ -34,7 +36,7 @@ export function hashKey(s: HashSeed, a: number, b: number, c: number, d: number,
 }
 
 /** Returns a second, mostly independent hash, which selects the filter's block. */
-export function hashAgain(s: HashSeed, h: number, a: number, d: number): number {
+export function secondaryHash(s: HashSeed, h: number, a: number, d: number): number {
   let g = Math.imul(h ^ s[11]!, s[3]!) + Math.imul(a + s[9]!, s[0]!);
   g = Math.imul((g ^ (g >>> 15)) + d, s[1]!);
   return (g ^ (g >>> 16)) >>> 0;
@@ -49,7 +51,7 @@ export interface KeyTable {
 }
 
 export function createTable(slots: number): KeyTable {
-  return { words: wordsInLines(slots * slotWords), shift: 32 - Math.log2(slots), count: 0 };
+  return { words: allocateCacheAligned(slots * slotWords), shift: 32 - Math.log2(slots), count: 0 };
 }
 
 /**
@@ -57,7 +59,7 @@ export function createTable(slots: number): KeyTable {
  * without the gap every second slot and every block of a filter would be in two lines, and a key would wait for both.
  * With another allocator only time is lost.
  */
-function wordsInLines(count: number): Uint32Array {
+function allocateCacheAligned(count: number): Uint32Array {
   const gap = 64 - 16;
   return new Uint32Array(new ArrayBuffer(gap + 4 * count), gap, count);
 }
@@ -116,7 +118,7 @@ const blockWords = 16;
 export function createFilter(keys: number, bitsPerKey = 12): KeyFilter {
   let blocks = 2;
   while (blocks * 512 < keys * bitsPerKey) blocks *= 2;
-  return { bits: wordsInLines(blocks * blockWords), shift: 32 - Math.log2(blocks) };
+  return { bits: allocateCacheAligned(blocks * blockWords), shift: 32 - Math.log2(blocks) };
 }
 
 /**
@@ -157,7 +159,7 @@ export function addToFileFilter({ bits, shift }: KeyFilter, h: number): void {
 }
 
 /** Reads both ends of each key's block, and returns a number that depends on all of them. */
-export function readBlocks({ bits, shift }: KeyFilter, keys: Uint32Array): number {
+export function prefetchFilterBlocks({ bits, shift }: KeyFilter, keys: Uint32Array): number {
   let read = 0;
   for (let at = 0; at < keys.length; at += slotWords) {
     const block = (keys[at + 6]! >>> shift) * blockWords;
@@ -170,7 +172,7 @@ export function readBlocks({ bits, shift }: KeyFilter, keys: Uint32Array): numbe
  * Reads the slot at which the search for each key begins and the next one, to which it often goes on. Returns a number
  * that depends on all of them.
  */
-export function readSlots({ words, shift }: KeyTable, keys: Uint32Array): number {
+export function prefetchSlots({ words, shift }: KeyTable, keys: Uint32Array): number {
   const mask = words.length - 1;
   let read = 0;
   for (let at = 0; at < keys.length; at += slotWords) {
@@ -181,13 +183,13 @@ export function readSlots({ words, shift }: KeyTable, keys: Uint32Array): number
 }
 
 /** Slots whose entries are sorted at a time: 256 KiB, which stay in a core's cache until they are copied. */
-const sortedAtOnce = 8_192;
+const sortChunkSlots = 8_192;
 
 /** Yields the slots of a table's entries in hash order, a few thousand at a time. */
 export function* slotsInOrder({ words, shift }: KeyTable): Generator<Uint32Array> {
   const slots = words.length / slotWords;
-  for (let from = 0; from < slots; from += sortedAtOnce) {
-    const to = Math.min(from + sortedAtOnce, slots);
+  for (let from = 0; from < slots; from += sortChunkSlots) {
+    const to = Math.min(from + sortChunkSlots, slots);
     const found: number[] = [];
     // An entry whose own slot was taken is before the next free one, which may be after the table's end and beginning.
     for (let at = from, isTaken = true; at < to || isTaken; at++) {
@@ -197,7 +199,7 @@ export function* slotsInOrder({ words, shift }: KeyTable): Generator<Uint32Array
       if (isTaken && own >= from && own < to && own <= at && at - own < slots) found.push(slot);
     }
     const order = new Uint32Array(found);
-    sortNearby(words, order);
+    insertionSort(words, order);
     yield order;
   }
 }
@@ -215,12 +217,12 @@ export function sortedSlots(words: Uint32Array, count: number, low: number, span
   for (let slot = 0; slot < end; slot += slotWords) {
     order[starts[Math.floor((words[slot]! - low) * scale)]!++] = slot;
   }
-  sortNearby(words, order);
+  insertionSort(words, order);
   return order;
 }
 
 /** Sorts slots by hash, then by place. An insertion sort is fast because each is already near its place. */
-function sortNearby(words: Uint32Array, order: Uint32Array): void {
+function insertionSort(words: Uint32Array, order: Uint32Array): void {
   for (let i = 1; i < order.length; i++) {
     const slot = order[i]!;
     const h = words[slot]!;

@@ -8,7 +8,7 @@ import { StorageFaultError } from "./types.ts";
 type Segments = ReadonlyMap<number, Segment>;
 type Wanted = Parameters<Log["readAll"]>[0];
 
-/** Most bytes in one read of adjacent records, unless a single record is larger. */
+/** Maximum size of one read of adjacent records, unless a single record is larger. */
 const maxReadBytes = 4 << 20;
 
 /** Returns the payloads of the records. Adjacent records of one segment take one read. */

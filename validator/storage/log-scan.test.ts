@@ -2,12 +2,12 @@ import { expect, test } from "vitest";
 import { epoch, view } from "../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
 import { openStore } from "./store.ts";
-import { bytesFrom, digestOf, opened, seeded } from "./testing.ts";
+import { bytesFrom, digestOf, seeded, unwrapStore } from "./testing.ts";
 import { type Entry, StorageFaultError, type Store } from "./types.ts";
 
 const reopen = async (disk: SimDisk, open = disk.open): Promise<Store> => {
-  const options = { segmentBytes: 4096, leastFree: 0, keysInMemory: 64, random: bytesFrom(seeded(1)) };
-  return opened(await openStore({ ...disk, open }, "/v", options));
+  const options = { segmentBytes: 4096, minFreeBytes: 0, keysInMemory: 64, random: bytesFrom(seeded(1)) };
+  return unwrapStore(await openStore({ ...disk, open }, "/v", options));
 };
 const ballot = (at: number): Entry => ({
   kind: "ballot",

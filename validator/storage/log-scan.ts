@@ -106,8 +106,8 @@ export async function scanLog(
     const scan = scanGroups(bytes, header, (record) => visit(record, header.number));
     if (scan.kind === "damaged") return fault("corrupt", path, scan.message, scan.offset);
     if (scan.kind === "torn" && next !== undefined) return fault("corrupt", path, "a group is damaged", scan.length);
-    // What was read here counts as durable, but its end may be only in the page cache. A sync would not tell: after one
-    // has failed, the kernel takes lost pages for written ones. So everything is written again.
+    // What was read here counts as durable, but its end may be only in the page cache. A sync would not reveal that:
+    // after one has failed, the kernel treats lost pages as written. So everything is written again.
     if (next === undefined) await replaceFile(disk, path, [bytes.subarray(0, scan.length)]);
     sequence = scan.sequence;
     previousLength = scan.length;

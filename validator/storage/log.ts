@@ -6,10 +6,10 @@ import type { Disk } from "./disk.ts";
 import { DiskError } from "./disk.ts";
 import type { Record, ScannedRecord } from "./framing.ts";
 import { recordBytes } from "./framing.ts";
-import { createLogEnd } from "./log-end.ts";
 import { closeSegment, readAll } from "./log-reads.ts";
 import type { ScannedLog } from "./log-scan.ts";
 import { scanLog } from "./log-scan.ts";
+import { createLogWriter } from "./log-writer.ts";
 import type { StorageFault } from "./types.ts";
 import { StorageFaultError } from "./types.ts";
 
@@ -27,10 +27,10 @@ export interface LogOptions {
   /** Size that a group must not exceed; the segment is closed before it would. */
   readonly segmentBytes: number;
   /** Free space needed to begin a segment, or to treat a failed disk as working again. */
-  readonly leastFree: number;
+  readonly minFreeBytes: number;
   readonly random: (bytes: number) => Uint8Array;
   /** Deletes what is less important than the log until `free` bytes are free. Returns how many are. */
-  readonly makeRoom: (free: number) => Promise<number>;
+  readonly reclaimSpace: (free: number) => Promise<number>;
 }
 
 export interface Log {
@@ -41,12 +41,12 @@ export interface Log {
   /** Size of all segments. */
   readonly bytes: number;
   /**
-   * Resolves when these records and everything kept before them are durable. The payloads must not change until then.
-   * `durable` is called just before.
+   * Resolves when these records and everything buffered before them are durable. The payloads must not change until
+   * then. `durable` is called just before.
    */
   commit(records: readonly Record[], durable: (locations: readonly Location[]) => void): Promise<void>;
   /** Adds records to the next commit. `durable` is called with their places. */
-  keep(records: readonly Record[], durable: (locations: readonly Location[]) => void): void;
+  buffer(records: readonly Record[], durable: (locations: readonly Location[]) => void): void;
   /** Returns the payload of a record. Throws a `corrupt` fault if it no longer matches its checksum. */
   read(location: Location, kind: number): Promise<Uint8Array>;
   /** Reads several records. Adjacent records of one segment take one read. */
@@ -57,7 +57,7 @@ export interface Log {
   /** Height of the newest checkpoint that the boot marker demands. */
   readonly checkpoint: number;
   /** Makes later openings demand a checkpoint of at least this height. */
-  demandCheckpoint(height: number): Promise<void>;
+  requireCheckpoint(height: number): Promise<void>;
   probe(): Promise<boolean>;
   check(): StorageFault | undefined;
   close(): Promise<void>;
@@ -70,17 +70,17 @@ interface Pending {
   readonly settle: { readonly resolve: () => void; readonly reject: (error: StorageFaultError) => void } | undefined;
 }
 
-/** Most bytes in one group, unless one caller brings more. */
+/** Maximum size of one group, unless a single commit is larger. */
 const maxGroupBytes = 8 << 20;
 /**
  * Size from which records count as large. A group takes only one large commit, so that a vote waits for at most one
  * file on its way to the disk.
  */
 const largeBytes = 1 << 20;
-/** Bytes of kept records above which they are committed without a caller, */
-const maxKeptBytes = 1 << 20;
-/** and above which the process has to end while the disk fails. Others have all of them. */
-const maxKeptWhileFailing = 64 << 20;
+/** Buffered records above this size are committed without waiting for a caller. */
+const maxBufferedBytes = 1 << 20;
+/** Above this size of buffered records a failing disk ends the process. Peers have all of them. */
+const maxBufferedBytesWhileFailing = 64 << 20;
 
 const isLarge = ({ settle, bytes }: Pending) => settle !== undefined && bytes > largeBytes;
 
@@ -111,7 +111,7 @@ export async function openLog(
   visit: (record: ScannedRecord, segment: number) => void,
 ): Promise<LogOpening> {
   // The scan writes the newest segment again.
-  await options.makeRoom(options.leastFree);
+  await options.reclaimSpace(options.minFreeBytes);
   const scan = await scanLog(disk, directory, options.markerPath, visit);
   if (scan.kind === "fault") return scan;
   const log = createLog(disk, directory, options, scan.scanned);
@@ -126,9 +126,9 @@ function createLog(
   state: ScannedLog,
 ): Log & { begin(): Promise<void> } {
   const { segments, boot } = state;
-  const { roll, write, check, mark } = createLogEnd(disk, directory, options, state);
+  const { roll, write, check, mark } = createLogWriter(disk, directory, options, state);
   let queue: Pending[] = [];
-  let keptBytes = 0;
+  let bufferedBytes = 0;
   let draining: Promise<void> | undefined;
   /** True if the newest group had a large commit. */
   let tookLarge = false;
@@ -138,7 +138,7 @@ function createLog(
   async function drain(): Promise<void> {
     // Waiting for one microtask lets callers of the same moment join the first group.
     await Promise.resolve();
-    while (queue.some((pending) => pending.settle) || (keptBytes > maxKeptBytes && !failing)) {
+    while (queue.some((pending) => pending.settle) || (bufferedBytes > maxBufferedBytes && !failing)) {
       const group = takeGroup();
       try {
         const locations = await write(group.flatMap((pending) => pending.records));
@@ -154,7 +154,7 @@ function createLog(
         const thrown = asStorageFault(error, directory);
         const kept = group.filter((pending) => pending.settle === undefined);
         queue = [...kept, ...queue];
-        for (const pending of kept) keptBytes += pending.bytes;
+        for (const pending of kept) bufferedBytes += pending.bytes;
         for (const pending of group) pending.settle?.reject(thrown);
       }
     }
@@ -165,18 +165,18 @@ function createLog(
     const { group, rest } = nextGroup(queue, tookLarge);
     tookLarge = group.some(isLarge);
     queue = rest;
-    for (const { settle, bytes } of group) if (settle === undefined) keptBytes -= bytes;
+    for (const { settle, bytes } of group) if (settle === undefined) bufferedBytes -= bytes;
     return group;
   }
 
   function enqueue(pending: Pending): void {
     if (closed) throw new Error("the log is closed");
     // Nothing is dropped, because a restart needs every final block up to the newest in the log.
-    if (pending.settle === undefined && failing && keptBytes > maxKeptWhileFailing)
+    if (pending.settle === undefined && failing && bufferedBytes > maxBufferedBytesWhileFailing)
       throw new Error(`${directory} has failed for so long that too much waits for it`);
     queue.push(pending);
-    if (pending.settle === undefined) keptBytes += pending.bytes;
-    if (pending.settle !== undefined || (keptBytes > maxKeptBytes && !failing)) draining ??= drain();
+    if (pending.settle === undefined) bufferedBytes += pending.bytes;
+    if (pending.settle !== undefined || (bufferedBytes > maxBufferedBytes && !failing)) draining ??= drain();
   }
 
   function pendingOf(records: readonly Record[], durable: Pending["durable"], settle: Pending["settle"]): Pending {
@@ -203,7 +203,7 @@ function createLog(
     },
     begin: roll,
     commit,
-    keep: (records, durable) => enqueue(pendingOf(records, durable, undefined)),
+    buffer: (records, durable) => enqueue(pendingOf(records, durable, undefined)),
     read: async (location, kind) => (await readAll(disk, segments, [{ location, kind }]))[0]!,
     readAll: (records) => readAll(disk, segments, records),
     segmentLength: (segment) => segments.get(segment)?.length ?? 0,
@@ -229,12 +229,12 @@ function createLog(
     get checkpoint() {
       return state.marker.checkpoint;
     },
-    demandCheckpoint: (checkpoint) => mark({ checkpoint }),
+    requireCheckpoint: (checkpoint) => mark({ checkpoint }),
     probe: async () => {
       if (check()) return false;
       const path = `${directory}/probe`;
       try {
-        if ((await options.makeRoom(options.leastFree)) < options.leastFree) return false;
+        if ((await options.reclaimSpace(options.minFreeBytes)) < options.minFreeBytes) return false;
         const file = await disk.open(path, { create: true });
         try {
           await file.append([new Uint8Array(1 << 16).fill(1)]);
@@ -256,7 +256,7 @@ function createLog(
     close: async () => {
       if (!closed) {
         closed = true;
-        // Records that were only kept become durable on a clean stop. A failing disk does not prevent the stop.
+        // Buffered records become durable on a clean stop. A failing disk does not prevent the stop.
         while (draining !== undefined) await draining;
         if (queue.length > 0 && !failing) {
           const rest = queue.splice(0);

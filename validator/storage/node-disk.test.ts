@@ -7,7 +7,7 @@ import { epoch, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { openIdentity } from "./identity.ts";
 import { createNodeDisk } from "./node-disk.ts";
 import { openStore } from "./store.ts";
-import { digestOf, opened } from "./testing.ts";
+import { digestOf, unwrapStore } from "./testing.ts";
 import { watchVolume } from "./volume-watch.ts";
 
 let folder = "";
@@ -58,7 +58,7 @@ test("kill -9 in the middle of writing loses nothing that was durable", async ()
       );
       if (promised >= enough) child.kill("SIGKILL");
     }
-    const store = opened(await openStore(createNodeDisk(folder), folder));
+    const store = unwrapStore(await openStore(createNodeDisk(folder), folder));
     const views = store.recovered.ballots.map((b) => b.view as number);
     // The last ballot may have become durable without being reported.
     expect(views.slice(0, promised)).toEqual(Array.from({ length: promised }, (_, i) => i + 1));
@@ -72,14 +72,14 @@ test("kill -9 in the middle of writing loses nothing that was durable", async ()
 test("secrets are files that only their owner reads", async () => {
   const disk = createNodeDisk(folder);
   await openIdentity(disk, folder);
-  await opened(await openStore(disk, folder)).close();
+  await unwrapStore(await openStore(disk, folder)).close();
   for (const name of ["identity/bls.key", "identity/peer.key", "vault.key"]) {
     expect(statSync(path.join(folder, name)).mode & 0o777, name).toBe(0o600);
   }
 });
 
 test("a log moved away under the process is noticed by the next commit and by the watch", async () => {
-  const store = opened(await openStore(createNodeDisk(folder), folder));
+  const store = unwrapStore(await openStore(createNodeDisk(folder), folder));
   await store.persist([ballot(1)]);
   let look: () => void = () => {};
   const faults: string[] = [];
@@ -101,7 +101,7 @@ test("a log moved away under the process is noticed by the next commit and by th
 
 test("a big batch of many pieces is written whole", async () => {
   const disk = createNodeDisk(folder);
-  const store = opened(await openStore(disk, folder));
+  const store = unwrapStore(await openStore(disk, folder));
   const batches = Array.from({ length: 700 }, (_, i) => ({
     kind: "batch" as const,
     digest: digestOf(`${i}`),
@@ -110,7 +110,7 @@ test("a big batch of many pieces is written whole", async () => {
   await Promise.all(batches.map((entry) => store.persist([entry])));
   for (const { digest, bytes } of batches) expect(Buffer.from((await store.batch(digest))!).equals(bytes)).toBe(true);
   await store.close();
-  const again = opened(await openStore(disk, folder));
+  const again = unwrapStore(await openStore(disk, folder));
   expect(again.recovered.batches).toEqual(batches.map(({ digest }) => digest));
   await again.close();
 });

@@ -10,7 +10,7 @@ const ftruncate = promisify(fs.ftruncate);
 const closeFile = promisify(fs.close);
 const openFile = promisify(fs.open);
 
-/** Most buffers in one `writev` call (IOV_MAX on Linux). */
+/** Maximum buffers in one `writev` call (IOV_MAX on Linux). */
 const maxVectors = 1024;
 
 const kindOfErrno: Readonly<Record<string, DiskErrorKind>> = {
@@ -26,7 +26,7 @@ const kindOfErrno: Readonly<Record<string, DiskErrorKind>> = {
 export function createNodeDisk(root: string): Disk {
   return {
     open: (name, options) =>
-      guarded(name, async () => {
+      withDiskErrors(name, async () => {
         if (options.create) await fs.promises.mkdir(path.dirname(name), { recursive: true, mode: 0o750 });
         const { O_RDWR, O_APPEND, O_CREAT, O_EXCL, O_DSYNC } = fs.constants;
         const create = options.create ? O_CREAT | (options.exclusive === true ? O_EXCL : 0) : 0;
@@ -36,7 +36,7 @@ export function createNodeDisk(root: string): Disk {
         return openedFile(name, descriptor, durable !== 0);
       }),
     exists: (name) =>
-      guarded(name, async () => {
+      withDiskErrors(name, async () => {
         try {
           await fs.promises.stat(name);
           return true;
@@ -46,7 +46,7 @@ export function createNodeDisk(root: string): Disk {
         }
       }),
     list: (name) =>
-      guarded(name, async () => {
+      withDiskErrors(name, async () => {
         try {
           return (await fs.promises.readdir(name)).sort();
         } catch (error) {
@@ -54,15 +54,15 @@ export function createNodeDisk(root: string): Disk {
           throw error;
         }
       }),
-    rename: (from, to) => guarded(from, () => fs.promises.rename(from, to)),
-    remove: (name) => guarded(name, () => fs.promises.unlink(name)),
+    rename: (from, to) => withDiskErrors(from, () => fs.promises.rename(from, to)),
+    remove: (name) => withDiskErrors(name, () => fs.promises.unlink(name)),
     makeDirectory: (name) =>
-      guarded(name, async () => {
+      withDiskErrors(name, async () => {
         await fs.promises.mkdir(name, { recursive: true, mode: 0o750 });
       }),
-    removeDirectory: (name) => guarded(name, () => fs.promises.rmdir(name)),
+    removeDirectory: (name) => withDiskErrors(name, () => fs.promises.rmdir(name)),
     syncDirectory: (name) =>
-      guarded(name, async () => {
+      withDiskErrors(name, async () => {
         const descriptor = await openFile(name, fs.constants.O_RDONLY);
         try {
           await promisify(fs.fsync)(descriptor);
@@ -71,7 +71,7 @@ export function createNodeDisk(root: string): Disk {
         }
       }),
     free: () =>
-      guarded(root, async () => {
+      withDiskErrors(root, async () => {
         const { bavail, bsize } = await fs.promises.statfs(root);
         return bavail * bsize;
       }),
@@ -82,10 +82,10 @@ function openedFile(name: string, descriptor: number, durable: boolean): DiskFil
   const identity = fs.fstatSync(descriptor);
   return {
     path: name,
-    size: () => guarded(name, async () => fs.fstatSync(descriptor).size),
-    append: (chunks) => guarded(name, () => appendAll(descriptor, chunks)),
-    sync: () => (durable ? Promise.resolve() : guarded(name, () => fdatasync(descriptor))),
-    read: (offset, length) => guarded(name, () => readAll(descriptor, offset, length)),
+    size: () => withDiskErrors(name, async () => fs.fstatSync(descriptor).size),
+    append: (chunks) => withDiskErrors(name, () => appendAll(descriptor, chunks)),
+    sync: () => (durable ? Promise.resolve() : withDiskErrors(name, () => fdatasync(descriptor))),
+    read: (offset, length) => withDiskErrors(name, () => readAll(descriptor, offset, length)),
     readSync: (offset, into) => {
       try {
         let done = 0;
@@ -99,12 +99,12 @@ function openedFile(name: string, descriptor: number, durable: boolean): DiskFil
         throw diskError(name, error);
       }
     },
-    truncate: (length) => guarded(name, () => ftruncate(descriptor, length)),
+    truncate: (length) => withDiskErrors(name, () => ftruncate(descriptor, length)),
     inPlace: () => {
       const now = fs.statSync(name, { throwIfNoEntry: false });
       return now !== undefined && now.ino === identity.ino && now.dev === identity.dev;
     },
-    close: () => guarded(name, () => closeFile(descriptor)),
+    close: () => withDiskErrors(name, () => closeFile(descriptor)),
   };
 }
 
@@ -147,7 +147,7 @@ function readSome(descriptor: number, into: Uint8Array, at: number, length: numb
   });
 }
 
-async function guarded<T>(name: string, action: () => Promise<T>): Promise<T> {
+async function withDiskErrors<T>(name: string, action: () => Promise<T>): Promise<T> {
   try {
     return await action();
   } catch (error) {

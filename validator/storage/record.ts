@@ -31,7 +31,7 @@ export const batchPrefix = 40;
 export const privatePrefix = 72;
 
 /** Content of a record, without the bytes of batches and private payloads. */
-export type Decoded =
+export type DecodedRecord =
   | { readonly kind: "ballot"; readonly ballot: Ballot }
   /** A vote on a region, as earlier releases wrote it. Ignored. */
   | { readonly kind: "region-ballot" }
@@ -98,7 +98,7 @@ export function encodePrivate(message: string, sealed: Uint8Array, after: number
 const notesName = Buffer.from("notes of the audit trail");
 const notesPrefix = Buffer.concat([Buffer.alloc(8), notesName], privatePrefix);
 
-export function encodeNotes(first: number, notes: Uint8Array, after: number): Record {
+export function encodeAuditEntries(first: number, notes: Uint8Array, after: number): Record {
   const prefix = Buffer.from(notesPrefix);
   // Both are u64 and stay below 2^48. Writing a BigInt takes several times as long.
   prefix.writeUIntLE(after, 0, 6);
@@ -107,13 +107,13 @@ export function encodeNotes(first: number, notes: Uint8Array, after: number): Re
 }
 
 /** Returns the number of the first entry from such a name; undefined for a message's hash. */
-export function firstNoted(name: string): number | undefined {
+export function parseFirstAuditEntry(name: string): number | undefined {
   const bytes = Buffer.from(name, "hex");
   return bytes.indexOf(notesName) === 0 ? Number(bytes.readBigUInt64BE(notesName.length)) : undefined;
 }
 
 /** Returns undefined if the payload is not one that this version writes. */
-export function decodeRecord(kind: number, payload: Uint8Array): Decoded | undefined {
+export function decodeRecord(kind: number, payload: Uint8Array): DecodedRecord | undefined {
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
   switch (kind) {
     case recordKind.ballot: {

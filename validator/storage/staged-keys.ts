@@ -42,7 +42,7 @@ export function stageKeys(
   let forgotten = 0;
   let whole = false;
   /** Bytes. */
-  let leastFree = 0;
+  let minFreeBytes = 0;
 
   const fault = (error: unknown) => Promise.reject(asStorageFault(error, directory));
 
@@ -53,7 +53,7 @@ export function stageKeys(
   async function begin(): Promise<DurableExecutedKeys> {
     await disk.makeDirectory(directory);
     await clear();
-    leastFree = (await disk.free()) / 2;
+    minFreeBytes = (await disk.free()) / 2;
     whole = false;
     return openExecutedKeys(disk, directory, options);
   }
@@ -72,7 +72,7 @@ export function stageKeys(
       forgotten = above;
       return keys.import(part, height, above);
     },
-    isFull: async () => keys !== undefined && (await disk.free().catch(fault)) < leastFree,
+    isFull: async () => keys !== undefined && (await disk.free().catch(fault)) < minFreeBytes,
     parts,
     async adopt() {
       for await (const part of parts()) await own.import(part, newest, forgotten);

@@ -5,13 +5,13 @@ import { epoch, height, view, zeroDigest } from "../../protocol/consensus/types.
 import type { SimDisk } from "../simulator/ports/sim-disk.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { openStore } from "./store.ts";
-import { bytesFrom, digestOf, opened, seeded, testBlock, testCertificate } from "./testing.ts";
+import { bytesFrom, digestOf, seeded, testBlock, testCertificate, unwrapStore } from "./testing.ts";
 import type { Entry, Store } from "./types.ts";
 import { StorageFaultError } from "./types.ts";
 
 const small = (seed: number) => ({
   segmentBytes: 4096,
-  leastFree: 0,
+  minFreeBytes: 0,
   batchGrace: 2,
   keysInMemory: 64,
   random: bytesFrom(seeded(seed)),
@@ -27,7 +27,7 @@ function batch(name: string, length: number): Extract<Entry, { kind: "batch" }> 
 }
 
 async function reopen(disk: SimDisk, seed: number): Promise<Store> {
-  return opened(await openStore(disk, "/v", small(seed)));
+  return unwrapStore(await openStore(disk, "/v", small(seed)));
 }
 
 test("what was persisted is there after a power cut", async () => {
@@ -109,7 +109,7 @@ test("a checkpoint that a power cut kept from being removed is gone, for its key
   expect(await kept(await reopen(disk, 15))).toEqual([undefined, 2, 3]);
 });
 
-test("of the files that go to the disk a vote waits for one", async () => {
+test("a vote waits for at most one large write", async () => {
   const store = await reopen(createSimDisk(seeded(3)), 3);
   const done: string[] = [];
   const persist = (name: string, entry: Entry) => store.persist([entry]).then(() => done.push(name));
@@ -175,7 +175,7 @@ test("after a failed sync the group goes to a new segment, since its pages canno
   expect((await reopen(disk, 8)).recovered.ballots.map((b) => b.view)).toEqual([1, 2, 3]);
 });
 
-test("a removed or older log is named", async () => {
+test("a removed or stale log is reported", async () => {
   const disk = createSimDisk(seeded(9));
   const store = await reopen(disk, 9);
   await store.persist([ballot(1)]);
@@ -233,7 +233,7 @@ async function everything(store: Store, batches: readonly Digest[], heights: num
   return { recovered: store.recovered, lowest: store.lowestHeight, finals, contents, keys };
 }
 
-test("a flipped byte anywhere is named, or changes nothing", async () => {
+test("a flipped byte anywhere is reported, or changes nothing", async () => {
   const disk = createSimDisk(seeded(10));
   const store = await reopen(disk, 10);
   const batches: Digest[] = [];
@@ -261,7 +261,7 @@ test("a flipped byte anywhere is named, or changes nothing", async () => {
       });
   }
   const clean = disk.copy();
-  const expected = await everything(opened(await openStore(clean, "/v", small(11))), batches, 6);
+  const expected = await everything(unwrapStore(await openStore(clean, "/v", small(11))), batches, 6);
   let faults = 0;
   let tries = 0;
   const draw = seeded(12);

@@ -2,27 +2,27 @@
 import { randomBytes } from "node:crypto";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
-import { archive, dropSettled } from "./archive.ts";
-import { createArriving } from "./arriving.ts";
-import type { Contents } from "./contents.ts";
-import { createContents } from "./contents.ts";
+import { type CheckpointStore, openCheckpoints } from "./checkpoint-store.ts";
 import type { Disk } from "./disk.ts";
 import type { DurableExecutedKeys } from "./executed-keys.ts";
 import { openExecutedKeys } from "./executed-keys.ts";
 import { type Handovers, openHandovers } from "./handovers.ts";
 import { type History, openHistory } from "./history.ts";
 import { findOutdated, markOutdated, markVoting } from "./identity.ts";
-import { type KeptCheckpoints, openCheckpoints } from "./kept-checkpoints.ts";
 import type { Log } from "./log.ts";
 import { asStorageFault, openLog } from "./log.ts";
+import { archiveSettledBlocks, compactLog } from "./log-compaction.ts";
+import type { LogIndex } from "./log-index.ts";
+import { createLogIndex } from "./log-index.ts";
 import { segmentPath } from "./log-scan.ts";
+import { createPendingWrites } from "./pending-writes.ts";
 import {
   batchPrefix,
   decodeRecord,
+  encodeAuditEntries,
   encodeEntry,
-  encodeNotes,
-  firstNoted,
   outcomePrefix,
+  parseFirstAuditEntry,
   privatePrefix,
   readBlock,
   readCertificate,
@@ -31,7 +31,7 @@ import {
 } from "./record.ts";
 import { stageKeys } from "./staged-keys.ts";
 import type { AuditTrail, TrailOptions } from "./trail.ts";
-import { openTrail } from "./trail-opening.ts";
+import { openTrail } from "./trail-open.ts";
 import type { StorageFault, Store } from "./types.ts";
 import { StorageFaultError } from "./types.ts";
 import type { Vault } from "./vault.ts";
@@ -41,7 +41,7 @@ export interface StoreOptions {
   /** Size at which a log segment is closed, bytes. Default 64 MiB. */
   readonly segmentBytes?: number;
   /** Space that must be free to begin a segment, bytes. Default twice a segment. */
-  readonly leastFree?: number;
+  readonly minFreeBytes?: number;
   /** Number of blocks for which a batch in no final block is kept. Default 1024. */
   readonly batchGrace?: number;
   /** Number of keys in the table before `keys.needsFlush`. Default 262,144. */
@@ -84,14 +84,14 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
   const fresh = !(await disk.exists(markerPath)) && (await disk.list(logDirectory)).length === 0;
   const vault = await openVault(disk, `${directory}/vault.key`, fresh, random);
   if (vault.kind === "fault") throw new StorageFaultError(vault.fault);
-  const leastFree = options.leastFree ?? 2 * segmentBytes;
+  const minFreeBytes = options.minFreeBytes ?? 2 * segmentBytes;
   const history = await openHistory(disk, `${directory}/history`, { bytes: options.historyBytes });
   const trail = options.trail && (await openTrail(disk, `${directory}/audit`, { ...options.trail, random }));
-  const contents = createContents();
+  const contents = createLogIndex();
   const opening = await openLog(
     disk,
     logDirectory,
-    { segmentBytes, leastFree, random, markerPath, makeRoom: history.makeRoom },
+    { segmentBytes, minFreeBytes, random, markerPath, reclaimSpace: history.reclaimSpace },
     (record, segment) => {
       const decoded = decodeRecord(record.kind, record.payload);
       if (decoded === undefined) {
@@ -99,20 +99,20 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
         const message = "a record of an unknown shape";
         throw new StorageFaultError({ kind: "corrupt", path, offset: record.offset, message });
       }
-      const noted = decoded.kind === "private" ? firstNoted(decoded.message) : undefined;
-      if (noted !== undefined) return trail?.durable(noted, Buffer.from(record.payload.subarray(privatePrefix)));
+      const noted = decoded.kind === "private" ? parseFirstAuditEntry(decoded.message) : undefined;
+      if (noted !== undefined) return trail?.onDurable(noted, Buffer.from(record.payload.subarray(privatePrefix)));
       contents.add(decoded, { segment, offset: record.offset, length: record.payload.length });
     },
   );
   if (opening.kind === "fault") throw new StorageFaultError(opening.fault);
-  contents.settle();
+  contents.finishScan();
   if (await disk.exists(`${directory}/identity/bls.key`)) await markVoting(disk, directory);
 
   const keyOptions = { random, ...(options.keysInMemory === undefined ? {} : { keysInMemory: options.keysInMemory }) };
   const keys = await openExecutedKeys(disk, `${directory}/keys`, keyOptions);
   const checkpoints = await openCheckpoints(disk, checkpointDirectory, keys, opening.log);
   const handovers = await openHandovers(disk, `${directory}/handovers`);
-  // The process ended between saving a peer's checkpoint and calling its block final (`restoring.ts`).
+  // The process ended between saving a peer's checkpoint and calling its block final (`checkpoint-sync.ts`).
   const late = checkpoints.recovered && contents.lateFinal(checkpoints.recovered.height);
   if (late)
     await opening.log.commit([encodeEntry(late, contents.finalHeight)], ([place]) => contents.add(late, place!));
@@ -135,8 +135,8 @@ async function open(disk: Disk, directory: string, options: StoreOptions): Promi
 interface Parts {
   readonly directory: string;
   readonly log: Log;
-  readonly checkpoints: KeptCheckpoints;
-  readonly contents: Contents;
+  readonly checkpoints: CheckpointStore;
+  readonly contents: LogIndex;
   readonly history: History;
   readonly keys: DurableExecutedKeys;
   readonly handovers: Handovers;
@@ -149,26 +149,26 @@ interface Parts {
 
 function createStore(parts: Parts): Store {
   const { directory, log, checkpoints, contents, history, keys, handovers, vault, trail } = parts;
-  const arriving = createArriving(contents, vault, parts.grace);
+  const pendingWrites = createPendingWrites(contents, vault, parts.grace);
   let pruning: Promise<unknown> = Promise.resolve();
 
-  /** Adds the trail's notes to the next commit, before its own records. */
-  function handOverNotes(): void {
-    const noted = trail?.take();
+  /** Adds the trail's pending entries to the next commit, before its own records. */
+  function bufferAuditEntries(): void {
+    const noted = trail?.drainPending();
     if (!trail || !noted) return;
     const { first, bundle } = noted;
-    log.keep([encodeNotes(first, bundle, contents.finalHeight)], () => trail.durable(first, bundle));
+    log.buffer([encodeAuditEntries(first, bundle, contents.finalHeight)], () => trail.onDurable(first, bundle));
   }
 
   async function block(hash: Digest): Promise<Block | undefined> {
-    const soon = arriving.block(hash);
-    if (soon) return soon;
+    const pending = pendingWrites.block(hash);
+    if (pending) return pending;
     const location = contents.blockAt(hash);
     if (location === undefined) return undefined;
     return readBlock(await log.read(location, recordKind.block));
   }
 
-  async function keptBlock(at: Height): ReturnType<Store["finalBlock"]> {
+  async function readArchivedBlock(at: Height): ReturnType<Store["finalBlock"]> {
     const kept = await history.block(at);
     const block = kept && readBlock(kept.block);
     const finalization = kept && readCertificate(kept.finalization);
@@ -179,8 +179,8 @@ function createStore(parts: Parts): Store {
     // Blocks from the newest checkpoint on are needed, because a restart executes them again.
     const below = Math.min(belowHeight, checkpoints.lowestNeeded);
     await trail?.publish().catch((error: unknown) => Promise.reject(asStorageFault(error, directory)));
-    await archive(log, contents, history, below);
-    await dropSettled(log, contents, below, parts.grace, waiting);
+    await archiveSettledBlocks(log, contents, history, below);
+    await compactLog(log, contents, below, parts.grace, waiting);
   }
 
   return {
@@ -207,10 +207,10 @@ function createStore(parts: Parts): Store {
       }
     },
     persist: async (entries) => {
-      handOverNotes();
-      const { records, learn, end } = arriving.prepare(entries);
+      bufferAuditEntries();
+      const { records, onDurable, end } = pendingWrites.prepare(entries);
       try {
-        await log.commit(records, learn);
+        await log.commit(records, onDurable);
       } finally {
         end();
       }
@@ -218,8 +218,8 @@ function createStore(parts: Parts): Store {
     probe: () => log.probe(),
     checkVolume: () => log.check(),
     keep: (entry) => {
-      const { records, learn } = arriving.prepare([entry]);
-      if (records.length > 0) log.keep(records, learn);
+      const { records, onDurable } = pendingWrites.prepare([entry]);
+      if (records.length > 0) log.buffer(records, onDurable);
     },
     hasBatch: (digest) => contents.batchAt(digest) !== undefined,
     hasPrivate: (message) => contents.privateAt(message) !== undefined,
@@ -247,32 +247,32 @@ function createStore(parts: Parts): Store {
     },
     block,
     outcome: async (at) => {
-      const soon = arriving.outcome(at);
-      if (soon) return soon;
+      const pending = pendingWrites.outcome(at);
+      if (pending) return pending;
       const location = contents.outcomeAt(at);
       if (location) return (await log.read(location, recordKind.outcome)).subarray(outcomePrefix);
       return (await history.block(at))?.outcome;
     },
     finalBlock: async (at) => {
-      const soon = arriving.final(at);
-      if (soon) {
-        const held = await block(soon.hash);
-        return held && { block: held, finalization: soon.finalization };
+      const pending = pendingWrites.final(at);
+      if (pending) {
+        const held = await block(pending.hash);
+        return held && { block: held, finalization: pending.finalization };
       }
       const final = contents.finalAt(at);
-      if (final === undefined) return keptBlock(at);
+      if (final === undefined) return readArchivedBlock(at);
       const record = decodeRecord(recordKind.final, await log.read(final.location, recordKind.final));
       const held = await block(final.hash);
       return record?.kind === "final" && held ? { block: held, finalization: record.finalization } : undefined;
     },
     get lowestHeight() {
-      return contents.lowestHeight || arriving.lowest;
+      return contents.lowestHeight || pendingWrites.lowest;
     },
     get space() {
-      return { log: log.bytes, left: history.room };
+      return { log: log.bytes, left: history.capacityBytes };
     },
     history,
-    addPast: ({ block: past, finalization, outcome, batches, privates }) => {
+    backfill: ({ block: past, finalization, outcome, batches, privates }) => {
       async function* parts() {
         for (const { digest, bytes } of batches) yield { key: digest, bytes };
         for (const { message, content } of privates) yield { key: message, bytes: vault.seal(message, content) };
@@ -289,7 +289,7 @@ function createStore(parts: Parts): Store {
     },
     close: async () => {
       await Promise.allSettled([checkpoints.idle(), pruning]);
-      handOverNotes();
+      bufferAuditEntries();
       if (trail)
         await log
           .commit([], () => {})

@@ -76,7 +76,7 @@ export function testOutcome(at: number, messages: readonly Digest[]): Uint8Array
   });
 }
 
-export function opened(opening: StoreOpening): Store {
+export function unwrapStore(opening: StoreOpening): Store {
   if (opening.kind === "ok") return opening.store;
   throw new Error(`the store did not open: ${JSON.stringify(opening.fault)}`);
 }

@@ -4,7 +4,7 @@ import { bundlePath, tilePath, tileWidth } from "../../protocol/audit/tree.ts";
 import type { Disk } from "./disk.ts";
 
 /** Permissions of files with seal keys. */
-export const secret = 0o600;
+export const secretFileMode = 0o600;
 
 export async function writeTrailFile(disk: Disk, folder: string, { path, bytes }: TrailFile): Promise<void> {
   const file = await disk.open(`${folder}/${path}`, { create: true, durable: true });
@@ -25,7 +25,7 @@ export async function removeFolder(disk: Disk, path: string): Promise<void> {
 }
 
 /** Returns the names of the trails in a folder, the oldest first. */
-export const trailsIn = async (disk: Disk, directory: string): Promise<readonly string[]> =>
+export const listTrails = async (disk: Disk, directory: string): Promise<readonly string[]> =>
   (await disk.list(directory)).filter((name) => /^\d{6}$/.test(name));
 
 /** Removes a trail, its `verifier` first: readers do not take what an interrupted removal leaves for a trail. */

@@ -1,13 +1,13 @@
 import { constants, generateKeyPairSync, type KeyObject, privateDecrypt } from "node:crypto";
 import { describe, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
-import { type AuditRecord, actOf } from "../../protocol/audit/record.ts";
+import { type AuditRecord, parseAction } from "../../protocol/audit/record.ts";
 import { verifyTrail } from "../../protocol/audit/verify.ts";
 import { epoch, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
 import { openStore } from "./store.ts";
-import { bytesFrom, opened, seeded } from "./testing.ts";
-import { trailsIn } from "./trail-files.ts";
+import { bytesFrom, seeded, unwrapStore } from "./testing.ts";
+import { listTrails } from "./trail-files.ts";
 import type { Store } from "./types.ts";
 
 const signer = ed25519Signer(new Uint8Array(32).fill(1));
@@ -27,7 +27,7 @@ async function open(
   const auditorKey = auditor?.export({ type: "spki", format: "pem" }).toString();
   const trail = { origin: "validator-swarm/test/seat-0", signer, auditorKey, bytes, now: () => time++ };
   const random = bytesFrom(seeded(seed));
-  return opened(await openStore(disk, "/v", { segmentBytes: 64 << 10, leastFree: 0, random, trail }));
+  return unwrapStore(await openStore(disk, "/v", { segmentBytes: 64 << 10, minFreeBytes: 0, random, trail }));
 }
 
 const message = (n: number): AuditRecord => ({
@@ -50,7 +50,7 @@ async function readTrails(
   }
   const numbers: number[] = [];
   const acts: string[] = [];
-  for (const [i, folder] of (await trailsIn(disk, "/v/audit")).entries()) {
+  for (const [i, folder] of (await listTrails(disk, "/v/audit")).entries()) {
     const at = (path: string) => contents.get(`/v/audit/${folder}/${path}`);
     const key = keys[i];
     const verdict = verifyTrail({
@@ -58,7 +58,7 @@ async function readTrails(
       firstKey: key ? unsealed(key, at("first-key.sealed")!) : at("first.key"),
       verifySignature: verifyEd25519,
       visit: (record) => {
-        if (record.kind === "act") acts.push(actOf(record)?.act ?? "");
+        if (record.kind === "act") acts.push(parseAction(record)?.act ?? "");
         else numbers.push(Number(Buffer.from(record.content).toString().split(" ")[1]));
       },
     });
@@ -74,7 +74,7 @@ const ballot = (n: number) =>
   ({ kind: "ballot", ballot: { kind: "nullify", epoch: epoch(0), view: view(n), block: zeroDigest } }) as const;
 const upTo = (count: number) => Array.from({ length: count }, (_, i) => i);
 
-test("whenever power is lost, the trail has all that was noted before a durable ballot", async () => {
+test("after any power cut, the trail has every record logged before a durable ballot", async () => {
   for (let seed = 1; seed <= 10; seed++) {
     const draw = seeded(seed);
     const disk = createSimDisk(seeded(seed));
@@ -86,7 +86,7 @@ test("whenever power is lost, the trail has all that was noted before a durable 
         const store = await open(disk, seed * 10 + life);
         // The trail continues from what the log kept of the earlier process.
         for (;;) {
-          for (let i = Math.floor(draw() * 60); i > 0; i--) store.trail!.note(message(noted++));
+          for (let i = Math.floor(draw() * 60); i > 0; i--) store.trail!.logRecord(message(noted++));
           await store.persist([ballot(noted)]);
           relied = noted;
           if (draw() < 0.1) await store.trail!.publish();
@@ -106,11 +106,11 @@ test("whenever power is lost, the trail has all that was noted before a durable 
 });
 
 describe("a trail", () => {
-  test("keeps to its share of the volume, and says what it let go of", async () => {
+  test("stays within its quota, and records what it dropped", async () => {
     const disk = createSimDisk(seeded(1));
     const store = await open(disk, 1, { bytes: 100_000 });
     for (let i = 0; i < 5_000; i++) {
-      store.trail!.note(message(i));
+      store.trail!.logRecord(message(i));
       if (i % 100 === 0) {
         await store.persist([ballot(i)]);
         await store.trail!.publish();
@@ -129,7 +129,7 @@ describe("a trail", () => {
     const store = await open(disk, 1);
     let noted = 0;
     const note = (count: number) => {
-      for (let i = 0; i < count; i++) store.trail!.note(message(noted++));
+      for (let i = 0; i < count; i++) store.trail!.logRecord(message(noted++));
     };
     for (let round = 0; round < 5; round++) {
       note(200);
@@ -149,11 +149,11 @@ describe("a trail", () => {
   test("that was damaged stays as it is, and another begins", async () => {
     const disk = createSimDisk(seeded(1));
     const first = await open(disk, 1);
-    first.trail!.note(message(0));
+    first.trail!.logRecord(message(0));
     await first.close();
     disk.flip("/v/audit/000001/head", 50, 1);
     const second = await open(disk, 2);
-    second.trail!.note(message(1));
+    second.trail!.logRecord(message(1));
     await second.close();
     expect(await disk.list("/v/audit")).toEqual(["000001", "000002"]);
     disk.flip("/v/audit/000001/head", 50, 1);
@@ -167,7 +167,7 @@ test("a trail ends when the auditor's key is replaced; the next one begins there
   let noted = 0;
   for (const life of upTo(6)) {
     const store = await open(disk, life, { auditor: auditors[life >> 1]?.publicKey });
-    for (let i = 0; i < 300; i++) store.trail!.note(message(noted++));
+    for (let i = 0; i < 300; i++) store.trail!.logRecord(message(noted++));
     await store.persist([ballot(noted)]);
     if (life === 5) {
       const read = await Array.fromAsync(store.trail!.read({ trail: "000002", from: 1 }));
@@ -186,17 +186,17 @@ test("a trail ends when the auditor's key is replaced; the next one begins there
   expect(acts).toEqual(["trail-began", "trail-began", "trail-began"]);
 });
 
-test("an earlier trail goes once later ones have the whole room", async () => {
+test("an earlier trail is removed once later ones fill the quota", async () => {
   const disk = createSimDisk(seeded(1));
   const bytes = 100_000;
   const first = await open(disk, 1, { bytes });
-  for (let i = 0; i < 1_000; i++) first.trail!.note(message(i));
+  for (let i = 0; i < 1_000; i++) first.trail!.logRecord(message(i));
   await first.close();
   const { publicKey: auditor } = generateKeyPairSync("rsa", { modulusLength: 2_048 });
   const second = await open(disk, 2, { bytes, auditor });
-  for (let i = 1_000; (await trailsIn(disk, "/v/audit")).length > 1; i++) {
+  for (let i = 1_000; (await listTrails(disk, "/v/audit")).length > 1; i++) {
     expect(second.trail!.status).toMatchObject({ dropped: 0 });
-    second.trail!.note(message(i));
+    second.trail!.logRecord(message(i));
     if (i % 100 > 0) continue;
     await second.persist([ballot(i)]);
     await second.trail!.publish();
@@ -206,31 +206,31 @@ test("an earlier trail goes once later ones have the whole room", async () => {
   expect((await readTrails(disk)).acts).toContain("trail-removed");
 });
 
-test("a trail knows how much of it no archive has", async () => {
+test("a trail reports its unarchived bytes", async () => {
   const disk = createSimDisk(seeded(1));
   let store = await open(disk, 1);
   const grow = async () => {
-    for (let i = 0; i < 2_560; i++) store.trail!.note(message(i));
+    for (let i = 0; i < 2_560; i++) store.trail!.logRecord(message(i));
     await store.persist([ballot(0)]);
     await store.trail!.publish();
   };
   const file = (from: number) => Array.fromAsync(store.trail!.read({ trail: "000001", from }));
   await grow();
-  expect(store.trail!.status.unfiled).toBe(0);
+  expect(store.trail!.status.unarchived).toBe(0);
   await file(0);
-  expect(store.trail!.status.unfiled).toBe(0);
+  expect(store.trail!.status.unarchived).toBe(0);
   await grow();
-  const { bytes, unfiled } = store.trail!.status;
-  expect(unfiled / bytes).toBeCloseTo(0.5);
+  const { bytes, unarchived } = store.trail!.status;
+  expect(unarchived / bytes).toBeCloseTo(0.5);
   // The store kept nothing of the last trail.
   const again = store.trail!.read({ trail: "000001", from: 0 });
   for await (const _ of again) break;
-  expect(store.trail!.status.unfiled).toBe(bytes);
+  expect(store.trail!.status.unarchived).toBe(bytes);
   await file(10);
   await store.close();
   store = await open(disk, 2);
-  expect(store.trail!.status.unfiled).toBe(0);
+  expect(store.trail!.status.unarchived).toBe(0);
   await grow();
-  expect(store.trail!.status.unfiled).toBeGreaterThan(bytes / 3);
+  expect(store.trail!.status.unarchived).toBeGreaterThan(bytes / 3);
   await store.close();
 });

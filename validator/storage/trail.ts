@@ -1,27 +1,47 @@
 /**
- * Keeps the audit trail on the volume (docs/operations/audit.md). Notes become durable in the same commits as the validator's own
- * log, so no vote waits for a second sync. The trail's files are written from them afterwards, off the voting path.
- * After a crash the log has whatever the files lack.
+ * Keeps the audit trail on the volume (docs/operations/audit.md). Records become durable in the same commits as the
+ * validator's own log, so no vote waits for a second sync. The trail's files are written from them afterwards, off the
+ * voting path. After a crash the log has whatever the files lack.
  */
-import { countEntries, encodeBundle } from "../../protocol/audit/bundle.ts";
+
 import { type NoteSigner, verifierKey } from "../../protocol/audit/checkpoint.ts";
-import { type Act, type AuditRecord, actRecord, encodeRecord, timeOf } from "../../protocol/audit/record.ts";
-import { append, encodeHead, type Head, publish, sizeOf, type TrailFile } from "../../protocol/audit/trail.ts";
+import { countEntries, encodeEntryBundle } from "../../protocol/audit/entry-bundle.ts";
+import {
+  type AuditAction,
+  type AuditRecord,
+  createActionRecord,
+  encodeRecord,
+  timeOf,
+} from "../../protocol/audit/record.ts";
+import {
+  appendEntries,
+  encodeHead,
+  type Head,
+  publishTrail,
+  sizeOf,
+  type TrailFile,
+} from "../../protocol/audit/trail.ts";
 import { tileWidth } from "../../protocol/audit/tree.ts";
 import { toHex } from "../../protocol/codec/bytes.ts";
 import { digest, type TrailHead } from "../../protocol/consensus/types.ts";
 import { replaceFile } from "./boot-marker.ts";
 import type { Disk } from "./disk.ts";
 import {
+  type ArchiveCursor,
+  type ExportedFile,
+  exportEndedTrails,
+  exportTrailFiles,
+  writeArchiveCursor,
+} from "./trail-export.ts";
+import {
   foldersOf,
   removeBundlesBelow,
   removeFolder,
   removeTrail,
-  secret,
+  secretFileMode,
   sizeOfBundles,
   writeTrailFile,
 } from "./trail-files.ts";
-import { type Archived, type ReadFile, readEnded, readFiles, writeArchived } from "./trail-reading.ts";
 
 export interface TrailOptions {
   /** Name of the trail: chain and seat. */
@@ -40,20 +60,20 @@ export interface TrailOptions {
 }
 
 export interface AuditTrail {
-  /** Notes a record. Durable with the next commit of the log. */
-  note(record: AuditRecord): void;
-  /** Returns what was noted since the last call, for the log: the number of the first entry, and a bundle. */
-  take(): { readonly first: number; readonly bundle: Uint8Array } | undefined;
+  /** Logs a record. Durable with the next commit of the log. */
+  logRecord(record: AuditRecord): void;
+  /** Returns the entries added since the last call, for the log: the number of the first, and a bundle. */
+  drainPending(): { readonly first: number; readonly bundle: Uint8Array } | undefined;
   /** Adds entries that are durable in the log. Repeating them after a restart changes nothing. */
-  durable(first: number, bundle: Uint8Array): void;
+  onDurable(first: number, bundle: Uint8Array): void;
   /** Makes everything in the log durable in the trail's own files, and signs it. Rejects with the disk's error. */
   publish(): Promise<void>;
   /**
    * Returns the files that an archive lacks, trail by trail: the full files, then those that the last one, a signed
    * checkpoint, needs. Rejects with the disk's error.
    */
-  read(known: Archived): AsyncIterable<ReadFile>;
-  /** The head signed and made durable last since the trail was opened, which the chain can vouch for. */
+  read(known: ArchiveCursor): AsyncIterable<ExportedFile>;
+  /** The head signed and made durable last since the trail was opened, which the chain can anchor. */
   readonly head: TrailHead | undefined;
   readonly status: {
     /** Size of the trail's files. */
@@ -61,30 +81,30 @@ export interface AuditTrail {
     /** Bytes of the files that became full since the trail was opened. */
     readonly written: number;
     /** Approximate bytes of this trail that no archive has; 0 if none ever read the volume's trails. */
-    readonly unfiled: number;
+    readonly unarchived: number;
     /** Number of entries dropped for space since the trail was opened. */
     readonly dropped: number;
   };
 }
 
-/** Most bytes of notes that wait while the log takes nothing. Further records are only counted. */
-const mostWaiting = 16 << 20;
+/** Maximum size of entries buffered while the log accepts nothing. Further records are only counted. */
+const maxPendingBytes = 16 << 20;
 
-/** Holds entries that were noted and are not in the log yet. */
-function createWaiting(now: TrailOptions["now"]) {
+/** Buffers entries that are not in the log yet. */
+function createPendingBuffer(now: TrailOptions["now"]) {
   let entries: Uint8Array[] = [];
   let bytes = 0;
   let uncounted = 0;
 
-  function note(record: AuditRecord): void {
-    if (bytes > mostWaiting) {
+  function logRecord(record: AuditRecord): void {
+    if (bytes > maxPendingBytes) {
       uncounted += 1;
       return;
     }
     if (uncounted > 0) {
       const count = uncounted;
       uncounted = 0;
-      say({ act: "records-missing", count, reason: "the volume took nothing" });
+      logAction({ act: "records-missing", count, reason: "the volume took nothing" });
     }
     for (const entry of encodeRecord(record)) {
       entries.push(entry);
@@ -92,15 +112,15 @@ function createWaiting(now: TrailOptions["now"]) {
     }
   }
 
-  const say = (act: Act) => note(actRecord(now(), "", act));
+  const logAction = (act: AuditAction) => logRecord(createActionRecord(now(), "", act));
 
   return {
-    note,
-    say,
+    note: logRecord,
+    say: logAction,
     get count() {
       return entries.length;
     },
-    take(): readonly Uint8Array[] {
+    drain(): readonly Uint8Array[] {
       const taken = entries;
       entries = [];
       bytes = 0;
@@ -110,15 +130,15 @@ function createWaiting(now: TrailOptions["now"]) {
 }
 
 /** What other trails of the volume, and the archive, mean for a trail. */
-export interface Past {
+export interface RetentionState {
   /** First bundle that the archive lacks; undefined if there is no archive. */
-  readonly filed: number | undefined;
+  readonly firstUnarchived: number | undefined;
   /** Undamaged earlier trails with the size of their files, the oldest first. */
   readonly earlier: readonly { readonly name: string; readonly bytes: number }[];
 }
 
 /** Returns a function that begins `work` once its earlier calls have ended. */
-function oneByOne(work: () => Promise<void>): () => Promise<void> {
+function serializeCalls(work: () => Promise<void>): () => Promise<void> {
   let last: Promise<void> = Promise.resolve();
   return () => {
     const next = last.then(work);
@@ -130,35 +150,35 @@ function oneByOne(work: () => Promise<void>): () => Promise<void> {
 export function createTrail(
   disk: Disk,
   folder: string,
-  { trail, given, lowest, bytes, filed, earlier }: Head & Past,
-  { origin, signer, now, bytes: most }: TrailOptions,
-): AuditTrail & { say(act: Act): void } {
-  const waiting = createWaiting(now);
+  { trail, given, lowest, bytes, firstUnarchived, earlier }: Head & RetentionState,
+  { origin, signer, now, bytes: maxBytes }: TrailOptions,
+): AuditTrail & { logAction(act: AuditAction): void } {
+  const waiting = createPendingBuffer(now);
   const { note, say } = waiting;
   let taken = given;
   /** Full files that are not written yet. */
   const unwritten: TrailFile[] = [];
   let writing: Promise<void> | undefined;
   /** Paths of the open tiles' files, as last published. */
-  let published: readonly string[] = publish(trail, origin, signer).open.map(({ path }) => path);
+  let published: readonly string[] = publishTrail(trail, origin, signer).open.map(({ path }) => path);
   /** Files that became full since then. Their partly filled versions are removed. */
   let full: string[] = [];
   /** Starts at 0, so that each process publishes once: the last one may have died between head and checkpoint. */
   let publishedGiven = 0;
   /** Bundles below `below` and the trail `ended` go once this is recorded, after `once` entries were given. */
-  let leaving: { readonly below: number; readonly ended?: string; readonly once: number } | undefined;
+  let pendingRemoval: { readonly below: number; readonly ended?: string; readonly once: number } | undefined;
   let dropped = 0;
   let written = 0;
   const [directory, name] = [folder.slice(0, folder.lastIndexOf("/")), folder.slice(folder.lastIndexOf("/") + 1)];
   let signed: TrailHead | undefined;
 
-  function take() {
-    const [first, entries] = [taken, waiting.take()];
+  function drainPending() {
+    const [first, entries] = [taken, waiting.drain()];
     taken += entries.length;
-    return entries.length === 0 ? undefined : { first, bundle: encodeBundle(entries) };
+    return entries.length === 0 ? undefined : { first, bundle: encodeEntryBundle(entries) };
   }
 
-  function durable(first: number, bundle: Uint8Array): void {
+  function onDurable(first: number, bundle: Uint8Array): void {
     // The first trail, and one after a damaged one, have no entry numbers yet.
     if (given === 0) given = first;
     const entries = bundle.subarray(countEntries(bundle, given - first).end);
@@ -166,7 +186,7 @@ export function createTrail(
     // The log dropped entries, or a release without audit trails ran. After a restart the result is the same.
     const count = first - given;
     const gap = { act: "records-missing", count, reason: "the log lost them" };
-    if (count > 0) add(encodeBundle(encodeRecord(actRecord(timeOf(entries.subarray(2)), "", gap))));
+    if (count > 0) add(encodeEntryBundle(encodeRecord(createActionRecord(timeOf(entries.subarray(2)), "", gap))));
     add(entries);
     given = Math.max(given, first) + countEntries(entries).count;
     taken = Math.max(taken, given);
@@ -174,7 +194,7 @@ export function createTrail(
   }
 
   function add(entries: Uint8Array): void {
-    const grown = append(trail, entries);
+    const grown = appendEntries(trail, entries);
     trail = grown.trail;
     unwritten.push(...grown.files);
   }
@@ -198,14 +218,14 @@ export function createTrail(
   async function publishAll(): Promise<void> {
     while (unwritten.length > 0) await write();
     if (given === publishedGiven || sizeOf(trail) === 0) return;
-    await letGo();
+    await applyRemoval();
     const head = { trail, given, lowest, bytes };
-    const { open, checkpoint, size, root } = publish(trail, origin, signer);
+    const { open, checkpoint, size, root } = publishTrail(trail, origin, signer);
     const closed = [...full];
     for (const file of open) if (!published.includes(file.path)) await writeTrailFile(disk, folder, file);
     const paths = open.map(({ path }) => path);
     for (const path of foldersOf([...closed, ...paths])) await disk.syncDirectory(`${folder}/${path}`);
-    await replaceFile(disk, `${folder}/head`, [encodeHead(head)], secret);
+    await replaceFile(disk, `${folder}/head`, [encodeHead(head)], secretFileMode);
     await replaceFile(disk, `${folder}/checkpoint`, [checkpoint]);
     const former = published.filter((path) => !paths.includes(path));
     published = paths;
@@ -215,74 +235,74 @@ export function createTrail(
     full = full.slice(closed.length);
     for (const path of former) if (await disk.exists(`${folder}/${path}`)) await disk.remove(`${folder}/${path}`);
     await removeBundlesBelow(disk, folder, lowest);
-    makeRoom();
+    enforceQuota();
   }
 
   /** Applies a removal that this publication records: the head changes with it, the files go afterwards. */
-  async function letGo(): Promise<void> {
-    if (!leaving || given < leaving.once) return;
-    const { below, ended } = leaving;
+  async function applyRemoval(): Promise<void> {
+    if (!pendingRemoval || given < pendingRemoval.once) return;
+    const { below, ended } = pendingRemoval;
     if (ended !== undefined) await removeTrail(disk, `${directory}/${ended}`);
     earlier = earlier.filter((each) => each.name !== ended);
     // The bundles are counted first, because `bytes` changes during the wait.
     const gone = await sizeOfBundles(disk, folder, lowest, below);
     bytes -= gone;
     lowest = below;
-    leaving = undefined;
+    pendingRemoval = undefined;
   }
 
   /** Removes the oldest bundles in two steps: the trail records the removal, and publishes it before the files go. */
-  function makeRoom(): void {
+  function enforceQuota(): void {
     const kept = trail.bundles - lowest;
-    if (leaving) return;
+    if (pendingRemoval) return;
     const [oldest, ...later] = earlier;
-    if (oldest && later.reduce((sum, each) => sum + each.bytes, bytes) > most) {
+    if (oldest && later.reduce((sum, each) => sum + each.bytes, bytes) > maxBytes) {
       say({ act: "trail-removed", trail: oldest.name });
-      leaving = { below: lowest, ended: oldest.name, once: taken + waiting.count };
+      pendingRemoval = { below: lowest, ended: oldest.name, once: taken + waiting.count };
       return;
     }
-    if (bytes <= most || kept < 2) return;
+    if (bytes <= maxBytes || kept < 2) return;
     // A tenth more than necessary is removed, so that one record covers many bundles.
-    const count = Math.min(kept - 1, Math.ceil(((bytes - 0.9 * most) * kept) / bytes));
+    const count = Math.min(kept - 1, Math.ceil(((bytes - 0.9 * maxBytes) * kept) / bytes));
     const below = lowest + count;
     say({ act: "trail-dropped", below, verifier: verifierKey(origin, signer.publicKey) });
-    leaving = { below, once: taken + waiting.count };
+    pendingRemoval = { below, once: taken + waiting.count };
     dropped += count * tileWidth;
   }
 
-  async function* read(known: Archived): AsyncGenerator<ReadFile> {
+  async function* read(known: ArchiveCursor): AsyncGenerator<ExportedFile> {
     // A trail that was never published is begun again after a crash, which would contradict the archive.
     if (published.length === 0) await publishNext();
-    yield* readEnded(disk, directory, known, name);
+    yield* exportEndedTrails(disk, directory, known, name);
     if (published.length === 0) return;
     while (unwritten.length > 0) await write();
     const { bundles } = trail;
     const from = known.trail === name ? known.from : 0;
-    await archived(from);
-    yield* readFiles(disk, folder, { from, kept: lowest }, { bundles, ...publish(trail, origin, signer) });
-    await archived(bundles);
+    await advanceCursor(from);
+    yield* exportTrailFiles(disk, folder, { from, kept: lowest }, { bundles, ...publishTrail(trail, origin, signer) });
+    await advanceCursor(bundles);
   }
 
-  async function archived(from: number): Promise<void> {
-    if (from === filed) return;
-    filed = from;
+  async function advanceCursor(from: number): Promise<void> {
+    if (from === firstUnarchived) return;
+    firstUnarchived = from;
     // A full disk must not keep the archive from reading.
-    await writeArchived(disk, directory, { trail: name, from }).catch(() => {});
+    await writeArchiveCursor(disk, directory, { trail: name, from }).catch(() => {});
   }
 
-  const publishNext = oneByOne(publishAll);
+  const publishNext = serializeCalls(publishAll);
   return {
-    note,
-    say,
-    take,
-    durable,
+    logRecord: note,
+    logAction: say,
+    drainPending,
+    onDurable,
     read,
     publish: publishNext,
     get head() {
       return signed;
     },
     get status() {
-      const lacking = trail.bundles - Math.max(lowest, filed ?? trail.bundles);
+      const lacking = trail.bundles - Math.max(lowest, firstUnarchived ?? trail.bundles);
       return { bytes, written, unfiled: (bytes * lacking) / Math.max(1, trail.bundles - lowest), dropped };
     },
   };

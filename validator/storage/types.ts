@@ -82,7 +82,7 @@ export class StorageFaultError extends Error {
   }
 }
 
-export interface PastBlock {
+export interface BackfilledBlock {
   readonly block: Block;
   /** Finalization of this block or of a later one. */
   readonly finalization: Certificate;
@@ -93,8 +93,8 @@ export interface PastBlock {
 }
 
 export interface Store {
-  /** Absent if no trail is kept. Notes become durable with the next `persist`. */
-  readonly trail: Pick<AuditTrail, "note" | "publish" | "read" | "status" | "head"> | undefined;
+  /** Absent if no trail is kept. Records become durable with the next `persist`. */
+  readonly trail: Pick<AuditTrail, "logRecord" | "publish" | "read" | "status" | "head"> | undefined;
   readonly recovered: Recovered;
   /** After opening: the keys as of `recovered.checkpoint`, or none. Blocks above it are still to be executed. */
   readonly keys: DurableExecutedKeys;
@@ -133,9 +133,9 @@ export interface Store {
    * Adds a settled block from before this validator's checkpoint to the history; these come from newest to oldest.
    * Durable with `history.flush(-1)`.
    */
-  addPast(past: PastBlock): Promise<void>;
+  backfill(past: BackfilledBlock): Promise<void>;
   /**
-   * Bytes of the log, and of what it could take besides when `history.makeRoom` last looked: free space, and the
+   * Size of the log, and the space that it could still use as of the last `history.reclaimSpace`: free space plus the
    * history's.
    */
   readonly space: { readonly log: number; readonly left: number };
@@ -148,7 +148,7 @@ export interface Store {
   saveCheckpoint(checkpoint: Checkpoint): Promise<void>;
   /** Returns the newest proven checkpoint, or the one of this height if proven. It stays until it is released. */
   holdCheckpoint(height?: Height): Promise<HeldCheckpoint | undefined>;
-  /** Handovers of trust to later validator sets, by epoch, ascending: bytes of `ledger/proof-bytes.ts`, opaque here. */
+  /** Handovers of trust to later validator sets, by epoch, ascending: bytes of `ledger/proof-codec.ts`, opaque here. */
   readonly handovers: ReadonlyMap<number, Uint8Array>;
   /** Saves an epoch's handover, durably when it resolves. Later ones for the same epoch are ignored. */
   saveHandover(epoch: number, bytes: Uint8Array): Promise<void>;

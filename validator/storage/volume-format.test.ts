@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { seeded } from "./testing.ts";
-import { agreeOnFormat } from "./volume-format.ts";
+import { checkVolumeFormat } from "./volume-format.ts";
 
 const earlier = { reads: 1, writes: 1 };
 /** A release that reads the next format and writes the current one. */
@@ -10,7 +10,7 @@ const later = { reads: 2, writes: 2 };
 
 test("adjacent releases take each other's volumes, both ways; one further back leaves the volume as it is", async () => {
   const disk = createSimDisk(seeded(1));
-  const opens = (formats: typeof later) => agreeOnFormat(disk, "/v", formats);
+  const opens = (formats: typeof later) => checkVolumeFormat(disk, "/v", formats);
   for (const formats of [earlier, between, earlier, between, later, between]) {
     expect(await opens(formats)).toBe("");
     disk.crash(seeded(2));
@@ -21,10 +21,10 @@ test("adjacent releases take each other's volumes, both ways; one further back l
   expect(await opens(later)).toBe("");
 });
 
-test("a file that names no format is no reason to go on", async () => {
+test("a format file without a valid number is refused", async () => {
   const disk = createSimDisk(seeded(3));
   const file = await disk.open("/v/format", { create: true });
   await file.append([Buffer.from("two\n")]);
   await file.close();
-  expect(await agreeOnFormat(disk, "/v")).toBe("/v/format names no format");
+  expect(await checkVolumeFormat(disk, "/v")).toBe("/v/format names no format");
 });

@@ -15,7 +15,7 @@ export const volumeFormats = { reads: 1, writes: 1 };
  * Returns why this release must not touch the volume, as a sentence; "" if it may. The file then names the format that
  * this release writes.
  */
-export async function agreeOnFormat(disk: Disk, directory: string, formats = volumeFormats): Promise<string> {
+export async function checkVolumeFormat(disk: Disk, directory: string, formats = volumeFormats): Promise<string> {
   const path = `${directory}/format`;
   const found = (await disk.exists(path)) ? await readFormat(disk, path) : 0;
   if (found === undefined) return `${path} names no format`;

@@ -8,11 +8,11 @@ export function watchVolume(
   intervalMs: number,
   report: (fault: StorageFault) => void,
 ): () => void {
-  let cancel = clock.after(intervalMs, look);
-  function look(): void {
+  let cancel = clock.after(intervalMs, poll);
+  function poll(): void {
     const fault = store.checkVolume();
     if (fault !== undefined) report(fault);
-    else cancel = clock.after(intervalMs, look);
+    else cancel = clock.after(intervalMs, poll);
   }
   return () => cancel();
 }

@@ -3,34 +3,38 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { join, resolve } from "node:path";
 import { buildLetters } from "../../figures/figure.ts";
-import { ours } from "../../fleet.ts";
+import { validatorSwarmSystem } from "../../fleet.ts";
 import type { Chain, StartOptions, System } from "../../system.ts";
-import { checkOut, commitOf, describeCommit, describeHere, here } from "./checkout.ts";
+import { checkOut, describeCommit, describeWorkingTree, resolveCommit, workingTree } from "./checkout.ts";
 import type { HostEvent } from "./host.ts";
 
 /** The working tree comes first. Both are started in the same way, so that only the build differs. */
-export function builds(commit: string, directory: string, progress: (line: string) => void): readonly [System, System] {
-  const hash = commitOf(commit);
+export function prepareBuilds(
+  commit: string,
+  directory: string,
+  progress: (line: string) => void,
+): readonly [System, System] {
+  const hash = resolveCommit(commit);
   const root = checkOut(hash, directory, progress);
   return [
-    build(ours.name, `this working tree, ${describeHere()}`, here),
-    build(commit, `the build of ${describeCommit(hash)}`, root),
+    createBuildSystem(validatorSwarmSystem.name, `this working tree, ${describeWorkingTree()}`, workingTree),
+    createBuildSystem(commit, `the build of ${describeCommit(hash)}`, root),
   ];
 }
 
-function build(name: string, description: string, root: string): System {
-  return { name, description, figures: buildLetters, start: (options) => start(root, options) };
+function createBuildSystem(name: string, description: string, root: string): System {
+  return { name, description, figures: buildLetters, start: (options) => startBuild(root, options) };
 }
 
-async function start(root: string, { directory, portBase, signal, withGateway }: StartOptions): Promise<Chain> {
-  const asked = [root, resolve(directory), String(portBase), ...(withGateway ? ["with gateway"] : [])];
-  const host = fork(join(import.meta.dirname, "host.ts"), asked, {
+async function startBuild(root: string, { directory, portBase, signal, withGateway }: StartOptions): Promise<Chain> {
+  const args = [root, resolve(directory), String(portBase), ...(withGateway ? ["with gateway"] : [])];
+  const host = fork(join(import.meta.dirname, "host.ts"), args, {
     cwd: root,
     execPath: join(root, "node_modules/.bin/node"),
   });
   const ended = once(host, "exit");
-  const hear = async <Kind extends HostEvent["kind"]>(): Promise<Extract<HostEvent, { kind: Kind }>> => {
-    const lost = ended.then(() => Promise.reject(new Error("the process that keeps the fleet ended")));
+  const nextEvent = async <Kind extends HostEvent["kind"]>(): Promise<Extract<HostEvent, { kind: Kind }>> => {
+    const lost = ended.then(() => Promise.reject(new Error("the devnet host process exited")));
     const [event] = await Promise.race([once(host, "message", { signal }), lost]);
     if (event.kind === "failed") throw new Error(event.reason);
     return event;
@@ -40,7 +44,7 @@ async function start(root: string, { directory, portBase, signal, withGateway }:
     await ended;
   };
   try {
-    const { target, gateway, pids } = await hear<"started">();
+    const { target, gateway, pids } = await nextEvent<"started">();
     return {
       root,
       target,
@@ -48,7 +52,7 @@ async function start(root: string, { directory, portBase, signal, withGateway }:
       pids: () => pids,
       async killLeader() {
         host.send("kill the leader");
-        return (await hear<"killed">()).leader;
+        return (await nextEvent<"killed">()).leader;
       },
       close,
     };

@@ -4,17 +4,17 @@ import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 
 /** Directory of this working tree. */
-export const here = join(import.meta.dirname, "../../..");
+export const workingTree = join(import.meta.dirname, "../../..");
 
-/** Hash of the commit that git knows by that name. Throws a sentence when there is none. */
-export function commitOf(name: string): string {
+/** Resolves a git revision to its commit hash. Throws if there is none. */
+export function resolveCommit(name: string): string {
   const { status, stdout } = git("rev-parse", "--verify", "--quiet", "--end-of-options", `${name}^{commit}`);
   if (status !== 0) throw new Error(`--peer ${name}: neither cometbft nor a commit of this repository.`);
   return stdout.trim();
 }
 
 /** Short hash of the working tree's commit, with `-dirty` when files differ from it. */
-export const describeHere = (): string => git("describe", "--always", "--exclude=*", "--dirty").stdout.trim();
+export const describeWorkingTree = (): string => git("describe", "--always", "--exclude=*", "--dirty").stdout.trim();
 
 /** Short hash and subject. */
 export const describeCommit = (commit: string): string => git("log", "-1", "--format=%h, %s", commit).stdout.trim();
@@ -31,19 +31,19 @@ export function checkOut(commit: string, directory: string, progress: (line: str
   rmSync(unfinished, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
   progress(`checking out ${commit}`);
-  run("git", ["clone", "--quiet", "--shared", "--no-checkout", here, unfinished], here);
-  run("git", ["checkout", "--quiet", "--detach", commit], unfinished);
+  runCommand("git", ["clone", "--quiet", "--shared", "--no-checkout", workingTree, unfinished], workingTree);
+  runCommand("git", ["checkout", "--quiet", "--detach", commit], unfinished);
   progress("installing what its own lock file names (npm ci)");
-  run("npm", ["ci"], unfinished);
+  runCommand("npm", ["ci"], unfinished);
   renameSync(unfinished, finished);
   return finished;
 }
 
 function git(...args: readonly string[]) {
-  return spawnSync("git", args, { cwd: here, encoding: "utf8" });
+  return spawnSync("git", args, { cwd: workingTree, encoding: "utf8" });
 }
 
-function run(command: string, args: readonly string[], cwd: string): void {
+function runCommand(command: string, args: readonly string[], cwd: string): void {
   const { error, status, stderr } = spawnSync(command, args, { cwd, encoding: "utf8" });
   if (error || status !== 0) throw new Error(`${command} ${args.join(" ")} failed in ${cwd}:\n${error ?? stderr}`);
 }

@@ -5,36 +5,36 @@
 import { join } from "node:path";
 import type { BenchFleet } from "../../fleet.ts";
 import type { LoadTarget } from "../../load/protocol.ts";
-import type { GatewayOfChain } from "../../system.ts";
+import type { GatewayProcess } from "../../system.ts";
 import { startWithGateway } from "../../with-gateway.ts";
 
 export type HostEvent =
   | {
       readonly kind: "started";
       readonly target: LoadTarget;
-      readonly gateway: GatewayOfChain | undefined;
+      readonly gateway: GatewayProcess | undefined;
       readonly pids: readonly number[];
     }
   | { readonly kind: "killed"; readonly leader: string }
   | { readonly kind: "failed"; readonly reason: string };
 
 const [root = "", directory = "", portBase, withGateway] = process.argv.slice(2);
-const tell = (event: HostEvent): void => {
+const emitEvent = (event: HostEvent): void => {
   if (process.connected) process.send?.(event);
 };
-const gone = new AbortController();
-process.once("disconnect", () => gone.abort());
+const disconnected = new AbortController();
+process.once("disconnect", () => disconnected.abort());
 // Ctrl-C also reaches this process, which has to wait until the parent ends the measurement.
 process.on("SIGINT", () => {});
 
 try {
-  const options = { directory, portBase: Number(portBase), signal: gone.signal };
+  const options = { directory, portBase: Number(portBase), signal: disconnected.signal };
   const { startBenchFleet }: typeof import("../../fleet.ts") = await import(join(root, "bench/fleet.ts"));
   const fleet: BenchFleet = await (withGateway ? startWithGateway(root, options) : startBenchFleet(options));
-  gone.signal.addEventListener("abort", () => void fleet.close());
-  process.on("message", async () => tell({ kind: "killed", leader: await fleet.killLeader() }));
+  disconnected.signal.addEventListener("abort", () => void fleet.close());
+  process.on("message", async () => emitEvent({ kind: "killed", leader: await fleet.killLeader() }));
   const { target, gateway } = fleet;
-  tell({ kind: "started", target, gateway, pids: fleet.pids().filter((pid) => pid !== undefined) });
+  emitEvent({ kind: "started", target, gateway, pids: fleet.pids().filter((pid) => pid !== undefined) });
 } catch (error) {
-  tell({ kind: "failed", reason: error instanceof Error ? error.message : String(error) });
+  emitEvent({ kind: "failed", reason: error instanceof Error ? error.message : String(error) });
 }

@@ -11,7 +11,7 @@ const sum = "h1:mYA1p9Ud0nkh3cMdC9z+ruiGkpEB+dSjIZ/jegMnsz4=";
 
 const downloadSchema = z.object({ Dir: z.string(), Sum: z.string() });
 
-/** Path of the binary; builds it first if necessary, in about a minute. Throws a sentence when that fails. */
+/** Path of the binary; builds it first if necessary, in about a minute. Throws if the build fails. */
 export function buildCometBft(directory: string, progress: (line: string) => void): string {
   const binary = join(resolve(directory), `cometbft-${version}`);
   if (existsSync(binary)) return binary;

@@ -3,7 +3,7 @@ import { randomFillSync } from "node:crypto";
 import { z } from "zod";
 import { buildMessage, creditTransfer, messageKey, recordLength } from "../../../protocol/codec/payment-message.ts";
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
-import { type Engine, type Flight, takeOff } from "../../load/engine.ts";
+import { type Engine, type TrackedMessage, trackMessage } from "../../load/engine.ts";
 import type { PreparedMessage } from "../../load/messages.ts";
 import type { CometTarget } from "../../load/protocol.ts";
 
@@ -58,9 +58,9 @@ interface Node {
 }
 
 interface Entry {
-  readonly flight: Flight;
+  readonly flight: TrackedMessage;
   readonly message: PreparedMessage;
-  readonly done: ((flight: Flight) => void) | undefined;
+  readonly done: ((flight: TrackedMessage) => void) | undefined;
 }
 
 /**
@@ -69,10 +69,10 @@ interface Entry {
  * sent to.
  */
 export async function createCometEngine(target: CometTarget, refused: (reason: string) => void): Promise<Engine> {
-  const underway = new Map<number, Entry>();
+  const pending = new Map<number, Entry>();
   /** The node that each transaction was last sent to, by number. */
-  const takenBy = new Map<number, Node>();
-  let turn = 0;
+  const sentTo = new Map<number, Node>();
+  let nextNode = 0;
   let retries = 0;
   let readTo = 0;
 
@@ -90,28 +90,28 @@ export async function createCometEngine(target: CometTarget, refused: (reason: s
     const params = { query: "tm.event='NewBlockEvents'" };
     node.socket.send(JSON.stringify({ jsonrpc: "2.0", id: "subscribe", method: "subscribe", params }));
     await subscribed;
-    node.socket.addEventListener("message", ({ data }) => hear(node, String(data)));
-    node.socket.addEventListener("close", () => lose(node));
+    node.socket.addEventListener("message", ({ data }) => handleMessage(node, String(data)));
+    node.socket.addEventListener("close", () => handleNodeLoss(node));
     return node;
   }
 
-  function hear(node: Node, text: string): void {
+  function handleMessage(node: Node, text: string): void {
     const value: unknown = JSON.parse(text);
     const event = eventSchema.safeParse(value);
-    if (event.success) return hearBlock(node, event.data.result.data.value);
+    if (event.success) return handleBlock(node, event.data.result.data.value);
     const { id, error } = answerSchema.parse(value);
     // The node already has a transaction that is sent again after another node died, if it was gossiped before.
     if (error && error.data !== "tx already exists in cache") return refused(error.data ?? "a call failed");
-    const flight = underway.get(numberOf(id))?.flight;
+    const flight = pending.get(numberOf(id))?.flight;
     if (flight && flight.accepted < 0) flight.accepted = performance.now();
   }
 
-  function hearBlock(node: Node, { height, num_txs: transactions }: BlockEvent): void {
+  function handleBlock(node: Node, { height, num_txs: transactions }: BlockEvent): void {
     const now = performance.now();
     node.announced.set(Number(height), now);
     if (node !== alive()[0]) return;
-    for (const [number, { flight, done }] of [...underway.entries().take(Number(transactions))]) {
-      underway.delete(number);
+    for (const [number, { flight, done }] of [...pending.entries().take(Number(transactions))]) {
+      pending.delete(number);
       flight.settled = now;
       if (flight.accepted < 0) flight.accepted = now;
       done?.(flight);
@@ -119,25 +119,25 @@ export async function createCometEngine(target: CometTarget, refused: (reason: s
   }
 
   /** Sends the node's uncommitted transactions to others. */
-  function lose(node: Node): void {
+  function handleNodeLoss(node: Node): void {
     node.alive = false;
-    for (const [number, { message }] of underway) {
-      if (takenBy.get(number) !== node) continue;
+    for (const [number, { message }] of pending) {
+      if (sentTo.get(number) !== node) continue;
       retries += 1;
-      give(message);
+      sendToNextNode(message);
     }
   }
 
-  function give(message: PreparedMessage): void {
+  function sendToNextNode(message: PreparedMessage): void {
     const running = alive();
-    const node = running[turn++ % running.length];
+    const node = running[nextNode++ % running.length];
     if (!node) return refused("every node is gone");
-    takenBy.set(message.number, node);
+    sentTo.set(message.number, node);
     node.socket.send(new Uint8Array(message.body));
   }
 
   /** Reads new blocks and returns the heights of their transactions, by number. */
-  async function ordered(): Promise<ReadonlyMap<number, number>> {
+  async function readTransactionHeights(): Promise<ReadonlyMap<number, number>> {
     const [node] = alive();
     const heights = new Map<number, number>();
     for (const height of node?.announced.keys() ?? []) {
@@ -152,19 +152,19 @@ export async function createCometEngine(target: CometTarget, refused: (reason: s
 
   return {
     send(message, intended, done) {
-      const flight = takeOff(message, intended);
-      underway.set(message.number, { flight, message, done });
-      give(message);
+      const flight = trackMessage(message, intended);
+      pending.set(message.number, { flight, message, done });
+      sendToNextNode(message);
       return flight;
     },
-    underway: () => underway.size,
+    inFlight: () => pending.size,
     retries: () => retries,
     rejected: () => 0,
     async resolve(flights) {
-      const heights = await ordered();
+      const heights = await readTransactionHeights();
       for (const flight of flights) {
         flight.height = heights.get(flight.number) ?? 0;
-        const at = takenBy.get(flight.number)?.announced.get(flight.height);
+        const at = sentTo.get(flight.number)?.announced.get(flight.height);
         flight.settled = at ?? alive()[0]?.announced.get(flight.height) ?? -1;
         flight.final = flight.settled;
         if (flight.accepted > flight.settled) flight.accepted = flight.settled;

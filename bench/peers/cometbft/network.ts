@@ -44,22 +44,22 @@ const maxBlockBytes = "104857600";
 /** Additional settings of one variant. */
 interface Variant {
   readonly name: string;
-  readonly words: string;
+  readonly summary: string;
   readonly figures: readonly string[];
   readonly settings: Readonly<Record<string, string>>;
 }
 
 const variants: readonly Variant[] = [
-  { name: "cometbft", words: "timeouts as shipped", figures: ["a", "b", "c", "f"], settings: {} },
+  { name: "cometbft", summary: "timeouts as shipped", figures: ["a", "b", "c", "f"], settings: {} },
   {
     name: "cometbft, no mempool gossip",
-    words: "a transaction stays at the node that took it until that node leads: fastest, and lost with the node",
+    summary: "a transaction stays at the node that took it until that node leads: fastest, and lost with the node",
     figures: ["a"],
     settings: { "mempool.broadcast": "false" },
   },
   {
     name: "cometbft, 300 ms timeouts",
-    words: "timeouts for a network as near as this one: a dead proposer costs less, a slow one its turn",
+    summary: "timeouts for a network as near as this one: a dead proposer costs less, a slow one its turn",
     figures: ["f"],
     settings: {
       "consensus.timeout_propose": '"300ms"',
@@ -71,13 +71,13 @@ const variants: readonly Variant[] = [
 ];
 
 /** Variants of CometBFT, each tuned for one purpose. Builds the program first if necessary. */
-export function cometBft(directory: string, progress: (line: string) => void): readonly System[] {
+export function prepareCometBft(directory: string, progress: (line: string) => void): readonly System[] {
   const binary = buildCometBft(directory, progress);
-  return variants.map(({ name, words, figures, settings: own }) => ({
+  return variants.map(({ name, summary, figures, settings: own }) => ({
     name,
-    description: `CometBFT ${version}, four validator processes, key-value application, write-ahead log synced; ${words}`,
+    description: `CometBFT ${version}, four validator processes, key-value application, write-ahead log synced; ${summary}`,
     figures,
-    start: (options) => start(binary, { ...settings, ...own }, options),
+    start: (options) => startNetwork(binary, { ...settings, ...own }, options),
   }));
 }
 
@@ -91,7 +91,7 @@ const roundSchema = z.object({
   result: z.object({ round_state: z.object({ proposer: z.object({ address: z.string() }) }) }),
 });
 
-async function start(
+async function startNetwork(
   binary: string,
   chosen: Readonly<Record<string, string>>,
   { directory, portBase, signal }: StartOptions,
@@ -124,17 +124,17 @@ async function start(
     const log = openSync(`${home}.log`, "w");
     return spawn(binary, ["start", "--home", home], { stdio: ["ignore", log, log] });
   });
-  const endAtOnce = () => {
+  const killAll = () => {
     for (const each of processes) each.kill("SIGKILL");
   };
-  process.once("exit", endAtOnce);
+  process.once("exit", killAll);
   const close = async () => {
-    await Promise.all(processes.map(end));
-    process.removeListener("exit", endAtOnce);
+    await Promise.all(processes.map(stopNode));
+    process.removeListener("exit", killAll);
     rmSync(own, { recursive: true, force: true });
   };
   try {
-    await Promise.all(ports.map(({ rpc }) => ready(rpc, AbortSignal.any([signal, AbortSignal.timeout(startMs)]))));
+    await Promise.all(ports.map(({ rpc }) => awaitReady(rpc, AbortSignal.any([signal, AbortSignal.timeout(startMs)]))));
   } catch (error) {
     await close();
     throw error;
@@ -145,7 +145,7 @@ async function start(
     async killLeader() {
       // Only the first node is asked.
       for (;;) {
-        const state = roundSchema.parse(await ask(ports[0]?.rpc ?? 0, "consensus_state", signal));
+        const state = roundSchema.parse(await callRpc(ports[0]?.rpc ?? 0, "consensus_state", signal));
         const leader = addresses.indexOf(state.result.round_state.proposer.address);
         if (leader <= 0) continue;
         processes[leader]?.kill("SIGKILL");
@@ -175,11 +175,12 @@ function configure(home: string, values: Readonly<Record<string, string>>): void
   writeFileSync(file, written.join("\n"));
 }
 
-async function ready(port: number, signal: AbortSignal): Promise<void> {
+async function awaitReady(port: number, signal: AbortSignal): Promise<void> {
   for (;;) {
     try {
-      const { n_peers: peers } = peersSchema.parse(await ask(port, "net_info", signal)).result;
-      const { latest_block_height: height } = statusSchema.parse(await ask(port, "status", signal)).result.sync_info;
+      const { n_peers: peers } = peersSchema.parse(await callRpc(port, "net_info", signal)).result;
+      const { latest_block_height: height } = statusSchema.parse(await callRpc(port, "status", signal)).result
+        .sync_info;
       if (Number(peers) === nodes - 1 && Number(height) >= 1) return;
     } catch (error) {
       if (signal.aborted) throw error;
@@ -188,11 +189,11 @@ async function ready(port: number, signal: AbortSignal): Promise<void> {
   }
 }
 
-async function ask(port: number, method: string, signal: AbortSignal): Promise<unknown> {
+async function callRpc(port: number, method: string, signal: AbortSignal): Promise<unknown> {
   return (await fetch(`http://127.0.0.1:${port}/${method}`, { signal })).json();
 }
 
-async function end(node: ChildProcess): Promise<void> {
+async function stopNode(node: ChildProcess): Promise<void> {
   if (node.exitCode !== null || node.signalCode !== null) return;
   const gone = new Promise((resolve) => node.once("exit", resolve));
   node.kill("SIGTERM");

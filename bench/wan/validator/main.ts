@@ -1,10 +1,10 @@
 /** The shipped validator with one misbehaving seat: `BENCH_FAULT=<seat>=<fault>`. Only for this benchmark. */
 import { main } from "../../../validator/main.ts";
-import { type Fault, faults, misbehaving } from "../faults.ts";
+import { type Fault, faults, withFault } from "../faults.ts";
 
 const [faulty = "", fault = ""] = (process.env["BENCH_FAULT"] ?? "").split("=");
 const isFault = (text: string): text is Fault => faults.some((known) => known === text);
 
 main({
-  network: (network, { seat }) => (seat === faulty && isFault(fault) ? misbehaving(network, fault) : network),
+  network: (network, { seat }) => (seat === faulty && isFault(fault) ? withFault(network, fault) : network),
 });

@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, test } from "vitest";
-import { shiftDate } from "./clock.ts";
-import { runInside } from "./debugger.ts";
-import { breakVolume } from "./disk.ts";
+import { shiftDate } from "./clock-faults.ts";
+import { runInProcess } from "./debugger.ts";
+import { breakVolume } from "./disk-faults.ts";
 
 /** A program that repeatedly writes to its file, and prints the result and the current year. */
 const program = `
@@ -18,7 +18,7 @@ const program = `
     console.log(error?.code ?? "written", new Date().getFullYear() - new Date(Date.now()).getFullYear(), Date.now())), 10);
 `;
 
-test("the date and a volume are wrong in the running process, until they are right again", async () => {
+test("injects and removes clock and disk faults in a running process", async () => {
   const directory = mkdtempSync(join(tmpdir(), "debugger-"));
   const child = spawn(process.execPath, ["--input-type=module", "-e", program, join(directory, "file")]);
   const pid = child.pid ?? 0;
@@ -40,14 +40,14 @@ test("the date and a volume are wrong in the running process, until they are rig
   try {
     await until((said) => said === "written");
     const hour = 3_600_000;
-    await runInside(pid, shiftDate, hour, 60_000);
+    await runInProcess(pid, shiftDate, hour, 60_000);
     await until((said, offset) => said === "written" && offset > hour / 2);
     const broken = { directory, methods: ["write"], errno: 5, code: "EIO", chances: 1, ms: 60_000 };
-    await runInside(pid, breakVolume, broken);
+    await runInProcess(pid, breakVolume, broken);
     await until((said, offset) => said === "EIO" && offset > hour / 2);
-    await runInside(pid, shiftDate, 0, 0);
+    await runInProcess(pid, shiftDate, 0, 0);
     await until((said, offset) => said === "EIO" && offset < hour / 2);
-    await runInside(pid, breakVolume, { ...broken, directory: "" });
+    await runInProcess(pid, breakVolume, { ...broken, directory: "" });
     await until((said) => said === "written");
   } finally {
     child.kill("SIGKILL");
@@ -56,13 +56,13 @@ test("the date and a volume are wrong in the running process, until they are rig
   }
 });
 
-test("what goes wrong inside is told outside", async () => {
+test("an exception in the target process reaches the caller", async () => {
   const child = spawn(process.execPath, ["-e", "setInterval(() => {}, 1000); console.log()"]);
   // Before Node has installed its handler, the signal would end the process.
   await once(child.stdout, "data");
   const fail = () => {
     throw new Error("no such luck");
   };
-  await expect(runInside(child.pid ?? 0, fail)).rejects.toThrow("no such luck");
+  await expect(runInProcess(child.pid ?? 0, fail)).rejects.toThrow("no such luck");
   child.kill("SIGKILL");
 });

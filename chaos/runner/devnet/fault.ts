@@ -1,11 +1,11 @@
-/** Common types of the kinds of faults that one machine supports. */
+/** Types shared by the faults that the devnet supports. */
 import type { ApiClient } from "../../../operator/kube/api-client.ts";
 import type { StoredObject } from "../../../operator/kube/objects.ts";
-import type { Injected } from "../injector.ts";
+import type { InjectedFault } from "../injector.ts";
 import type { Fault } from "../steps.ts";
 
-/** The machine that runs the swarm. */
-export interface Machine {
+/** The devnet that runs the swarm. */
+export interface Devnet {
   readonly api: ApiClient;
   readonly namespace: string;
   readonly swarm: string;
@@ -14,21 +14,21 @@ export interface Machine {
 }
 
 /** The pods that a fault selects. */
-export interface Chosen {
+export interface SelectedPods {
   readonly pods: readonly StoredObject[];
   /** Pods at the other end of a link. */
   readonly targets: readonly StoredObject[];
 }
 
-export type Inject = (fault: Fault, chosen: Chosen) => Promise<Injected>;
+export type Inject = (fault: Fault, chosen: SelectedPods) => Promise<InjectedFault>;
 
-/** Parts of a fault that one machine cannot inject, as ends of a sentence that begins with the fault's name. */
-export type Refuse = (fault: Fault) => readonly string[];
+/** Returns the parts of a fault that the devnet cannot inject, as messages to be prefixed with the fault's name. */
+export type ValidateFault = (fault: Fault) => readonly string[];
 
 export const namesOf = (pods: readonly StoredObject[]) => pods.map(({ metadata }) => metadata.name).join(", ");
 
 /** Fields of `spec` that would have no effect. */
-export const besides = (spec: Fault["spec"], known: readonly string[], where = ""): readonly string[] =>
+export const findUnsupportedFields = (spec: Fault["spec"], known: readonly string[], where = ""): readonly string[] =>
   Object.keys(spec)
     .filter((field) => !known.includes(field))
-    .map((field) => `${where}${field} has no meaning on one machine`);
+    .map((field) => `${where}${field} is not supported on the devnet`);

@@ -1,7 +1,7 @@
 /** Shows how far each audit trail is signed and archived, and the last day that an auditor signed. */
-import type { ConsoleAudit, ConsoleSwarm, ConsoleTrail } from "../source.ts";
+import type { ConsoleAudit, ConsoleSwarm, ConsoleTrail } from "../data-source.ts";
 import { byId, html, setText } from "./dom.ts";
-import { count, duration, kilobytes } from "./format.ts";
+import { formatCount, formatDuration, formatKilobytes } from "./format.ts";
 import { shortName } from "./regions.ts";
 
 export interface AuditView {
@@ -20,7 +20,7 @@ export function createAudit(swarm: ConsoleSwarm): AuditView {
     time = now;
     for (const [i, { signedAt }] of trails.entries()) {
       const cell = body.rows[i]?.cells[2];
-      if (cell) setText(cell, `${duration(now - signedAt)} ago`);
+      if (cell) setText(cell, `${formatDuration(now - signedAt)} ago`);
     }
   };
   return {
@@ -28,21 +28,21 @@ export function createAudit(swarm: ConsoleSwarm): AuditView {
     show(audit) {
       ({ trails } = audit);
       section.hidden = trails.every(({ records }) => records === 0);
-      body.replaceChildren(...trails.map((trail) => row(shortName(swarm, trail.seat), trail)));
+      body.replaceChildren(...trails.map((trail) => renderRow(shortName(swarm, trail.seat), trail)));
       setText(signed, signedText(audit));
       tick(time);
     },
   };
 }
 
-function row(seat: string, { records, unfiledBytes }: ConsoleTrail): HTMLTableRowElement {
+function renderRow(seat: string, { records, unfiledBytes }: ConsoleTrail): HTMLTableRowElement {
   return html(
     "tr",
     {},
     html("th", { scope: "row" }, seat),
-    html("td", { class: "number" }, count(records)),
+    html("td", { class: "number" }, formatCount(records)),
     html("td", { class: "number" }),
-    html("td", { class: "number" }, unfiledBytes === 0 ? "nothing" : `${kilobytes(unfiledBytes)} kB`),
+    html("td", { class: "number" }, unfiledBytes === 0 ? "nothing" : `${formatKilobytes(unfiledBytes)} kB`),
   );
 }
 

@@ -1,13 +1,13 @@
 /** The strip of blocks, newest first. */
-import type { ConsoleBlock, ConsoleFigures } from "../source.ts";
+import type { ConsoleBlock, ConsoleStats } from "../data-source.ts";
 import { byId, html, setText } from "./dom.ts";
-import { clockTime, count, shortHash } from "./format.ts";
+import { formatCount, formatTime, shortHash } from "./format.ts";
 
-const mostShown = 48;
+const maxBlocks = 48;
 
 export interface BlocksView {
   readonly show: (block: ConsoleBlock) => void;
-  readonly showFigures: (figures: ConsoleFigures) => void;
+  readonly showStats: (figures: ConsoleStats) => void;
 }
 
 export function createBlocks(): BlocksView {
@@ -28,17 +28,17 @@ export function createBlocks(): BlocksView {
       const tile = html(
         "li",
         { class: "block", "data-height": block.height, "data-full": block.payments > 0 ? "yes" : "no" },
-        html("p", { class: "block-height" }, `#${count(block.height)}`),
+        html("p", { class: "block-height" }, `#${formatCount(block.height)}`),
         html("p", { class: "block-payments" }, paymentsText(block.payments)),
-        html("p", { class: "block-facts" }, `view ${count(block.view)} · ${clockTime(block.time)}`),
+        html("p", { class: "block-facts" }, `view ${formatCount(block.view)} · ${formatTime(block.time)}`),
         html("p", { class: "block-facts" }, html("code", {}, shortHash(block.hash))),
         html("p", { class: "block-state" }, "final"),
       );
       mark(tile);
       list.insertBefore(tile, older ?? null);
-      while (list.childElementCount > mostShown) list.lastElementChild?.remove();
+      while (list.childElementCount > maxBlocks) list.lastElementChild?.remove();
     },
-    showFigures: ({ settledHeight }) => {
+    showStats: ({ settledHeight }) => {
       if (settledHeight === settled) return;
       settled = settledHeight;
       for (const tile of list.children) if (tile instanceof HTMLElement) mark(tile);
@@ -50,5 +50,5 @@ const heightOf = (tile: Element): number => (tile instanceof HTMLElement ? Numbe
 
 function paymentsText(payments: number): string {
   if (payments === 0) return "empty";
-  return payments === 1 ? "1 payment" : `${count(payments)} payments`;
+  return payments === 1 ? "1 payment" : `${formatCount(payments)} payments`;
 }

@@ -1,26 +1,26 @@
 /** Latency and throughput over the last minutes. */
 import uPlot from "uplot";
-import type { ConsoleFigures } from "../source.ts";
+import type { ConsoleStats } from "../data-source.ts";
 import { byId, setText } from "./dom.ts";
-import { milliseconds, perSecond } from "./format.ts";
+import { formatMs, formatRate } from "./format.ts";
 
-const mostPoints = 600;
-const height = 200;
+const maxPoints = 600;
+const heightPx = 200;
 
 export interface ChartsView {
-  readonly show: (figures: readonly ConsoleFigures[]) => void;
+  readonly show: (figures: readonly ConsoleStats[]) => void;
 }
 
 interface Line {
   readonly label: string;
   /** CSS custom property with the line's colour. */
   readonly colour: string;
-  readonly value: (figures: ConsoleFigures) => number | null;
+  readonly value: (figures: ConsoleStats) => number | null;
   readonly fill: boolean;
 }
 
 export function createCharts(): ChartsView {
-  const points: ConsoleFigures[] = [];
+  const points: ConsoleStats[] = [];
   const charts = [
     createChart("latency-plot", [
       { label: "p99", colour: "--p99", value: ({ p99 }) => p99, fill: true },
@@ -35,22 +35,22 @@ export function createCharts(): ChartsView {
   return {
     show: (figures) => {
       points.push(...figures);
-      points.splice(0, points.length - mostPoints);
+      points.splice(0, points.length - maxPoints);
       for (const draw of charts) draw(points);
       const last = points.at(-1);
       if (last === undefined) return;
-      setText(latencyText, `Now p50 ${milliseconds(last.p50)} ms, p99 ${milliseconds(last.p99)} ms.`);
-      setText(throughputText, `Now ${perSecond(last.paymentsPerSecond)} payments per second.`);
+      setText(latencyText, `Now p50 ${formatMs(last.p50)} ms, p99 ${formatMs(last.p99)} ms.`);
+      setText(throughputText, `Now ${formatRate(last.paymentsPerSecond)} payments per second.`);
     },
   };
 }
 
 /** Draws a chart into the element, and adapts it to the element's width and the colour scheme. */
-function createChart(id: string, lines: readonly Line[]): (points: readonly ConsoleFigures[]) => void {
-  const holder = byId(id, HTMLElement);
+function createChart(id: string, lines: readonly Line[]): (points: readonly ConsoleStats[]) => void {
+  const container = byId(id, HTMLElement);
   let data: uPlot.AlignedData = [[], ...lines.map(() => [])];
   const build = () => {
-    const colour = (name: string) => getComputedStyle(holder).getPropertyValue(name).trim();
+    const colour = (name: string) => getComputedStyle(container).getPropertyValue(name).trim();
     const axis = {
       stroke: colour("--muted"),
       font: "12px system-ui, sans-serif",
@@ -59,15 +59,15 @@ function createChart(id: string, lines: readonly Line[]): (points: readonly Cons
     };
     return new uPlot(
       {
-        width: Math.max(200, holder.clientWidth),
-        height,
+        width: Math.max(200, container.clientWidth),
+        height: heightPx,
         legend: { show: false },
         cursor: { show: false },
         padding: [12, 28, 0, 0],
         scales: { y: { range: (_, __, top) => [0, top > 0 ? top * 1.2 : 10] } },
         axes: [
-          { ...axis, size: 30, grid: { show: false }, values: (_, times) => times.map(clock), space: 90 },
-          { ...axis, size: 46, space: 36, values: (_, values) => values.map((value) => perSecond(value)) },
+          { ...axis, size: 30, grid: { show: false }, values: (_, times) => times.map(formatAxisTime), space: 90 },
+          { ...axis, size: 46, space: 36, values: (_, values) => values.map((value) => formatRate(value)) },
         ],
         series: [
           {},
@@ -81,11 +81,13 @@ function createChart(id: string, lines: readonly Line[]): (points: readonly Cons
         ],
       },
       data,
-      holder,
+      container,
     );
   };
   let plot = build();
-  new ResizeObserver(() => plot.setSize({ width: Math.max(200, holder.clientWidth), height })).observe(holder);
+  new ResizeObserver(() => plot.setSize({ width: Math.max(200, container.clientWidth), height: heightPx })).observe(
+    container,
+  );
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => {
     plot.destroy();
     plot = build();
@@ -96,7 +98,7 @@ function createChart(id: string, lines: readonly Line[]): (points: readonly Cons
   };
 }
 
-function clock(seconds: number): string {
+function formatAxisTime(seconds: number): string {
   return new Date(seconds * 1000).toLocaleTimeString("en-GB", {
     hour: "2-digit",
     minute: "2-digit",

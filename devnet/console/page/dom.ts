@@ -1,6 +1,6 @@
 /// <reference lib="dom" />
 /// <reference lib="dom.iterable" />
-/** All access of the page to its document. Text is inserted as text: nothing here parses HTML. */
+/** DOM helpers. Strings are inserted as text nodes and never parsed as HTML. */
 
 type Attributes = Readonly<Record<string, string | number | undefined>>;
 type Child = Node | string;
@@ -11,7 +11,7 @@ export function html<Tag extends keyof HTMLElementTagNameMap>(
   attributes: Attributes = {},
   ...children: readonly Child[]
 ): HTMLElementTagNameMap[Tag] {
-  return fill(document.createElement(tag), attributes, children);
+  return populateElement(document.createElement(tag), attributes, children);
 }
 
 /** Creates an SVG element. */
@@ -20,10 +20,14 @@ export function svg<Tag extends keyof SVGElementTagNameMap>(
   attributes: Attributes = {},
   ...children: readonly Child[]
 ): SVGElementTagNameMap[Tag] {
-  return fill(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, children);
+  return populateElement(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, children);
 }
 
-function fill<Kind extends Element>(element: Kind, attributes: Attributes, children: readonly Child[]): Kind {
+function populateElement<Kind extends Element>(
+  element: Kind,
+  attributes: Attributes,
+  children: readonly Child[],
+): Kind {
   for (const [name, value] of Object.entries(attributes))
     if (value !== undefined) element.setAttribute(name, String(value));
   element.append(...children);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { duration } from "./format.ts";
+import { formatDuration } from "./format.ts";
 
 test.each([
   [-5, "0 s"],
@@ -8,5 +8,5 @@ test.each([
   [3_600_000, "1 h 0 min"],
   [86_400_000 * 2 + 3_600_000 * 3, "2 d 3 h"],
 ])("%i ms is %s", (ms, text) => {
-  expect(duration(ms)).toBe(text);
+  expect(formatDuration(ms)).toBe(text);
 });

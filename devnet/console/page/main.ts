@@ -1,24 +1,24 @@
-/** The page's entry point: receives the swarm's events and passes each to the part that shows it. */
-import type { ConsoleEvent, ConsoleFigures, ConsoleSeat, ConsoleSnapshot } from "../source.ts";
+/** The page's entry point: dispatches the swarm's events to the views. */
+import type { ConsoleEvent, ConsoleSeat, ConsoleSnapshot, ConsoleStats } from "../data-source.ts";
 import { createAudit } from "./audit.ts";
 import { createBlocks } from "./blocks.ts";
 import { createCharts } from "./charts.ts";
 import { byId, html, setText } from "./dom.ts";
-import { createFigures } from "./figures.ts";
-import { count, shortHash } from "./format.ts";
+import { formatCount, shortHash } from "./format.ts";
 import { createPayments } from "./payments.ts";
 import { createProof } from "./proof.ts";
 import { createRegions } from "./regions.ts";
 import { createRollout } from "./rollout.ts";
+import { createStatTiles } from "./stat-tiles.ts";
 import { createTopology } from "./topology.ts";
 
 const health = byId("health", HTMLElement);
 const proof = createProof();
 const charts = createCharts();
-let show: ((event: ConsoleEvent) => void) | undefined;
+let handleEvent: ((event: ConsoleEvent) => void) | undefined;
 
 /** Builds the page from a snapshot; the returned function shows later events. */
-function start(snapshot: ConsoleSnapshot, first: boolean): (event: ConsoleEvent) => void {
+function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: ConsoleEvent) => void {
   const { swarm } = snapshot;
   const seats = new Map(snapshot.seats.map((seat) => [seat.name, seat]));
   document.title = `${swarm.name} · Validator Swarm`;
@@ -27,7 +27,7 @@ function start(snapshot: ConsoleSnapshot, first: boolean): (event: ConsoleEvent)
   setText(chain, shortHash(swarm.chainId));
   chain.title = swarm.chainId;
   setText(byId("fault-model", HTMLElement), swarm.faultModel);
-  setText(byId("quorum", HTMLElement), `${count(swarm.quorum)} of ${count(swarm.totalPower)} votes`);
+  setText(byId("quorum", HTMLElement), `${formatCount(swarm.quorum)} of ${formatCount(swarm.totalPower)} votes`);
   byId("gateway-line", HTMLElement).replaceChildren(
     "Send a pacs.008 file: ",
     html("code", {}, "npx swarm submit FILE"),
@@ -35,11 +35,11 @@ function start(snapshot: ConsoleSnapshot, first: boolean): (event: ConsoleEvent)
     html("code", {}, `${swarm.gateway}/iso20022`),
   );
 
-  const figures = createFigures(swarm);
+  const statTiles = createStatTiles(swarm);
   const regions = createRegions(swarm);
   const topology = createTopology(swarm, snapshot.seats);
   const blocks = createBlocks();
-  const payments = createPayments(proof.ask);
+  const payments = createPayments(proof.request);
   const audit = createAudit(swarm);
   const rollout = createRollout(swarm);
   const agreement = byId("agreement", HTMLElement);
@@ -49,14 +49,14 @@ function start(snapshot: ConsoleSnapshot, first: boolean): (event: ConsoleEvent)
     regions.showSeat(seat);
     topology.showSeat(seat);
   };
-  const showFigures = (current: ConsoleFigures) => {
-    figures.show(current);
-    regions.showFigures(current);
-    blocks.showFigures(current);
+  const showStats = (current: ConsoleStats) => {
+    statTiles.show(current);
+    regions.showStats(current);
+    blocks.showStats(current);
     rollout.tick();
     audit.tick(current.time);
     setText(agreement, agreementText(current));
-    const { level, text } = judge(current, [...seats.values()], swarm.quorum);
+    const { level, text } = evaluateHealth(current, [...seats.values()], swarm.quorum);
     health.dataset["level"] = level;
     setText(health, text);
   };
@@ -67,8 +67,8 @@ function start(snapshot: ConsoleSnapshot, first: boolean): (event: ConsoleEvent)
   for (const block of snapshot.blocks) blocks.show(block);
   for (const payment of snapshot.payments) payments.show(payment);
   const last = snapshot.figures.at(-1);
-  if (last) showFigures(last);
-  // After a reconnection the charts still have the past figures, so only the newest is added.
+  if (last) showStats(last);
+  // After a reconnect the charts still hold the history, so only the newest sample is added.
   charts.show(first ? snapshot.figures : snapshot.figures.slice(-1));
 
   return (event) => {
@@ -87,34 +87,34 @@ function start(snapshot: ConsoleSnapshot, first: boolean): (event: ConsoleEvent)
       case "payment":
         return payments.show(event.payment);
       case "figures":
-        showFigures(event.figures);
+        showStats(event.figures);
         return charts.show([event.figures]);
     }
   };
 }
 
-function agreementText({ agreedHeight, divergedAt }: ConsoleFigures): string {
-  if (divergedAt !== null) return `state roots differ at block ${count(divergedAt)}`;
-  return agreedHeight > 0 ? `every seat has the same state root at block ${count(agreedHeight)}` : "";
+function agreementText({ agreedHeight, divergedAt }: ConsoleStats): string {
+  if (divergedAt !== null) return `state roots differ at block ${formatCount(divergedAt)}`;
+  return agreedHeight > 0 ? `every seat has the same state root at block ${formatCount(agreedHeight)}` : "";
 }
 
-function judge(
-  figures: ConsoleFigures,
+function evaluateHealth(
+  figures: ConsoleStats,
   seats: readonly ConsoleSeat[],
   quorum: number,
 ): { readonly level: "good" | "warn" | "bad"; readonly text: string } {
   if (figures.divergedAt !== null) return { level: "bad", text: "State roots differ" };
   if (figures.votingPower < quorum) return { level: "bad", text: "No quorum: nothing settles" };
-  const silent = seats.filter(({ state }) => state !== "voting").length;
-  if (silent > 0) return { level: "warn", text: `Settling, ${silent} of ${seats.length} seats not voting` };
+  const notVoting = seats.filter(({ state }) => state !== "voting").length;
+  if (notVoting > 0) return { level: "warn", text: `Settling, ${notVoting} of ${seats.length} seats not voting` };
   return { level: "good", text: "Settling, every seat votes" };
 }
 
 const events = new EventSource("/events");
 events.addEventListener("message", ({ data }: MessageEvent<string>) => {
   const event: ConsoleEvent = JSON.parse(data);
-  if (event.kind === "snapshot") show = start(event.snapshot, show === undefined);
-  else show?.(event);
+  if (event.kind === "snapshot") handleEvent = renderSnapshot(event.snapshot, handleEvent === undefined);
+  else handleEvent?.(event);
 });
 events.addEventListener("error", () => {
   health.dataset["level"] = "bad";

@@ -1,9 +1,9 @@
 /** The newest payments, each with a button for its proof. */
-import type { ConsolePayment } from "../source.ts";
+import type { ConsolePayment } from "../data-source.ts";
 import { byId, html } from "./dom.ts";
-import { count, money } from "./format.ts";
+import { formatCount, formatMoney } from "./format.ts";
 
-const mostShown = 12;
+const maxRows = 12;
 
 export interface PaymentsView {
   readonly show: (payment: ConsolePayment) => void;
@@ -21,14 +21,14 @@ export function createPayments(prove: (uetr: string) => void): PaymentsView {
       if (shown.has(key)) return;
       shown.add(key);
       empty.hidden = true;
-      body.prepend(row(payment, prove));
-      while (body.rows.length > mostShown) body.rows[body.rows.length - 1]?.remove();
+      body.prepend(renderRow(payment, prove));
+      while (body.rows.length > maxRows) body.rows[body.rows.length - 1]?.remove();
       if (shown.size > 10_000) shown.clear();
     },
   };
 }
 
-function row(payment: ConsolePayment, prove: (uetr: string) => void): HTMLTableRowElement {
+function renderRow(payment: ConsolePayment, prove: (uetr: string) => void): HTMLTableRowElement {
   const status = payment.settled
     ? html("span", { class: "status settled" }, "settled")
     : html("span", { class: "status rejected" }, `rejected: ${payment.reason}`);
@@ -36,9 +36,14 @@ function row(payment: ConsolePayment, prove: (uetr: string) => void): HTMLTableR
     html("th", { scope: "row" }, html("code", {}, payment.uetr)),
     html("td", {}, payment.from),
     html("td", {}, payment.to),
-    html("td", { class: "number" }, `${money(payment.amount)} `, html("span", { class: "unit" }, payment.currency)),
+    html(
+      "td",
+      { class: "number" },
+      `${formatMoney(payment.amount)} `,
+      html("span", { class: "unit" }, payment.currency),
+    ),
     html("td", {}, status),
-    html("td", { class: "number" }, count(payment.height)),
+    html("td", { class: "number" }, formatCount(payment.height)),
   ];
   const last = html("td", {});
   if (payment.settled) {

@@ -1,12 +1,12 @@
 /** The proof of one payment, requested by UETR and shown as the steps from its receipt to the trusted genesis. */
-import type { ConsoleProof, ConsoleProofStep } from "../source.ts";
+import type { ConsoleProof, ConsoleProofStep } from "../data-source.ts";
 import { byId, html, setText } from "./dom.ts";
-import { count } from "./format.ts";
+import { formatCount } from "./format.ts";
 
 const uetrPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/;
 
 export interface ProofView {
-  readonly ask: (uetr: string) => void;
+  readonly request: (uetr: string) => void;
 }
 
 export function createProof(): ProofView {
@@ -14,36 +14,36 @@ export function createProof(): ProofView {
   const input = byId("proof-input", HTMLInputElement);
   const message = byId("proof-message", HTMLElement);
   const steps = byId("proof-steps", HTMLOListElement);
-  let asked = 0;
+  let latestRequestId = 0;
 
-  const say = (text: string, level: "wait" | "good" | "bad") => {
+  const setStatus = (text: string, level: "wait" | "good" | "bad") => {
     message.dataset["level"] = level;
     setText(message, text);
   };
 
   const show = async (uetr: string) => {
-    const turn = ++asked;
+    const requestId = ++latestRequestId;
     steps.replaceChildren();
     input.toggleAttribute("aria-invalid", false);
     if (!uetrPattern.test(uetr)) {
       input.setAttribute("aria-invalid", "true");
-      return say("A UETR has 36 characters, such as 8a562c67-ca16-48ba-b074-65581be6f001.", "bad");
+      return setStatus("A UETR has 36 characters, such as 8a562c67-ca16-48ba-b074-65581be6f001.", "bad");
     }
-    say("Asking a validator for the proof", "wait");
+    setStatus("Asking a validator for the proof", "wait");
     const proof = await fetchProof(uetr);
-    if (turn !== asked) return;
-    if (proof.kind === "none") return say(proof.reason, "bad");
-    say("", proof.verified ? "good" : "bad");
+    if (requestId !== latestRequestId) return;
+    if (proof.kind === "none") return setStatus(proof.reason, "bad");
+    setStatus("", proof.verified ? "good" : "bad");
     message.replaceChildren(
       html("strong", {}, proof.verdict),
       " ",
       html(
         "a",
         { href: `/proof.bin?uetr=${encodeURIComponent(uetr)}`, download: `${uetr}.proof` },
-        `Download the proof (${count(proof.bytes)} bytes)`,
+        `Download the proof (${formatCount(proof.bytes)} bytes)`,
       ),
     );
-    steps.replaceChildren(...proof.steps.map(stepItem));
+    steps.replaceChildren(...proof.steps.map(renderStep));
   };
 
   form.addEventListener("submit", (event) => {
@@ -52,7 +52,7 @@ export function createProof(): ProofView {
   });
 
   return {
-    ask: (uetr) => {
+    request: (uetr) => {
       input.value = uetr;
       byId("proof-title", HTMLElement).scrollIntoView({ block: "start" });
       input.focus({ preventScroll: true });
@@ -70,7 +70,7 @@ async function fetchProof(uetr: string): Promise<ConsoleProof> {
   }
 }
 
-function stepItem({ title, says, facts }: ConsoleProofStep): HTMLLIElement {
+function renderStep({ title, says, facts }: ConsoleProofStep): HTMLLIElement {
   return html(
     "li",
     {},

@@ -1,7 +1,7 @@
 /** One card per region with its seats. */
-import type { ConsoleFigures, ConsoleSeat, ConsoleSwarm } from "../source.ts";
+import type { ConsoleSeat, ConsoleStats, ConsoleSwarm } from "../data-source.ts";
 import { byId, html, setText } from "./dom.ts";
-import { count, milliseconds, shortHash } from "./format.ts";
+import { formatCount, formatMs, shortHash } from "./format.ts";
 
 const stateNames: Readonly<Record<ConsoleSeat["state"], string>> = {
   voting: "voting",
@@ -12,7 +12,7 @@ const stateNames: Readonly<Record<ConsoleSeat["state"], string>> = {
 
 export interface RegionsView {
   readonly showSeat: (seat: ConsoleSeat) => void;
-  readonly showFigures: (figures: ConsoleFigures) => void;
+  readonly showStats: (figures: ConsoleStats) => void;
 }
 
 /** Returns one of six hues, by the order of the regions. */
@@ -33,7 +33,7 @@ export function createRegions(swarm: ConsoleSwarm): RegionsView {
           {},
           html("h3", { id: title }, name),
           mode,
-          html("p", { class: "note" }, power === 1 ? "1 vote" : `${count(power)} votes`),
+          html("p", { class: "note" }, power === 1 ? "1 vote" : `${formatCount(power)} votes`),
         ),
         seats,
       );
@@ -54,7 +54,7 @@ export function createRegions(swarm: ConsoleSwarm): RegionsView {
       }
       row.show(seat);
     },
-    showFigures: ({ degradedRegions }) => {
+    showStats: ({ degradedRegions }) => {
       for (const [name, { card, mode }] of cards) {
         const degraded = degradedRegions.includes(name);
         card.dataset["mode"] = degraded ? "degraded" : "required";
@@ -96,9 +96,9 @@ function createRow(name: string): SeatRow {
       setText(leader, seat.leader ? "leads" : "");
       setText(trouble, seat.trouble);
       const texts = [
-        count(seat.height),
-        count(seat.view),
-        roundTrip(seat),
+        formatCount(seat.height),
+        formatCount(seat.view),
+        formatMeanRtt(seat),
         seat.stateRoot === "" ? "–" : shortHash(seat.stateRoot),
       ];
       for (const [i, { value }] of facts.entries()) setText(value, texts[i] ?? "");
@@ -106,7 +106,7 @@ function createRow(name: string): SeatRow {
   };
 }
 
-function roundTrip({ links }: ConsoleSeat): string {
+function formatMeanRtt({ links }: ConsoleSeat): string {
   const known = links.filter(({ connected, rttMs }) => connected && rttMs > 0).map(({ rttMs }) => rttMs);
-  return known.length === 0 ? "–" : `${milliseconds(known.reduce((sum, ms) => sum + ms, 0) / known.length)} ms`;
+  return known.length === 0 ? "–" : `${formatMs(known.reduce((sum, ms) => sum + ms, 0) / known.length)} ms`;
 }

@@ -1,14 +1,14 @@
-/** The rollout: both fleets side by side, the progress of the proof, and the next step. Hidden without a rollout. */
-import type { ConsoleRollout, ConsoleShadow, ConsoleSwarm } from "../source.ts";
-import { createAnalysis } from "./analysis.ts";
+/** The rollout: both fleets side by side, shadow execution progress, and the next step. Hidden without a rollout. */
+import type { ConsoleRollout, ConsoleShadow, ConsoleSwarm } from "../data-source.ts";
 import { byId, html, setText } from "./dom.ts";
-import { count, duration, shortHash } from "./format.ts";
+import { formatCount, formatDuration, shortHash } from "./format.ts";
 import { shortName } from "./regions.ts";
+import { createAnalysis } from "./rollout-analysis.ts";
 
 type Stage = ConsoleRollout["stage"];
 
 /** Stages of a successful rollout. */
-const way: readonly (readonly [Stage, string])[] = [
+const forwardStages: readonly (readonly [Stage, string])[] = [
   ["Starting", "Green fleet starts"],
   ["Shadowing", "Shadow execution"],
   ["AwaitingPromotion", "Proven"],
@@ -25,19 +25,20 @@ export interface RolloutView {
 export function createRollout(swarm: ConsoleSwarm): RolloutView {
   const section = byId("rollout", HTMLElement);
   const revisions = byId("rollout-revisions", HTMLElement);
-  const steps = way.map(([, label]) => html("li", {}, label));
+  const steps = forwardStages.map(([, label]) => html("li", {}, label));
   const list = byId("rollout-way", HTMLOListElement);
   list.replaceChildren(...steps);
   const headline = byId("rollout-headline", HTMLElement);
   const left = byId("rollout-left", HTMLElement);
   const message = byId("rollout-message", HTMLElement);
   const waiting = byId("rollout-waiting", HTMLElement);
-  const proven = createProven();
+  const showShadowProgress = createShadowProgress();
   const analysis = createAnalysis();
   let seats: SeatsView | undefined;
   let until: number | null = null;
 
-  const tick = () => setText(left, until === null ? "" : `${duration(until - Date.now())} left to go back at once`);
+  const tick = () =>
+    setText(left, until === null ? "" : `${formatDuration(until - Date.now())} left to go back at once`);
 
   return {
     tick,
@@ -46,10 +47,10 @@ export function createRollout(swarm: ConsoleSwarm): RolloutView {
       if (rollout === null) return;
       const { stage } = rollout;
       setText(revisions, revisionText(rollout));
-      const at = way.findIndex(([each]) => each === stage);
-      const goesBack = at < 0;
-      section.dataset["back"] = String(goesBack);
-      list.hidden = goesBack;
+      const at = forwardStages.findIndex(([each]) => each === stage);
+      const isRollback = at < 0;
+      section.dataset["back"] = String(isRollback);
+      list.hidden = isRollback;
       for (const [i, step] of steps.entries()) {
         step.dataset["state"] = i < at ? "done" : i === at ? "now" : "next";
         if (i === at) step.setAttribute("aria-current", "step");
@@ -61,23 +62,23 @@ export function createRollout(swarm: ConsoleSwarm): RolloutView {
       setText(message, rollout.message);
       // While shadowing, the progress bars say the same.
       setText(waiting, stage === "Shadowing" || rollout.waitingFor === rollout.message ? "" : rollout.waitingFor);
-      proven(rollout);
-      if (!seats?.fits(rollout)) seats = createSeats(swarm, rollout);
+      showShadowProgress(rollout);
+      if (!seats?.hasSameSeats(rollout)) seats = createSeats(swarm, rollout);
       seats.show(rollout);
       analysis(rollout.analysis);
     },
   };
 }
 
-const greenSeats = ({ seats }: ConsoleRollout) => seats.filter(({ holder }) => holder === "green").length;
+const countGreenSeats = ({ seats }: ConsoleRollout) => seats.filter(({ holder }) => holder === "green").length;
 
 const headlines: Readonly<Record<Stage, (rollout: ConsoleRollout) => string>> = {
   Starting: () => "A green fleet starts beside the blue one",
   Shadowing: () => "The green fleet executes every block beside the blue one",
   AwaitingPromotion: () => "The green fleet is proven",
-  Promoting: (rollout) => `${greenSeats(rollout)} of ${rollout.seats.length} seats moved to green`,
+  Promoting: (rollout) => `${countGreenSeats(rollout)} of ${rollout.seats.length} seats moved to green`,
   Promoted: () => "Green holds every seat, blue follows",
-  RollingBack: (rollout) => `Seats go back to blue, ${greenSeats(rollout)} to go`,
+  RollingBack: (rollout) => `Seats go back to blue, ${countGreenSeats(rollout)} to go`,
   Recovering: () => "The chain stands still: seats start with the former revision",
   Failed: () => "The last rollout went back: every seat runs the former revision",
 };
@@ -88,28 +89,28 @@ const revisionText = ({ revision, previous }: ConsoleRollout): string =>
     : `from revision ${shortHash(previous)} (blue) to ${shortHash(revision)} (green)`;
 
 /** Shows how much every green validator has executed with the certified roots, compared with what the spec requires. */
-function createProven(): (rollout: ConsoleRollout) => void {
-  const holder = byId("rollout-proven", HTMLElement);
+function createShadowProgress(): (rollout: ConsoleRollout) => void {
+  const container = byId("rollout-proven", HTMLElement);
   const bars = (["blocks", "payments"] as const).map((what) => {
     const bar = html("progress", { "aria-labelledby": `proven-${what}` });
     const text = html("p", { id: `proven-${what}` }, "");
     return { what, bar, text, element: html("div", {}, text, bar) };
   });
-  holder.replaceChildren(...bars.map(({ element }) => element));
+  container.replaceChildren(...bars.map(({ element }) => element));
   return ({ stage, seats, wanted }) => {
-    holder.hidden = stage !== "Shadowing";
+    container.hidden = stage !== "Shadowing";
     for (const { what, bar, text } of bars) {
-      const least = Math.min(...seats.map(({ green }) => green.shadow?.[what] ?? 0));
+      const min = Math.min(...seats.map(({ green }) => green.shadow?.[what] ?? 0));
       bar.max = Math.max(1, wanted[what]);
-      bar.value = wanted[what] === 0 ? 1 : Math.min(least, wanted[what]);
-      setText(text, `${count(least)} of ${count(wanted[what])} ${what} as certified, by every green`);
+      bar.value = wanted[what] === 0 ? 1 : Math.min(min, wanted[what]);
+      setText(text, `${formatCount(min)} of ${formatCount(wanted[what])} ${what} as certified, by every green`);
     }
   };
 }
 
 interface SeatsView {
   /** True when the rollout has the seats of this view. */
-  readonly fits: (rollout: ConsoleRollout) => boolean;
+  readonly hasSameSeats: (rollout: ConsoleRollout) => boolean;
   readonly show: (rollout: ConsoleRollout) => void;
 }
 
@@ -119,7 +120,7 @@ function createSeats(swarm: ConsoleSwarm, { seats }: ConsoleRollout): SeatsView 
   const pairs = seats.map(({ seat }) => createPair(shortName(swarm, seat)));
   byId("rollout-seats", HTMLElement).replaceChildren(...pairs.map(({ table }) => table));
   return {
-    fits: (rollout) => rollout.seats.map(({ seat }) => seat).join() === names,
+    hasSameSeats: (rollout) => rollout.seats.map(({ seat }) => seat).join() === names,
     show: (rollout) => {
       for (const [i, seat] of rollout.seats.entries()) pairs[i]?.show(seat);
     },
@@ -128,15 +129,17 @@ function createSeats(swarm: ConsoleSwarm, { seats }: ConsoleRollout): SeatsView 
 
 const fleets = ["blue", "green"] as const;
 const rows: readonly (readonly [string, (shadow: ConsoleShadow | null) => string])[] = [
-  ["Height", (shadow) => (shadow === null ? "no answer" : count(shadow.height))],
+  ["Height", (shadow) => (shadow === null ? "no answer" : formatCount(shadow.height))],
   ["State root", (shadow) => (shadow === null || shadow.root === "" ? "–" : shortHash(shadow.root))],
-  ["As certified", certified],
+  ["As certified", formatCertifiedBlocks],
 ];
 
-function certified(shadow: ConsoleShadow | null): string {
+function formatCertifiedBlocks(shadow: ConsoleShadow | null): string {
   if (shadow === null) return "–";
   const { blocks, differsAt } = shadow;
-  return differsAt === null ? `${count(blocks)} ${blocks === 1 ? "block" : "blocks"}` : `not at ${count(differsAt)}`;
+  return differsAt === null
+    ? `${formatCount(blocks)} ${blocks === 1 ? "block" : "blocks"}`
+    : `not at ${formatCount(differsAt)}`;
 }
 
 function createPair(seat: string) {

@@ -1,13 +1,13 @@
 /** The drawing of seats and the links between them. */
-import type { ConsoleSeat, ConsoleSwarm } from "../source.ts";
+import type { ConsoleSeat, ConsoleSwarm } from "../data-source.ts";
 import { byId, setText, svg } from "./dom.ts";
-import { milliseconds } from "./format.ts";
+import { formatMs } from "./format.ts";
 import { hueOf, shortName } from "./regions.ts";
 
 const centre = { x: 180, y: 150 };
 const radius = { x: 128, y: 104 };
-/** Most seats with labels: more names and round-trip times would hide the drawing. */
-const mostLabelled = 8;
+/** Labels are hidden above this many seats, where they would cover the diagram. */
+const maxLabelledSeats = 8;
 
 export interface TopologyView {
   readonly showSeat: (seat: ConsoleSeat) => void;
@@ -17,7 +17,7 @@ export interface TopologyView {
 
 export function createTopology(swarm: ConsoleSwarm, seats: readonly ConsoleSeat[]): TopologyView {
   const drawing = byId("topology", SVGSVGElement);
-  const labelled = seats.length <= mostLabelled;
+  const labelled = seats.length <= maxLabelledSeats;
   const points = new Map(
     seats.map(({ name }, i) => {
       const angle = (2 * Math.PI * i) / seats.length - Math.PI / 2;
@@ -38,7 +38,7 @@ export function createTopology(swarm: ConsoleSwarm, seats: readonly ConsoleSeat[
         x: from.x + (to.x - from.x) * along,
         y: from.y + (to.y - from.y) * along + 3,
       });
-      lines.set(pair(a, b), { line, label });
+      lines.set(linkKey(a, b), { line, label });
       links.append(line);
     }
   });
@@ -75,10 +75,10 @@ export function createTopology(swarm: ConsoleSwarm, seats: readonly ConsoleSeat[
       node.dataset["state"] = seat.state;
       node.dataset["leader"] = String(seat.leader);
       for (const { seat: other, connected, rttMs } of seat.links) {
-        const link = lines.get(pair(seat.name, other));
+        const link = lines.get(linkKey(seat.name, other));
         if (link === undefined) continue;
         link.line.dataset["connected"] = String(connected && seat.state !== "down");
-        setText(link.label, connected && rttMs > 0 ? milliseconds(rttMs) : "");
+        setText(link.label, connected && rttMs > 0 ? formatMs(rttMs) : "");
       }
     },
     pulse: () => {
@@ -90,4 +90,4 @@ export function createTopology(swarm: ConsoleSwarm, seats: readonly ConsoleSeat[
   };
 }
 
-const pair = (a: string, b: string): string => [a, b].sort().join(" ");
+const linkKey = (a: string, b: string): string => [a, b].sort().join(" ");

@@ -6,8 +6,8 @@ import { type ValueType, valueType } from "./values.ts";
 export interface Particle {
   /** `*` stands for any element of any namespace. */
   readonly name: string;
-  readonly least: number;
-  readonly most: number;
+  readonly minOccurs: number;
+  readonly maxOccurs: number;
   /** Line number of the element's type; -1 for any element. */
   readonly type: number;
 }
@@ -26,7 +26,7 @@ const lines = TYPES.trim().split("\n");
 /** Returns the root element of a namespace, e.g. `FIToFICstmrCdtTrf`; undefined when the tables have no such schema. */
 export function rootOf(namespace: string): Particle | undefined {
   const [name, type] = ROOTS[namespace]?.split(":") ?? [];
-  return name === undefined ? undefined : { name, least: 1, most: 1, type: Number(type) };
+  return name === undefined ? undefined : { name, minOccurs: 1, maxOccurs: 1, type: Number(type) };
 }
 
 const values = new Map<number, ValueType>();
@@ -43,7 +43,7 @@ function valueAt(line: number): ValueType {
 /** Returns the type on a line of the tables. */
 export function typeAt(line: number): SchemaType {
   const [kind, ...parts] = lines[line]!.split(" ");
-  if (kind === "sequence" || kind === "choice") return { kind, particles: parts.map(particle) };
+  if (kind === "sequence" || kind === "choice") return { kind, particles: parts.map(parseParticle) };
   if (kind === "amount")
     return { kind: "value", value: valueAt(Number(parts[0])), currency: valueAt(Number(parts[1])) };
   return { kind: "value", value: valueAt(line), currency: undefined };
@@ -51,13 +51,13 @@ export function typeAt(line: number): SchemaType {
 
 const PARTICLE = /^(\*|\w+)([?*+]?)(?:\{(\d+)\})?(?::(\d+))?$/;
 
-function particle(text: string): Particle {
-  const [, name = "", times = "", most, type = "-1"] = PARTICLE.exec(text) ?? [];
+function parseParticle(text: string): Particle {
+  const [, name = "", times = "", max, type = "-1"] = PARTICLE.exec(text) ?? [];
   const many = times === "*" || times === "+" ? Number.POSITIVE_INFINITY : 1;
   return {
     name,
-    least: times === "?" || times === "*" ? 0 : 1,
-    most: most === undefined ? many : Number(most),
+    minOccurs: times === "?" || times === "*" ? 0 : 1,
+    maxOccurs: max === undefined ? many : Number(max),
     type: Number(type),
   };
 }

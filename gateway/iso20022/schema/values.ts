@@ -46,7 +46,7 @@ export function valueType(kind: string, facets: readonly string[]): ValueType {
 
 const number = (facet: string, absent: number): number => (facet === "-" ? absent : Number(facet));
 
-function textType(least: number, most: number, pattern: string): ValueType {
+function textType(minLength: number, maxLength: number, pattern: string): ValueType {
   if (pattern !== "-") {
     const expression = new RegExp(`^(?:${pattern})$`);
     return {
@@ -57,9 +57,11 @@ function textType(least: number, most: number, pattern: string): ValueType {
   }
   return {
     kind: "text",
-    admits: (text) => (text.length <= most || length(text) <= most) && text.length >= least,
+    admits: (text) => (text.length <= maxLength || length(text) <= maxLength) && text.length >= minLength,
     fault:
-      least > 0 ? `the text is empty or longer than ${most} characters` : `the text is longer than ${most} characters`,
+      minLength > 0
+        ? `the text is empty or longer than ${maxLength} characters`
+        : `the text is longer than ${maxLength} characters`,
   };
 }
 
@@ -141,8 +143,8 @@ function isDay(match: RegExpExecArray | null): boolean {
   return day <= (month === 2 ? (isLeap ? 29 : 28) : [4, 6, 9, 11].includes(month) ? 30 : 31);
 }
 
-function isBase64(text: string, most: number): boolean {
+function isBase64(text: string, maxBytes: number): boolean {
   const packed = text.replace(/[ \t\r\n]/g, "");
   if (!/^[A-Za-z0-9+/]*={0,2}$/.test(packed) || packed.length % 4 !== 0) return false;
-  return Buffer.byteLength(packed, "base64") <= most;
+  return Buffer.byteLength(packed, "base64") <= maxBytes;
 }

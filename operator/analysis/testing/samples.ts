@@ -15,11 +15,11 @@ export function createRandom(seed: number): Random {
 }
 
 /** Standard normal (Box and Muller 1958). */
-export const normal = (random: Random): number =>
+export const sampleNormal = (random: Random): number =>
   Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
 
 /** Number of successes in `count` trials. */
-export function events(random: Random, count: number, probability: number): number {
+export function sampleBinomial(random: Random, count: number, probability: number): number {
   let sum = 0;
   for (let i = 0; i < count; i += 1) if (random() < probability) sum += 1;
   return sum;
@@ -32,10 +32,10 @@ export const bounds: readonly number[] = [
 ];
 
 /** Log-normal values with this median in seconds, as a histogram. */
-export function latencies(random: Random, count: number, median: number, deviation = 0.4): Histogram {
+export function sampleLatencies(random: Random, count: number, median: number, deviation = 0.4): Histogram {
   const counts = Array.from({ length: bounds.length + 1 }, () => 0);
   for (let i = 0; i < count; i += 1) {
-    const value = median * Math.exp(deviation * normal(random));
+    const value = median * Math.exp(deviation * sampleNormal(random));
     const at = bounds.findIndex((bound) => value <= bound);
     const bucket = at < 0 ? bounds.length : at;
     counts[bucket] = (counts[bucket] ?? 0) + 1;

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { definition, kinds } from "./definitions.ts";
-import type { Structural } from "./structural.ts";
+import { buildCrd, kinds } from "./definitions.ts";
+import type { StructuralSchema } from "./structural-schema.ts";
 
 /** Every node of a schema with its path; `[]` stands for an entry of a list, `*` for one of a map. */
-function nodes(node: Structural, path: string): readonly (readonly [path: string, node: Structural])[] {
+function nodes(node: StructuralSchema, path: string): readonly (readonly [path: string, node: StructuralSchema])[] {
   const { properties = {}, items, additionalProperties } = node;
   return [
     [path, node],
@@ -15,17 +15,17 @@ function nodes(node: Structural, path: string): readonly (readonly [path: string
 
 describe.each(kinds.map((kind) => [kind.kind, kind] as const))("%s", (_, kind) => {
   const all = nodes(kind.schema, "").filter(([path]) => path !== "");
-  const wrong = (isWrong: (node: Structural, path: string) => boolean) =>
+  const wrong = (isWrong: (node: StructuralSchema, path: string) => boolean) =>
     all.filter(([path, node]) => isWrong(node, path)).map(([path]) => path);
 
-  test("every field says in a sentence what it is", () => {
+  test("every field has a description", () => {
     expect(
       wrong(({ description = "" }, path) => !/(\[\]|\*)$/.test(path) && !/^[A-Z].*\.$/s.test(description)),
     ).toEqual([]);
   });
 
-  test("every text, list and map is bounded, so that the cost of a rule is", () => {
-    const bounded = (node: Structural) =>
+  test("every string, list and map is bounded, which bounds the cost of rules", () => {
+    const bounded = (node: StructuralSchema) =>
       node.maxLength !== undefined || node.enum !== undefined || node.format === "date-time";
     expect(wrong((node) => node.type === "string" && !bounded(node))).toEqual([]);
     expect(wrong((node) => node.type === "array" && node.maxItems === undefined)).toEqual([]);
@@ -45,6 +45,6 @@ describe.each(kinds.map((kind) => [kind.kind, kind] as const))("%s", (_, kind) =
   });
 
   test("it fits into the annotation of 256 KiB that client-side apply keeps", () => {
-    expect(Buffer.byteLength(JSON.stringify(definition(kind)))).toBeLessThan(256 * 1024);
+    expect(Buffer.byteLength(JSON.stringify(buildCrd(kind)))).toBeLessThan(256 * 1024);
   });
 });

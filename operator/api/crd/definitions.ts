@@ -6,7 +6,7 @@ import { changeRules, objectChangeRules, objectRules, specRules } from "../rules
 import { spec } from "../spec/spec.ts";
 import { status } from "../status.ts";
 import { checkpointSpec, checkpointStatus } from "../swarm-checkpoint.ts";
-import { type Structural, structural, type Validation } from "./structural.ts";
+import { type StructuralSchema, toStructuralSchema, type Validation } from "./structural-schema.ts";
 
 interface Column {
   readonly name: string;
@@ -23,7 +23,7 @@ interface Kind {
   readonly plural: string;
   readonly shortName: string;
   readonly description: string;
-  readonly schema: Structural;
+  readonly schema: StructuralSchema;
   readonly columns: readonly Column[];
   readonly subresources: Readonly<Record<string, object>>;
 }
@@ -51,10 +51,10 @@ const swarm: Kind = {
     type: "object",
     required: ["spec"],
     properties: {
-      spec: withRules(structural(spec), specRules, changeRules),
-      status: describe(structural(status), "State of the swarm, as the operator last saw it."),
+      spec: withRules(toStructuralSchema(spec), specRules, changeRules),
+      status: withDescription(toStructuralSchema(status), "State of the swarm, as the operator last saw it."),
     },
-    "x-kubernetes-validations": [...objectRules.map(validation), ...objectChangeRules.map(changeValidation)],
+    "x-kubernetes-validations": [...objectRules.map(toValidation), ...objectChangeRules.map(toChangeValidation)],
   },
   columns: [
     {
@@ -139,8 +139,8 @@ const checkpoint: Kind = {
     type: "object",
     required: ["spec"],
     properties: {
-      spec: withRules(structural(checkpointSpec), checkpointRules, checkpointChangeRules),
-      status: describe(structural(checkpointStatus), "Progress and result of the checkpoint."),
+      spec: withRules(toStructuralSchema(checkpointSpec), checkpointRules, checkpointChangeRules),
+      status: withDescription(toStructuralSchema(checkpointStatus), "Progress and result of the checkpoint."),
     },
   },
   columns: [
@@ -175,7 +175,7 @@ const checkpoint: Kind = {
 export const kinds: readonly Kind[] = [swarm, checkpoint];
 
 /** Builds a CustomResourceDefinition in the API server's form. */
-export function definition({ kind, plural, shortName, description, schema, columns, subresources }: Kind) {
+export function buildCrd({ kind, plural, shortName, description, schema, columns, subresources }: Kind) {
   return {
     apiVersion: "apiextensions.k8s.io/v1",
     kind: "CustomResourceDefinition",
@@ -221,7 +221,7 @@ export function definition({ kind, plural, shortName, description, schema, colum
   };
 }
 
-function validation<Subject>({ cel, sentence, field }: Rule<Subject>): Validation {
+function toValidation<Subject>({ cel, sentence, field }: Rule<Subject>): Validation {
   return {
     rule: cel,
     ...(typeof sentence === "string"
@@ -231,21 +231,21 @@ function validation<Subject>({ cel, sentence, field }: Rule<Subject>): Validatio
   };
 }
 
-function changeValidation<Subject>({ cel, sentence, field }: ChangeRule<Subject>): Validation {
+function toChangeValidation<Subject>({ cel, sentence, field }: ChangeRule<Subject>): Validation {
   return { rule: cel, message: sentence, reason: "FieldValueForbidden", fieldPath: `.${field}` };
 }
 
 function withRules<Subject>(
-  schema: Structural,
+  schema: StructuralSchema,
   rules: readonly Rule<Subject>[],
   changes: readonly ChangeRule<Subject>[],
-): Structural {
+): StructuralSchema {
   return {
-    ...describe(schema, "What is asked for."),
-    "x-kubernetes-validations": [...rules.map(validation), ...changes.map(changeValidation)],
+    ...withDescription(schema, "Desired state."),
+    "x-kubernetes-validations": [...rules.map(toValidation), ...changes.map(toChangeValidation)],
   };
 }
 
-function describe(schema: Structural, description: string): Structural {
+function withDescription(schema: StructuralSchema, description: string): StructuralSchema {
   return { description, ...schema };
 }

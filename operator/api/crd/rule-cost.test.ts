@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { kinds } from "./definitions.ts";
-import type { Structural } from "./structural.ts";
+import type { StructuralSchema } from "./structural-schema.ts";
 
 /**
  * Texts without a length limit below lists that a rule reads. The API server assumes the longest request for each
  * entry, and refuses the definition.
  */
-function unbounded(schema: Structural, path: string, listed = false): readonly string[] {
+function unbounded(schema: StructuralSchema, path: string, listed = false): readonly string[] {
   const { properties = {}, items, maxLength, type, "x-kubernetes-validations": rules } = schema;
   const isText = type === "string" || schema["x-kubernetes-int-or-string"];
   return [
@@ -17,7 +17,7 @@ function unbounded(schema: Structural, path: string, listed = false): readonly s
 }
 
 /** Patterns below lists, with the API server's estimate of their worst cost, computed as cel-go does. */
-function patterns(schema: Structural, path: string, times = 1): readonly { path: string; cost: number }[] {
+function patterns(schema: StructuralSchema, path: string, times = 1): readonly { path: string; cost: number }[] {
   const { properties = {}, items, maxItems = 1, maxLength = 0, "x-kubernetes-validations": rules = [] } = schema;
   const bytes = 4 * maxLength + 1;
   return [

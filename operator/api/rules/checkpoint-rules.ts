@@ -22,21 +22,22 @@ export const checkpointRules: readonly Rule<Spec>[] = [
   },
 ];
 
-const taken = "This cannot change: a checkpoint has one swarm, height and destination. Create another SwarmCheckpoint.";
+const immutableMessage =
+  "This cannot change: a checkpoint has one swarm, height and destination. Create another SwarmCheckpoint.";
 
-function fixed(field: "swarm" | "height" | "destination", optional: boolean): ChangeRule<Spec> {
+function immutableRule(field: "swarm" | "height" | "destination", optional: boolean): ChangeRule<Spec> {
   const equal = `self.${field} == oldSelf.${field}`;
   return {
     field,
     cel: optional ? `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || ${equal})` : equal,
-    sentence: taken,
+    sentence: immutableMessage,
     holds: (now, before) => isDeepStrictEqual(now[field], before[field]),
   };
 }
 
 /** Rules about a change of the spec, checked at admission. */
 export const checkpointChangeRules: readonly ChangeRule<Spec>[] = [
-  fixed("swarm", false),
-  fixed("height", true),
-  fixed("destination", true),
+  immutableRule("swarm", false),
+  immutableRule("height", true),
+  immutableRule("destination", true),
 ];

@@ -1,22 +1,22 @@
-/** The API server and offline tools refuse the same changes of everything that never changes, field by field. */
+/** The API server and offline tools reject the same changes to each immutable field. */
 import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
-import { parameterClasses } from "../changes.ts";
+import { parameterClasses } from "../change-classes.ts";
 import { kinds } from "../crd/definitions.ts";
-import { fieldsOf } from "../crd/reference.ts";
-import { type Validation, withDefaults } from "../crd/structural.ts";
-import type { Problem } from "../problems.ts";
+import { fieldsOf } from "../crd/reference-docs.ts";
+import { type Validation, withDefaults } from "../crd/structural-schema.ts";
 import { spec as specSchema } from "../spec/spec.ts";
-import { refusals } from "../testing/admission.ts";
+import { findViolations } from "../testing/admission.ts";
 import { fullSpec } from "../testing/full-swarm.ts";
-import { edited } from "../testing/invalid-specs.ts";
+import { withEdits } from "../testing/invalid-specs.ts";
 import { variationsOf } from "../testing/variations.ts";
+import type { Problem } from "../validation-errors.ts";
 import { checkChange } from "../validator-swarm.ts";
-import type { Running } from "./swarm-rules.ts";
+import type { SwarmVersion } from "./swarm-rules.ts";
 
 const { schema } = kinds[0]!;
 const key = "ab".repeat(32);
-const full = edited(
+const full = withEdits(
   { metadata: { name: "full" }, spec: fullSpec, status: { chainId: key } },
   {
     "spec.genesis.institutions": [
@@ -36,7 +36,7 @@ const full = edited(
     ],
     "spec.genesis.governance.keys": [key, "cd".repeat(32)],
   },
-) as { readonly spec: Readonly<Record<string, unknown>>; readonly status: Running["status"] };
+) as { readonly spec: Readonly<Record<string, unknown>>; readonly status: SwarmVersion["status"] };
 
 /** The definition with its rules about changes alone. */
 const changesOnly: typeof schema = JSON.parse(
@@ -52,7 +52,7 @@ const fixed = (problems: readonly Problem[]) =>
 function refusedBy(now: typeof full, before: typeof full) {
   const [after, earlier] = [now, before].map(({ spec, status }) => ({ spec: specSchema.parse(spec), status }));
   return {
-    server: fixed(refusals(changesOnly, withDefaults(schema, now), withDefaults(schema, before))),
+    server: fixed(findViolations(changesOnly, withDefaults(schema, now), withDefaults(schema, before))),
     offline: fixed(checkChange(after!, earlier!)),
   };
 }
@@ -67,7 +67,7 @@ test("a change of each immutable field is refused by both, or by neither", () =>
   const all = immutable.flatMap((field) => variationsOf(valueAt(full.spec, field), `spec.${field}`));
   for (const { path, values } of all) {
     const versions = values
-      .map((value) => edited(full, { [path]: value }) as typeof full)
+      .map((value) => withEdits(full, { [path]: value }) as typeof full)
       .filter(({ spec }) => specSchema.safeParse(spec).success);
     for (const [i, now] of versions.slice(1).entries()) {
       const before = versions[i]!;

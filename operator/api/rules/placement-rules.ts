@@ -1,16 +1,16 @@
 /** Rules about seats, regions and voting power. */
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
-import { cel, faultOf, lightestSeat, powerOf, regionNames, seatsOf } from "./power.ts";
 import type { Rule } from "./rule.ts";
+import { cel, faultOf, minSeatPower, powerOf, regionNames, seatsOf } from "./voting-power.ts";
 
 type Spec = ValidatorSwarmSpec;
 
-const tooLight = ({ regions }: Spec, replicas: number) =>
+const findUnderweightRegion = ({ regions }: Spec, replicas: number) =>
   regions
     .map(({ name, weight }, i) => ({ name, weight, seats: seatsOf(i, replicas, regions.length) }))
     .find(({ weight, seats }) => weight < seats);
-const canaryPower = (spec: Spec) => (spec.canary?.seats ?? 0) * lightestSeat(spec);
-const tooHeavy = (spec: Spec) => regionNames(spec).find((name) => powerOf(spec, name) > faultOf(spec));
+const canaryPower = (spec: Spec) => (spec.canary?.seats ?? 0) * minSeatPower(spec);
+const findOverweightRegion = (spec: Spec) => regionNames(spec).find((name) => powerOf(spec, name) > faultOf(spec));
 const required = ({ consensus }: Spec) => consensus.coverage.requiredRegions ?? {};
 const unknownRequired = (spec: Spec) => Object.keys(required(spec)).find((name) => !regionNames(spec).includes(name));
 const overRequired = (spec: Spec) =>
@@ -18,9 +18,10 @@ const overRequired = (spec: Spec) =>
     (name) => regionNames(spec).includes(name) && (required(spec)[name] ?? 0) > powerOf(spec, name),
   );
 
-const celTooLight = (seats?: string) => `${cel.positions}.filter(i, ${cel.weight("i")} < ${cel.seatsOf("i", seats)})`;
+const celUnderweight = (seats?: string) =>
+  `${cel.positions}.filter(i, ${cel.weight("i")} < ${cel.seatsOf("i", seats)})`;
 const celCanaryPower = `self.canary.seats * ${cel.lightestSeat}`;
-const celTooHeavy = `${cel.regionNames}.filter(n, ${cel.powerOf("n")} > ${cel.fault})`;
+const celOverweight = `${cel.regionNames}.filter(n, ${cel.powerOf("n")} > ${cel.fault})`;
 const celRequired = "self.consensus.coverage.requiredRegions";
 const celUnknown = `${celRequired}.filter(n, !(n in ${cel.regionNames}))`;
 const celOver = `${celRequired}.filter(n, n in ${cel.regionNames} && ${celRequired}[n] > ${cel.powerOf("n")})`;
@@ -41,30 +42,30 @@ export const placementRules: readonly Rule<Spec>[] = [
   },
   {
     field: "regions",
-    cel: `size(${celTooLight()}) == 0`,
+    cel: `size(${celUnderweight()}) == 0`,
     sentence: {
       plain: "The weight of a region is lower than its number of seats. Raise its weight, or lower replicas.",
-      cel: `${celTooLight()}.map(i, 'Weight %d cannot be split among the %d seats of %s. Set it to at least %d.'.format([${cel.weight("i")}, ${cel.seatsOf("i")}, self.regions[i].name, ${cel.seatsOf("i")}]))[0]`,
+      cel: `${celUnderweight()}.map(i, 'Weight %d cannot be split among the %d seats of %s. Set it to at least %d.'.format([${cel.weight("i")}, ${cel.seatsOf("i")}, self.regions[i].name, ${cel.seatsOf("i")}]))[0]`,
       of: (spec) => {
-        const { weight, seats, name } = tooLight(spec, spec.replicas) ?? {};
+        const { weight, seats, name } = findUnderweightRegion(spec, spec.replicas) ?? {};
         return `Weight ${weight} cannot be split among the ${seats} seats of ${name}. Set it to at least ${seats}.`;
       },
     },
-    holds: (spec) => tooLight(spec, spec.replicas) === undefined,
+    holds: (spec) => findUnderweightRegion(spec, spec.replicas) === undefined,
   },
   {
     field: "placement.surviveRegionLoss",
-    cel: `!self.placement.surviveRegionLoss || size(${celTooHeavy}) == 0`,
+    cel: `!self.placement.surviveRegionLoss || size(${celOverweight}) == 0`,
     sentence: {
       plain:
         "A region holds more power than may fail. Use more regions of equal weight, or set surviveRegionLoss to false.",
-      cel: `${celTooHeavy}.map(n, '%s holds %d power, more than F = %d: losing it would stop the swarm. Use at least %d regions of equal weight, lower its weight, or set surviveRegionLoss to false.'.format([n, ${cel.powerOf("n")}, ${cel.fault}, self.faultModel == 'Byzantine' ? 4 : 3]))[0]`,
+      cel: `${celOverweight}.map(n, '%s holds %d power, more than F = %d: losing it would stop the swarm. Use at least %d regions of equal weight, lower its weight, or set surviveRegionLoss to false.'.format([n, ${cel.powerOf("n")}, ${cel.fault}, self.faultModel == 'Byzantine' ? 4 : 3]))[0]`,
       of: (spec) => {
-        const name = tooHeavy(spec) ?? "";
+        const name = findOverweightRegion(spec) ?? "";
         return `${name} holds ${powerOf(spec, name)} power, more than F = ${faultOf(spec)}: losing it would stop the swarm. Use at least ${spec.faultModel === "Byzantine" ? 4 : 3} regions of equal weight, lower its weight, or set surviveRegionLoss to false.`;
       },
     },
-    holds: (spec) => !spec.placement.surviveRegionLoss || tooHeavy(spec) === undefined,
+    holds: (spec) => !spec.placement.surviveRegionLoss || findOverweightRegion(spec) === undefined,
   },
   {
     field: "consensus.coverage.requiredRegions",
@@ -140,18 +141,18 @@ export const placementRules: readonly Rule<Spec>[] = [
   },
   {
     field: "autoscaling.maxSeats",
-    cel: `!has(self.autoscaling) || size(${celTooLight("self.autoscaling.maxSeats")}) == 0`,
+    cel: `!has(self.autoscaling) || size(${celUnderweight("self.autoscaling.maxSeats")}) == 0`,
     sentence: {
       plain:
         "With maxSeats, the weight of a region is lower than its number of seats. Raise its weight, or lower maxSeats.",
-      cel: `${celTooLight("self.autoscaling.maxSeats")}.map(i, '%d seats put %d in %s, and its weight of %d cannot be split among them. Raise the weight, or lower maxSeats.'.format([self.autoscaling.maxSeats, ${cel.seatsOf("i", "self.autoscaling.maxSeats")}, self.regions[i].name, ${cel.weight("i")}]))[0]`,
+      cel: `${celUnderweight("self.autoscaling.maxSeats")}.map(i, '%d seats put %d in %s, and its weight of %d cannot be split among them. Raise the weight, or lower maxSeats.'.format([self.autoscaling.maxSeats, ${cel.seatsOf("i", "self.autoscaling.maxSeats")}, self.regions[i].name, ${cel.weight("i")}]))[0]`,
       of: (spec) => {
-        const most = spec.autoscaling?.maxSeats ?? 0;
-        const { weight, seats, name } = tooLight(spec, most) ?? {};
-        return `${most} seats put ${seats} in ${name}, and its weight of ${weight} cannot be split among them. Raise the weight, or lower maxSeats.`;
+        const seatLimit = spec.autoscaling?.maxSeats ?? 0;
+        const { weight, seats, name } = findUnderweightRegion(spec, seatLimit) ?? {};
+        return `${seatLimit} seats put ${seats} in ${name}, and its weight of ${weight} cannot be split among them. Raise the weight, or lower maxSeats.`;
       },
     },
-    holds: (spec) => tooLight(spec, spec.autoscaling?.maxSeats ?? 0) === undefined,
+    holds: (spec) => findUnderweightRegion(spec, spec.autoscaling?.maxSeats ?? 0) === undefined,
   },
   {
     field: "autoscaling.minSeats",

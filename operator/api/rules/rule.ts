@@ -1,11 +1,11 @@
 /**
- * A rule about several fields, or about two versions of an object. Each rule is written once: the API server evaluates
- * `cel`, offline tools evaluate `holds`, and both report the same sentence.
+ * A cross-field or transition rule. Each rule is written once: the API server evaluates `cel`, offline tools evaluate
+ * `holds`, and both report the same message.
  */
-import type { Problem } from "../problems.ts";
+import type { Problem } from "../validation-errors.ts";
 
 /** Message of a broken rule, constant or with numbers in it. */
-export type Sentence<Subject> =
+export type RuleMessage<Subject> =
   | string
   | {
       /** Fallback for an API server that cannot evaluate `cel`. */
@@ -26,7 +26,7 @@ export interface Rule<Subject> {
   readonly field: string;
   /** CEL over `self`: true when the rule holds. */
   readonly cel: string;
-  readonly sentence: Sentence<Subject>;
+  readonly sentence: RuleMessage<Subject>;
   readonly holds: (subject: Subject) => boolean;
 }
 
@@ -40,17 +40,21 @@ export interface ChangeRule<Subject> {
 }
 
 /** Evaluates rules and returns a problem for each broken one; `root` is the subject's path. */
-export function broken<Subject>(rules: readonly Rule<Subject>[], subject: Subject, root: string): readonly Problem[] {
+export function evaluateRules<Subject>(
+  rules: readonly Rule<Subject>[],
+  subject: Subject,
+  root: string,
+): readonly Problem[] {
   return rules
     .filter((rule) => !rule.holds(subject))
     .map(({ field, sentence }) => ({
-      field: under(root, field),
+      field: joinPath(root, field),
       message: typeof sentence === "string" ? sentence : sentence.of(subject),
     }));
 }
 
 /** Evaluates rules about a change and returns a problem for each broken one; `root` is the subject's path. */
-export function brokenByChange<Subject>(
+export function evaluateChangeRules<Subject>(
   rules: readonly ChangeRule<Subject>[],
   now: Subject,
   before: Subject,
@@ -58,8 +62,8 @@ export function brokenByChange<Subject>(
 ): readonly Problem[] {
   return rules
     .filter((rule) => !rule.holds(now, before))
-    .map(({ field, sentence }) => ({ field: under(root, field), message: sentence }));
+    .map(({ field, sentence }) => ({ field: joinPath(root, field), message: sentence }));
 }
 
 /** Joins two dotted paths; either may be empty. */
-export const under = (root: string, field: string) => [root, field].filter((part) => part !== "").join(".");
+export const joinPath = (root: string, field: string) => [root, field].filter((part) => part !== "").join(".");

@@ -5,25 +5,25 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { kinds } from "../crd/definitions.ts";
-import { withDefaults } from "../crd/structural.ts";
-import { refusals } from "../testing/admission.ts";
-import { member } from "../testing/invalid-shapes.ts";
-import { edited } from "../testing/invalid-specs.ts";
+import { withDefaults } from "../crd/structural-schema.ts";
+import { findViolations } from "../testing/admission.ts";
+import { member } from "../testing/invalid-fields.ts";
+import { withEdits } from "../testing/invalid-specs.ts";
 import { checkChange, checkValidatorSwarm } from "../validator-swarm.ts";
-import { compareQuantities, millionths } from "./quantities.ts";
+import { compareQuantities, toMillionths } from "./quantities.ts";
 import { specRules } from "./swarm-rules.ts";
 
 const quickstart: unknown = parse(
   readFileSync(join(import.meta.dirname, "../../../manifests/quickstart.yaml"), "utf8"),
 );
-const small = edited(quickstart, {
+const small = withEdits(quickstart, {
   "spec.genesis.institutions": [{ bic: "QSWADEFFXXX" }],
   "spec.genesis.accounts": [],
 });
 const { schema } = kinds[0]!;
 
 const names = ["eu-west", "us-east", "ap-south", "eu-north", "uk"];
-const upTo = (most: number) => fc.integer({ min: 1, max: most });
+const upTo = (max: number) => fc.integer({ min: 1, max });
 const hundreds = fc.integer({ min: 100, max: 200 });
 const quantity = fc.oneof(upTo(5), fc.constantFrom("500m", "1.5", "1Gi", "1G", "2", "1000Mi"));
 const optional = <Value>(value: fc.Arbitrary<Value>) => fc.option(value, { nil: undefined });
@@ -156,17 +156,17 @@ const anyEdits = fc.record({
 /** The API server has no rule about addresses announced for unknown seats. */
 const plannerOnly = /^spec\.exposure\.announce\./;
 
-test("the same objects are refused, with the same words", () => {
+test("the same objects are rejected with the same messages", () => {
   let refused = 0;
   const seen = new Set<string>();
   fc.assert(
     fc.property(anyEdits, (edits) => {
-      const object = edited(small, edits);
+      const object = withEdits(small, edits);
       const result = checkValidatorSwarm(object);
       const offline = result.kind === "ok" ? [] : result.problems.filter(({ field }) => !plannerOnly.test(field));
       for (const { field, message } of offline) seen.add(`${field}: ${message.replaceAll(/\d+/g, "N")}`);
       refused += offline.length > 0 ? 1 : 0;
-      expect(refusals(schema, withDefaults(schema, object), undefined)).toEqual(offline);
+      expect(findViolations(schema, withDefaults(schema, object), undefined)).toEqual(offline);
     }),
     { numRuns: 300 },
   );
@@ -195,14 +195,14 @@ const goodEdits = fc.record({
   ),
 });
 
-test("the same changes are refused, with the same words", () => {
+test("the same changes are rejected with the same messages", () => {
   fc.assert(
     fc.property(goodEdits, goodEdits, fc.boolean(), (one, other, isStarted) => {
       const status = { "status.chainId": isStarted ? "ab".repeat(32) : "" };
-      const [now, before] = [one, other].map((edits) => edited(small, { ...edits, ...status }));
+      const [now, before] = [one, other].map((edits) => withEdits(small, { ...edits, ...status }));
       const [checked, earlier] = [checkValidatorSwarm(now), checkValidatorSwarm(before)];
       if (checked.kind !== "ok" || earlier.kind !== "ok") throw new Error("both are valid by themselves");
-      expect(refusals(schema, withDefaults(schema, now), withDefaults(schema, before))).toEqual(
+      expect(findViolations(schema, withDefaults(schema, now), withDefaults(schema, before))).toEqual(
         checkChange(checked.swarm, { ...earlier.swarm, status: Object(before).status }),
       );
     }),
@@ -211,10 +211,10 @@ test("the same changes are refused, with the same words", () => {
 });
 
 test("quantities compare as Kubernetes compares them", () => {
-  expect(millionths("500m")).toBe(500_000n);
-  expect(millionths("1.001m")).toBe(1_001n);
-  expect(millionths("0.001Ki")).toBe(1_024_000n);
-  expect(["1e3", "0.0001", "-1", "", "1Pi", "1234567Gi"].map(millionths)).toEqual(Array(6).fill(undefined));
+  expect(toMillionths("500m")).toBe(500_000n);
+  expect(toMillionths("1.001m")).toBe(1_001n);
+  expect(toMillionths("0.001Ki")).toBe(1_024_000n);
+  expect(["1e3", "0.0001", "-1", "", "1Pi", "1234567Gi"].map(toMillionths)).toEqual(Array(6).fill(undefined));
   expect(compareQuantities("1Gi", "1G")).toBe(1);
   expect(compareQuantities("1000Mi", "1Gi")).toBe(-1);
   expect(compareQuantities(2, "2000m")).toBe(0);

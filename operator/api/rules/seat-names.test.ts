@@ -8,7 +8,7 @@ const seat = fc.record({ swarm: name, region: name, n: fc.nat(3) });
 const nameOf = ({ swarm, region, n }: { swarm: string; region: string; n: number }) =>
   `${seatPrefix(swarm, [])}${region}-${n}`;
 
-test("no two swarms call their seats the same", () => {
+test("seat names of different swarms never collide", () => {
   fc.assert(
     fc.property(seat, seat, (a, b) => {
       if (nameOf(a) === nameOf(b)) expect(a).toEqual(b);

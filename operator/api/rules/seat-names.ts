@@ -19,13 +19,13 @@ export function seatPrefix(swarm: string, known: readonly string[]): string {
 const withOneDash = (swarm: string, seat: string): string => seat.replace(`${swarm}--`, `${swarm}-`);
 
 /** Converts a seat's name to the form that the swarm uses. */
-export const seatNamed = (prefix: string, swarm: string, seat: string): string =>
+export const canonicalSeatName = (prefix: string, swarm: string, seat: string): string =>
   `${prefix}${withOneDash(swarm, seat).slice(swarm.length + 1)}`;
 
-type Announcing = Pick<ValidatorSwarmSpec, "exposure">;
+type ExposureSpec = Pick<ValidatorSwarmSpec, "exposure">;
 
 /** Addresses that the seat announces in addition to those it listens on. */
-export const announcedBy = ({ exposure }: Announcing, swarm: string, seat: string): readonly string[] =>
+export const announcedAddresses = ({ exposure }: ExposureSpec, swarm: string, seat: string): readonly string[] =>
   exposure.announce.find((each) => withOneDash(swarm, each.seat) === withOneDash(swarm, seat))?.addresses ?? [];
 
 /** Whether a seat of the swarm in one of these regions could have this name. */

@@ -5,7 +5,7 @@ import type { Rule } from "./rule.ts";
 
 type Spec = ValidatorSwarmSpec;
 
-function withinLimit(
+function requestWithinLimitRule(
   field: "resources" | "gateway.resources",
   name: "cpu" | "memory",
   of: (spec: Spec) => Spec["resources"],
@@ -27,7 +27,7 @@ function withinLimit(
 }
 
 type Bucket = { readonly endpoint?: string | undefined; readonly region: string } | undefined;
-function reachable(field: string, optional: readonly string[], of: (spec: Spec) => Bucket): Rule<Spec> {
+function bucketAddressRule(field: string, optional: readonly string[], of: (spec: Spec) => Bucket): Rule<Spec> {
   const absent = optional.map((path) => `!has(self.${path}) || `).join("");
   return {
     field,
@@ -41,7 +41,7 @@ function reachable(field: string, optional: readonly string[], of: (spec: Spec) 
 }
 
 /** Kubernetes' requirements for a toleration. `all` turns a rule about each toleration `t` into one about the spec. */
-function tolerable(
+function tolerationRules(
   field: string,
   all: (rule: string) => string,
   of: (spec: Spec) => Spec["gateway"]["tolerations"],
@@ -65,33 +65,33 @@ function tolerable(
   ];
 }
 
-/** Most comparisons, accounts times institutions, within the API server's cost limit for a rule. */
-const mostCompared = 500_000;
-const celCompared = `size(self.genesis.accounts) * size(self.genesis.institutions) <= ${mostCompared}`;
+/** Maximum comparisons (accounts times institutions) within the API server's cost limit for a rule. */
+const maxComparisons = 500_000;
+const celCompared = `size(self.genesis.accounts) * size(self.genesis.institutions) <= ${maxComparisons}`;
 /** A list with one element, so that the institutions are read once; rules bind it to `known`. */
 const celKnown = "[self.genesis.institutions.map(i, i.bic)]";
-const celOwnerless = "self.genesis.accounts.filter(a, !(a.institution in known))";
+const celOrphaned = "self.genesis.accounts.filter(a, !(a.institution in known))";
 
 /**
  * Whether the API server checks accounts for a missing institution in a genesis of this size; in a larger one the
  * planner does.
  */
-export const areCompared = ({ accounts, institutions }: Spec["genesis"]): boolean =>
-  accounts.length * institutions.length <= mostCompared;
+export const isCheckedAtAdmission = ({ accounts, institutions }: Spec["genesis"]): boolean =>
+  accounts.length * institutions.length <= maxComparisons;
 
 /** Positions of accounts whose institution is missing. */
-export function ownerless({ accounts, institutions }: Spec["genesis"]): readonly number[] {
+export function findOrphanedAccounts({ accounts, institutions }: Spec["genesis"]): readonly number[] {
   const known = new Set(institutions.map(({ bic }) => bic));
   return accounts.flatMap(({ institution }, i) => (known.has(institution) ? [] : i));
 }
 
-export const noInstitution = (bic: string | undefined): string =>
+export const unknownInstitutionMessage = (bic: string | undefined): string =>
   `No institution has the BIC ${bic}. Add it under spec.genesis.institutions, or correct it.`;
 
-const noSeat = (zone = "", bic = "") =>
+const emptyZoneMessage = (zone = "", bic = "") =>
   `No seat may hold private data of ${zone}, the residency zone of ${bic}. Add the zone to a region or a member, or correct it.`;
 
-/** Requires a seat in the residency zone of each institution: a misspelled zone would hold nobody's data. */
+/** Requires a seat in each institution's residency zone: with a misspelled zone, no seat would store the data. */
 function zonesHaveSeats(part: "genesis" | "gateway"): Rule<Spec> {
   const hasSeat = (seats: string) => `self.${seats}.exists(s, has(s.zones) && i.zone in s.zones)`;
   const celMisplaced = `self.${part}.institutions.filter(i, has(i.zone) && !(${hasSeat("regions")} || ${hasSeat("members")}))`;
@@ -105,10 +105,10 @@ function zonesHaveSeats(part: "genesis" | "gateway"): Rule<Spec> {
     cel: `size(${celMisplaced}) == 0`,
     sentence: {
       plain: "No seat is in the residency zone of an institution. Add the zone to a region or a member, or correct it.",
-      cel: `${celMisplaced}.map(i, '${noSeat("%s", "%s")}'.format([i.zone, i.bic]))[0]`,
+      cel: `${celMisplaced}.map(i, '${emptyZoneMessage("%s", "%s")}'.format([i.zone, i.bic]))[0]`,
       of: (spec) => {
         const { zone, bic } = misplaced(spec) ?? {};
-        return noSeat(zone, bic);
+        return emptyZoneMessage(zone, bic);
       },
     },
     holds: (spec) => misplaced(spec) === undefined,
@@ -130,13 +130,14 @@ export const settingRules: readonly Rule<Spec>[] = [
   },
   {
     field: "genesis.accounts",
-    cel: `!(${celCompared}) || ${celKnown}.all(known, size(${celOwnerless}) == 0)`,
+    cel: `!(${celCompared}) || ${celKnown}.all(known, size(${celOrphaned}) == 0)`,
     sentence: {
       plain: "The institution of an account is missing from genesis.institutions. Add it there, or correct the BIC.",
-      cel: `'${noInstitution("%s")}'.format(${celKnown}.map(known, ${celOwnerless}[0].institution))`,
-      of: ({ genesis }) => noInstitution(genesis.accounts[ownerless(genesis)[0] ?? 0]?.institution),
+      cel: `'${unknownInstitutionMessage("%s")}'.format(${celKnown}.map(known, ${celOrphaned}[0].institution))`,
+      of: ({ genesis }) =>
+        unknownInstitutionMessage(genesis.accounts[findOrphanedAccounts(genesis)[0] ?? 0]?.institution),
     },
-    holds: ({ genesis }) => !areCompared(genesis) || ownerless(genesis).length === 0,
+    holds: ({ genesis }) => !isCheckedAtAdmission(genesis) || findOrphanedAccounts(genesis).length === 0,
   },
   zonesHaveSeats("genesis"),
   zonesHaveSeats("gateway"),
@@ -187,7 +188,7 @@ export const settingRules: readonly Rule<Spec>[] = [
     holds: ({ checkpoints }) =>
       !checkpoints || (checkpoints.destination.pvc !== undefined) !== (checkpoints.destination.s3 !== undefined),
   },
-  reachable(
+  bucketAddressRule(
     "checkpoints.destination.s3",
     ["checkpoints", "checkpoints.destination.s3"],
     ({ checkpoints }) => checkpoints?.destination.s3,
@@ -199,28 +200,28 @@ export const settingRules: readonly Rule<Spec>[] = [
     holds: ({ restoreFrom }) =>
       !restoreFrom || (restoreFrom.checkpoint !== undefined) !== (restoreFrom.s3 !== undefined),
   },
-  reachable("restoreFrom.s3", ["restoreFrom", "restoreFrom.s3"], ({ restoreFrom }) => restoreFrom?.s3),
-  withinLimit("resources", "cpu", ({ resources }) => resources),
-  withinLimit("resources", "memory", ({ resources }) => resources),
-  withinLimit("gateway.resources", "cpu", ({ gateway }) => gateway.resources),
-  withinLimit("gateway.resources", "memory", ({ gateway }) => gateway.resources),
+  bucketAddressRule("restoreFrom.s3", ["restoreFrom", "restoreFrom.s3"], ({ restoreFrom }) => restoreFrom?.s3),
+  requestWithinLimitRule("resources", "cpu", ({ resources }) => resources),
+  requestWithinLimitRule("resources", "memory", ({ resources }) => resources),
+  requestWithinLimitRule("gateway.resources", "cpu", ({ gateway }) => gateway.resources),
+  requestWithinLimitRule("gateway.resources", "memory", ({ gateway }) => gateway.resources),
   {
     field: "exposure.port",
     cel: "!(self.exposure.port in [7101, 7102])",
     sentence: "Validators use the ports 7101 and 7102 for requests and metrics. Use another port.",
     holds: ({ exposure }) => ![7_101, 7_102].includes(exposure.port),
   },
-  ...tolerable(
+  ...tolerationRules(
     "regions",
     (rule) => `self.regions.all(r, !has(r.tolerations) || r.tolerations.all(t, ${rule}))`,
     ({ regions }) => regions.flatMap(({ tolerations }) => tolerations),
   ),
-  ...tolerable(
+  ...tolerationRules(
     "gateway.tolerations",
     (rule) => `self.gateway.tolerations.all(t, ${rule})`,
     ({ gateway }) => gateway.tolerations,
   ),
-  ...tolerable(
+  ...tolerationRules(
     "checkpoints.tolerations",
     (rule) => `!has(self.checkpoints) || self.checkpoints.tolerations.all(t, ${rule})`,
     ({ checkpoints }) => checkpoints?.tolerations ?? [],

@@ -1,35 +1,40 @@
 /** All rules about several fields of a ValidatorSwarm, grouped by where they are checked. */
 import { isDeepStrictEqual } from "node:util";
-import type { Problem } from "../problems.ts";
-import { isCountable } from "../spec/amounts.ts";
+import { isSumRepresentable } from "../spec/amounts.ts";
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
+import type { Problem } from "../validation-errors.ts";
 import { placementRules } from "./placement-rules.ts";
 import { compareQuantities } from "./quantities.ts";
 import type { ChangeRule, Rule } from "./rule.ts";
 import { isSeatName, seatPrefix } from "./seat-names.ts";
-import { areCompared, noInstitution, ownerless, settingRules } from "./setting-rules.ts";
+import {
+  findOrphanedAccounts,
+  isCheckedAtAdmission,
+  settingRules,
+  unknownInstitutionMessage,
+} from "./setting-rules.ts";
 
 type Spec = ValidatorSwarmSpec;
 
 /** Rules about the spec, checked at admission. */
 export const specRules: readonly Rule<Spec>[] = [...placementRules, ...settingRules];
 
-interface Named {
+interface NamedSwarm {
   readonly metadata: { readonly name: string };
   readonly spec: Spec;
 }
 
 /**
- * Most characters in the names of a swarm and a region together: an identity, `<swarm>-<region>-<n>-g<generation>`, is
- * a host name of at most 63.
+ * Maximum combined length of a swarm's and a region's name: an identity, `<swarm>-<region>-<n>-g<generation>`, is a
+ * host name of at most 63 characters.
  */
-const maxNames = 50;
-const tooLong = ({ metadata, spec }: Named) =>
-  spec.regions.find(({ name }) => metadata.name.length + name.length > maxNames);
-const celTooLong = `self.spec.regions.filter(r, size(self.metadata.name) + size(r.name) > ${maxNames})`;
+const maxCombinedNameLength = 50;
+const findOverlongRegion = ({ metadata, spec }: NamedSwarm) =>
+  spec.regions.find(({ name }) => metadata.name.length + name.length > maxCombinedNameLength);
+const celTooLong = `self.spec.regions.filter(r, size(self.metadata.name) + size(r.name) > ${maxCombinedNameLength})`;
 
 /** Rules about the whole object, checked at admission. */
-export const objectRules: readonly Rule<Named>[] = [
+export const objectRules: readonly Rule<NamedSwarm>[] = [
   {
     field: "",
     cel: "self.metadata.name.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')",
@@ -41,17 +46,17 @@ export const objectRules: readonly Rule<Named>[] = [
     field: "spec.regions",
     cel: `size(${celTooLong}) == 0`,
     sentence: {
-      plain: `The names of a swarm and its region may have at most ${maxNames} characters together. Shorten one of them.`,
-      cel: `'The names %s and %s have more than ${maxNames} characters together. Shorten one of them.'.format([self.metadata.name, ${celTooLong}[0].name])`,
+      plain: `The names of a swarm and its region may have at most ${maxCombinedNameLength} characters together. Shorten one of them.`,
+      cel: `'The names %s and %s have more than ${maxCombinedNameLength} characters together. Shorten one of them.'.format([self.metadata.name, ${celTooLong}[0].name])`,
       of: (swarm) =>
-        `The names ${swarm.metadata.name} and ${tooLong(swarm)?.name} have more than ${maxNames} characters together. Shorten one of them.`,
+        `The names ${swarm.metadata.name} and ${findOverlongRegion(swarm)?.name} have more than ${maxCombinedNameLength} characters together. Shorten one of them.`,
     },
-    holds: (swarm) => tooLong(swarm) === undefined,
+    holds: (swarm) => findOverlongRegion(swarm) === undefined,
   },
 ];
 
 /** The parts of a swarm that the rules read once its chain may have started. */
-export interface Running {
+export interface SwarmVersion {
   readonly spec: Spec;
   readonly status?:
     | {
@@ -68,7 +73,7 @@ export interface Running {
  */
 const celStarted =
   "has(oldSelf.status) && has(oldSelf.status.chainId) && oldSelf.status.chainId != '' && !(has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.type == 'GenesisMatches' && c.status == 'False'))";
-const isStarted = ({ status }: Running) =>
+const isStarted = ({ status }: SwarmVersion) =>
   (status?.chainId ?? "") !== "" &&
   !status?.conditions?.some(({ type, status: holds }) => type === "GenesisMatches" && holds === "False");
 
@@ -103,11 +108,11 @@ function celSameGenesis(now: string, before: string): string {
  * A rule for a field of the spec that never changes once the chain has started. `celOf` gives the CEL that compares two
  * versions of it.
  */
-function sinceStart(
+function immutableAfterGenesis(
   field: keyof Spec & string,
   celOf: (now: string, before: string) => string,
   why: string,
-): ChangeRule<Running> {
+): ChangeRule<SwarmVersion> {
   return {
     field: `spec.${field}`,
     cel: `!(${celStarted}) || (${celOf(`self.spec.${field}`, `oldSelf.spec.${field}`)})`,
@@ -117,19 +122,19 @@ function sinceStart(
 }
 
 /** Rules about a change of the whole object, checked at admission. */
-export const objectChangeRules: readonly ChangeRule<Running>[] = [
-  sinceStart(
+export const objectChangeRules: readonly ChangeRule<SwarmVersion>[] = [
+  immutableAfterGenesis(
     "faultModel",
     (now, before) => `${now} == ${before}`,
     "the quorum of every signed block depends on it. Set it back, or start a new swarm.",
   ),
-  sinceStart(
+  immutableAfterGenesis(
     "genesis",
     celSameGenesis,
     "the chain has started from it. Set it back and change institutions, accounts or governance keys by a governance transaction.",
   ),
   {
-    // The chain knows the checkpoint by its root, so where it lies may be corrected.
+    // The chain identifies the checkpoint by its root, so its location may be corrected.
     field: "spec.restoreFrom.recoverySecret",
     cel: `!(${celStarted}) || (has(self.spec.restoreFrom) == has(oldSelf.spec.restoreFrom) && (!has(self.spec.restoreFrom) || self.spec.restoreFrom.recoverySecret == oldSelf.spec.restoreFrom.recoverySecret))`,
     sentence: "This cannot change: the chain has started. Set it back, or start a new swarm with it.",
@@ -140,11 +145,11 @@ export const objectChangeRules: readonly ChangeRule<Running>[] = [
 
 /** A rule for an optional field that never changes once the swarm exists. Its parent must always be present. */
 function immutableOptional(field: string, why: string, of: (spec: Spec) => unknown): ChangeRule<Spec> {
-  return fixed(field, celSame(`self.${field}`, `oldSelf.${field}`), why, of);
+  return immutableRule(field, celSame(`self.${field}`, `oldSelf.${field}`), why, of);
 }
 
 /** A rule for a field that never changes once the swarm exists. */
-function fixed(field: string, cel: string, why: string, of: (spec: Spec) => unknown): ChangeRule<Spec> {
+function immutableRule(field: string, cel: string, why: string, of: (spec: Spec) => unknown): ChangeRule<Spec> {
   return {
     field,
     cel,
@@ -154,7 +159,7 @@ function fixed(field: string, cel: string, why: string, of: (spec: Spec) => unkn
 }
 
 /** A rule for the size of volumes. */
-function neverSmaller(field: string, of: (spec: Spec) => string): ChangeRule<Spec> {
+function noShrinkRule(field: string, of: (spec: Spec) => string): ChangeRule<Spec> {
   return {
     field,
     cel: `!isQuantity(self.${field}) || quantity(self.${field}).compareTo(quantity(oldSelf.${field})) >= 0`,
@@ -170,14 +175,14 @@ export const changeRules: readonly ChangeRule<Spec>[] = [
     "existing volumes keep their StorageClass. Set it back, or start a new swarm.",
     ({ storage }) => storage.storageClassName,
   ),
-  fixed(
+  immutableRule(
     "exposure.port",
     "self.exposure.port == oldSelf.exposure.port",
     "members connect to each other on this port, and could not while it changes. Set it back, or start a new swarm.",
     ({ exposure }) => exposure.port,
   ),
-  neverSmaller("storage.size", ({ storage }) => storage.size),
-  neverSmaller("gateway.storage.size", ({ gateway }) => gateway.storage.size),
+  noShrinkRule("storage.size", ({ storage }) => storage.size),
+  noShrinkRule("gateway.storage.size", ({ gateway }) => gateway.storage.size),
   {
     field: "protocolVersion",
     cel: "self.protocolVersion >= oldSelf.protocolVersion",
@@ -186,12 +191,12 @@ export const changeRules: readonly ChangeRule<Spec>[] = [
   },
 ];
 
-/** Most residency zones of a chain. */
-const mostZones = 32;
+/** Maximum number of residency zones of a chain. */
+const maxZones = 32;
 
 /** A rule that the API server cannot evaluate at admission; the planner reports it as a condition. */
 export interface PlannerRule {
-  readonly check: (swarm: Named) => readonly Problem[];
+  readonly check: (swarm: NamedSwarm) => readonly Problem[];
 }
 
 /**
@@ -200,11 +205,11 @@ export interface PlannerRule {
 export const plannerRules: readonly PlannerRule[] = [
   {
     check: ({ spec: { genesis } }) =>
-      areCompared(genesis)
+      isCheckedAtAdmission(genesis)
         ? []
-        : ownerless(genesis).map((i) => ({
+        : findOrphanedAccounts(genesis).map((i) => ({
             field: `spec.genesis.accounts.${i}.institution`,
-            message: noInstitution(genesis.accounts[i]?.institution),
+            message: unknownInstitutionMessage(genesis.accounts[i]?.institution),
           })),
   },
   {
@@ -212,7 +217,7 @@ export const plannerRules: readonly PlannerRule[] = [
       Object.entries(Object.groupBy(genesis.accounts, ({ currency }) => currency))
         .filter(
           ([currency, accounts = []]) =>
-            !isCountable(
+            !isSumRepresentable(
               currency,
               accounts.map(({ balance }) => balance),
             ),
@@ -225,12 +230,12 @@ export const plannerRules: readonly PlannerRule[] = [
   {
     check: ({ spec: { regions, members } }) => {
       const zones = new Set([...regions, ...members].flatMap((each) => each.zones));
-      return zones.size <= mostZones
+      return zones.size <= maxZones
         ? []
         : [
             {
               field: "spec.regions",
-              message: `Regions and members name ${zones.size} residency zones, but a chain can have at most ${mostZones}. Remove some.`,
+              message: `Regions and members name ${zones.size} residency zones, but a chain can have at most ${maxZones}. Remove some.`,
             },
           ];
     },

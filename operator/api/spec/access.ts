@@ -48,7 +48,7 @@ export const exposure = z
   })
   .prefault({});
 
-const laterInstitution = z.strictObject({
+const gatewayInstitution = z.strictObject({
   bic: bic().meta({ description: "BIC, 11 characters." }),
   zone: residencyZone().optional().meta({
     description:
@@ -64,7 +64,7 @@ export const gateway = z
     }),
     port: z.int().min(1_024).max(65_535).optional().meta({
       description:
-        "Port on which a gateway listens. Default: 8443; on one machine, the first port of the swarm's range.",
+        "Port on which a gateway listens. Default: 8443; on the devnet, the first port of the swarm's range.",
     }),
     service: z
       .strictObject({
@@ -81,7 +81,7 @@ export const gateway = z
         }),
         earlierChainDays: z.int().min(1).max(36_500).optional().meta({
           description:
-            "How long a gateway keeps its records of a chain that another one has replaced, days. Those of a chain that the present one continues stay. Default: for good.",
+            "How long a gateway keeps its records of a chain that another one has replaced, days. Records of a chain that the current one continues are kept. Default: forever.",
         }),
         storageClassName: objectName().optional().meta({
           description:
@@ -93,7 +93,7 @@ export const gateway = z
         description:
           "Volumes of the gateways: one for each, with the record of files and the feeds. `storage.retainPolicy` applies to them too.",
       }),
-    institutions: listMap(laterInstitution, ["bic"], 500).default([]).meta({
+    institutions: listMap(gatewayInstitution, ["bic"], 500).default([]).meta({
       description:
         "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm govern`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone.",
     }),
@@ -139,7 +139,7 @@ export const monitoring = z
       .optional()
       .meta({
         description:
-          "Prometheus server that scrapes the validators (tools/monitoring/prometheus-operator.yaml). The operator judges canaries and promotions by its samples. If unset, the operator asks the validators themselves.",
+          "Prometheus server that scrapes the validators (tools/monitoring/prometheus-operator.yaml). The operator evaluates canaries and promotions on its samples. If unset, the operator scrapes the validators directly.",
       }),
     tracing: z
       .strictObject({
@@ -172,11 +172,11 @@ export const audit = z.strictObject({
     .optional()
     .meta({
       description:
-        "The auditor's public RSA key. The seals of audit trails can only be checked with its private half. Another key begins other trails. If unset, the seals prove nothing.",
+        "The auditor's public RSA key. The seals of audit trails can only be checked with its private half. Changing the key starts new trails. If unset, the seals prove nothing.",
     }),
   gigabytes: z.int().min(0).max(100_000).default(2).meta({
     description:
-      "Most space that the audit trail takes on each volume, GB. The oldest records are deleted first. 0: no trail is kept.",
+      "Maximum size of the audit trail on each volume, GB. The oldest records are deleted first. 0: no trail is kept.",
   }),
 });
 

@@ -2,17 +2,17 @@
 import { currencies, currencyOf } from "../../../protocol/ledger/currencies.ts";
 import { type CrdMeta, celText, text } from "./fields.ts";
 
-const shape = /^[0-9]{1,15}(\.[0-9]{1,3})?$/;
+const amountPattern = /^[0-9]{1,15}(\.[0-9]{1,3})?$/;
 
 /** An amount in any currency. */
 export const amount = () =>
-  text(shape, 19, 'must be a quoted amount in the currency\'s major unit, such as "25000000.00"');
+  text(amountPattern, 19, 'must be a quoted amount in the currency\'s major unit, such as "25000000.00"');
 
 /**
  * Valid amounts by number of decimals of the currency. Trailing zeros are allowed, and 9 · 10^15 minor units are below
  * 2^53.
  */
-const fitting: Readonly<Record<number, RegExp>> = {
+const patternByDecimals: Readonly<Record<number, RegExp>> = {
   0: /^[0-9]{1,15}(\.0{1,3})?$/,
   2: /^[0-8]?[0-9]{1,13}(\.[0-9]{1,2}0?)?$/,
   3: /^[0-8]?[0-9]{1,12}(\.[0-9]{1,3})?$/,
@@ -20,7 +20,7 @@ const fitting: Readonly<Record<number, RegExp>> = {
 };
 const codesOf = (wanted: number) => currencies.filter(({ digits }) => digits === wanted).map(({ code }) => code);
 const [none, three, four] = [codesOf(0), codesOf(3), codesOf(4)];
-const misfit =
+const invalidAmountMessage =
   "The amount has more decimals than its currency (ISO 4217), or is above 9000000000000000 of the currency's smallest unit. Round or lower it.";
 
 const amountsOfAccount = ["balance", "debitCap", "paymentLimit", "dayLimit"] as const;
@@ -30,26 +30,30 @@ type Amounts = Readonly<Partial<Record<(typeof amountsOfAccount)[number], string
  * Finds the amounts of an account that its currency does not allow. An invalid amount or currency is reported
  * elsewhere.
  */
-export function misfits(account: Amounts & { readonly currency: string }) {
-  const fits = fitting[currencyOf(account.currency)?.digits ?? 2] ?? shape;
+export function findInvalidAmounts(account: Amounts & { readonly currency: string }) {
+  const fits = patternByDecimals[currencyOf(account.currency)?.digits ?? 2] ?? amountPattern;
   return amountsOfAccount
     .filter((field) => {
       const value = account[field];
-      return value !== undefined && shape.test(value) && !fits.test(value);
+      return value !== undefined && amountPattern.test(value) && !fits.test(value);
     })
-    .map((field) => ({ field, message: misfit }));
+    .map((field) => ({ field, message: invalidAmountMessage }));
 }
 
 /** CEL rules for the same limits, on an account. */
-export const amountsFit: NonNullable<CrdMeta["x-kubernetes-validations"]> = amountsOfAccount.map((field) => {
-  const matches = (digits: RegExp | undefined = shape) => `self.${field}.matches(${celText(digits.source)})`;
+export const amountValidations: NonNullable<CrdMeta["x-kubernetes-validations"]> = amountsOfAccount.map((field) => {
+  const matches = (digits: RegExp | undefined = amountPattern) => `self.${field}.matches(${celText(digits.source)})`;
   const isOf = (codes: readonly string[]) => `self.currency in [${codes.map(celText).join(", ")}]`;
-  const fits = `${isOf(none)} ? ${matches(fitting[0])} : ${isOf(three)} ? ${matches(fitting[3])} : ${isOf(four)} ? ${matches(fitting[4])} : ${matches(fitting[2])}`;
-  return { rule: `!has(self.${field}) || !${matches(shape)} || (${fits})`, message: misfit, fieldPath: `.${field}` };
+  const fits = `${isOf(none)} ? ${matches(patternByDecimals[0])} : ${isOf(three)} ? ${matches(patternByDecimals[3])} : ${isOf(four)} ? ${matches(patternByDecimals[4])} : ${matches(patternByDecimals[2])}`;
+  return {
+    rule: `!has(self.${field}) || !${matches(amountPattern)} || (${fits})`,
+    message: invalidAmountMessage,
+    fieldPath: `.${field}`,
+  };
 });
 
 /** Whether a chain can count the sum of these amounts of one currency. */
-export function isCountable(currency: string, amounts: readonly string[]): boolean {
+export function isSumRepresentable(currency: string, amounts: readonly string[]): boolean {
   const digits = currencyOf(currency)?.digits ?? 2;
   const total = amounts.reduce((sum, each) => sum + BigInt(minorUnits(each, digits) ?? 0), 0n);
   return total <= Number.MAX_SAFE_INTEGER;

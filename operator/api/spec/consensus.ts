@@ -8,21 +8,21 @@ import { anyText, mapOf } from "./fields.ts";
 
 type NumericName = { [Name in keyof Parameters]: Parameters[Name] extends number ? Name : never }[keyof Parameters];
 
-function row(name: keyof Parameters) {
+function findParameter(name: keyof Parameters) {
   const found = parameterTable.find((each) => each.name === name);
   if (found === undefined) throw new Error(`no parameter ${name}`);
   return found;
 }
 
 /** Builds a numeric field. */
-function numeric(name: NumericName) {
-  const { range, unit, help } = row(name);
-  const [least, most] = range;
-  if (typeof least !== "number" || typeof most !== "number") throw new Error(`${name} is no number`);
+function numericField(name: NumericName) {
+  const { range, unit, help } = findParameter(name);
+  const [min, max] = range;
+  if (typeof min !== "number" || typeof max !== "number") throw new Error(`${name} is no number`);
   return z
     .int()
-    .min(least)
-    .max(most)
+    .min(min)
+    .max(max)
     .default(defaultParameters[name])
     .meta({ description: unit === "ms" ? `${help.slice(0, -1)}, ms.` : help });
 }
@@ -36,28 +36,28 @@ export const consensus = z
     timeoutPolicy: timeoutPolicy()
       .default(defaultParameters.timeoutPolicy)
       .meta({
-        description: row("timeoutPolicy").help,
+        description: findParameter("timeoutPolicy").help,
       }),
-    minTimeout: numeric("minTimeout"),
-    maxTimeout: numeric("maxTimeout"),
-    hintTimeout: numeric("hintTimeout"),
-    silentViews: numeric("silentViews"),
-    idleInterval: numeric("idleInterval"),
-    settleInterval: numeric("settleInterval"),
-    maxClockDrift: numeric("maxClockDrift"),
-    maxBlockBatches: numeric("maxBlockBatches"),
-    maxExecutionLag: numeric("maxExecutionLag"),
-    suspectBlocks: numeric("suspectBlocks"),
-    suspectAfter: numeric("suspectAfter"),
-    epochBlocks: numeric("epochBlocks"),
-    checkpointInterval: numeric("checkpointInterval"),
-    revealInterval: numeric("revealInterval"),
-    minReveals: numeric("minReveals"),
+    minTimeout: numericField("minTimeout"),
+    maxTimeout: numericField("maxTimeout"),
+    hintTimeout: numericField("hintTimeout"),
+    silentViews: numericField("silentViews"),
+    idleInterval: numericField("idleInterval"),
+    settleInterval: numericField("settleInterval"),
+    maxClockDrift: numericField("maxClockDrift"),
+    maxBlockBatches: numericField("maxBlockBatches"),
+    maxExecutionLag: numericField("maxExecutionLag"),
+    suspectBlocks: numericField("suspectBlocks"),
+    suspectAfter: numericField("suspectAfter"),
+    epochBlocks: numericField("epochBlocks"),
+    checkpointInterval: numericField("checkpointInterval"),
+    revealInterval: numericField("revealInterval"),
+    minReveals: numericField("minReveals"),
     coverage: z
       .strictObject({
         requiredRegions: mapOf(anyText(40), z.int().min(1).max(64_000_000), 96).optional().meta({
           description:
-            "Least voting power that must sign from each region before a block is settled. Default: 1 from every region.",
+            "Minimum voting power that must sign from each region before a block is settled. Default: 1 from every region.",
         }),
       })
       .prefault({})

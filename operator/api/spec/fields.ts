@@ -4,7 +4,7 @@
  * it.
  */
 import { z } from "zod";
-import { compareQuantities, maxQuantityLength, quantityShape } from "../rules/quantities.ts";
+import { compareQuantities, maxQuantityLength, quantityPattern } from "../rules/quantities.ts";
 
 /** Metadata of a schema that the CRD generator reads. */
 export interface CrdMeta {
@@ -33,16 +33,18 @@ export interface TextRule {
 }
 
 /** Text that matches a regular expression. `what` describes the requirement, such as "must be upper-case". */
-export function text(shape: RegExp, maxLength: number, what: string, also?: TextRule) {
-  const matches = `self.matches(${celText(shape.source)})`;
+export function text(regex: RegExp, maxLength: number, requirement: string, extraRule?: TextRule) {
+  const matches = `self.matches(${celText(regex.source)})`;
   const meta: CrdMeta = {
     maxLength,
-    "x-kubernetes-validations": [{ rule: also ? `${matches} && ${also.cel}` : matches, message: sentence(what) }],
+    "x-kubernetes-validations": [
+      { rule: extraRule ? `${matches} && ${extraRule.cel}` : matches, message: toSentence(requirement) },
+    ],
   };
   // The length is checked first, so that the expression never runs on text of unlimited length.
   return z
     .string()
-    .refine((value) => value.length <= maxLength && shape.test(value) && (also?.holds(value) ?? true), what)
+    .refine((value) => value.length <= maxLength && regex.test(value) && (extraRule?.holds(value) ?? true), requirement)
     .meta({ ...meta });
 }
 
@@ -61,7 +63,7 @@ export function listMap<Entry extends z.ZodObject>(entry: Entry, keys: readonly 
     .max(maxItems)
     .superRefine((entries, context) => {
       const names = entries.map((each) => keys.map((key) => String(each[key])).join(" "));
-      for (const twice of duplicates(names))
+      for (const twice of findDuplicates(names))
         context.addIssue({ code: "custom", message: `"${twice}" is listed twice. Remove one of the two.` });
     })
     .meta({ ...meta });
@@ -76,7 +78,7 @@ export function setOf<Item extends z.ZodType<string>>(item: Item, maxItems: numb
     .array(item)
     .max(maxItems)
     .superRefine((items, context) => {
-      for (const twice of duplicates(items))
+      for (const twice of findDuplicates(items))
         context.addIssue({ code: "custom", message: `"${twice}" is listed twice. Remove one of the two.` });
     })
     .overwrite((items) => items.toSorted())
@@ -133,7 +135,7 @@ export function embedded(type: string) {
     .meta({ ...meta, description: `A Kubernetes ${type}.` });
 }
 
-const celQuantity = celText(quantityShape.source);
+const celQuantity = celText(quantityPattern.source);
 
 /**
  * A Kubernetes quantity as text or whole number, such as `500m`. `listed` marks entries of lists: there the API server
@@ -144,12 +146,12 @@ export function quantityOrNumber(listed = false) {
   const meta: CrdMeta = {
     "x-kubernetes-int-or-string": true,
     ...(listed
-      ? { pattern: quantityShape.source, minimum: 0, maximum: 10 ** 15 - 1 }
-      : { "x-kubernetes-validations": [{ rule: `string(self).matches(${celQuantity})`, message: sentence(what) }] }),
+      ? { pattern: quantityPattern.source, minimum: 0, maximum: 10 ** 15 - 1 }
+      : { "x-kubernetes-validations": [{ rule: `string(self).matches(${celQuantity})`, message: toSentence(what) }] }),
   };
   return z
     .union([z.int(), z.string()])
-    .refine((value) => quantityShape.test(String(value)), what)
+    .refine((value) => quantityPattern.test(String(value)), what)
     .meta({ ...meta });
 }
 
@@ -161,18 +163,18 @@ export function volumeSize() {
     "x-kubernetes-validations": [
       {
         rule: `self.matches(${celQuantity}) && quantity(self).compareTo(quantity('1Gi')) >= 0`,
-        message: sentence(what),
+        message: toSentence(what),
       },
     ],
   };
   return z
     .string()
-    .refine((value) => quantityShape.test(value) && compareQuantities(value, "1Gi") >= 0, what)
+    .refine((value) => quantityPattern.test(value) && compareQuantities(value, "1Gi") >= 0, what)
     .meta({ ...meta });
 }
 
 /** A number of seconds within bounds. */
-export const seconds = (least: number, most: number) => z.int().min(least).max(most);
+export const seconds = (min: number, max: number) => z.int().min(min).max(max);
 
 /** Lower-case name of a swarm or a region. */
 export const shortName = () =>
@@ -210,7 +212,7 @@ export const multiaddress = () =>
   );
 
 /** Turns "a lower-case sentence" into "A lower-case sentence." */
-export function sentence(what: string): string {
+export function toSentence(what: string): string {
   return `${what.charAt(0).toUpperCase()}${what.slice(1)}.`.replace(/\.\.$/, ".");
 }
 
@@ -219,7 +221,7 @@ export function celText(value: string): string {
   return `'${value.replaceAll("\\", "\\\\").replaceAll("'", "\\'")}'`;
 }
 
-function duplicates(values: readonly string[]): ReadonlySet<string> {
+function findDuplicates(values: readonly string[]): ReadonlySet<string> {
   const seen = new Set<string>();
   return new Set(values.filter((value) => seen.size === seen.add(value).size));
 }

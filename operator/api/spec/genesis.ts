@@ -1,7 +1,7 @@
 /** The start of a chain: institutions, accounts and governance. */
 import { z } from "zod";
 import { currencies } from "../../../protocol/ledger/currencies.ts";
-import { amount, amountsFit, misfits } from "./amounts.ts";
+import { amount, amountValidations, findInvalidAmounts } from "./amounts.ts";
 import { anyText, bic, type CrdMeta, hex, listMap, residencyZone, seconds, setOf, text } from "./fields.ts";
 
 /** Order in which lists are sorted when they are read, because an API server compares them without their order. */
@@ -25,7 +25,7 @@ const party = text(
 
 const institutionSchema = z.strictObject({
   bic: bic().meta({ description: "BIC, 11 characters." }),
-  name: anyText(140).default("").meta({ description: "Name of the institution, for people." }),
+  name: anyText(140).default("").meta({ description: "Display name of the institution." }),
   zone: residencyZone()
     .optional()
     .meta({ description: "Residency zone of the institution's private data, such as EU. Default: none." }),
@@ -57,14 +57,15 @@ const accountFields = z.strictObject({
     .meta({ description: "Largest single payment, in the currency's major unit. Default: no limit." }),
   dayLimit: amount().optional().meta({
     description:
-      "Most that may leave the account in one day of block time, in the currency's major unit. Default: no limit.",
+      "Maximum amount that may leave the account in one day of block time, in the currency's major unit. Default: no limit.",
   }),
 });
 
-const fit: CrdMeta = { "x-kubernetes-validations": amountsFit };
+const fit: CrdMeta = { "x-kubernetes-validations": amountValidations };
 const accountSchema = accountFields
   .superRefine((account, context) => {
-    for (const { field, message } of misfits(account)) context.addIssue({ code: "custom", path: [field], message });
+    for (const { field, message } of findInvalidAmounts(account))
+      context.addIssue({ code: "custom", path: [field], message });
   })
   .meta({ ...fit });
 
@@ -75,7 +76,7 @@ const delegateLimit = z.strictObject({
   }),
   day: amount().optional().meta({
     description:
-      "Most that the delegate may sign for one bank in one day of block time, in the currency's major unit. Default: no limit besides the account's.",
+      "Maximum amount that the delegate may sign for one bank in one day of block time, in the currency's major unit. Default: no limit besides the account's.",
   }),
 });
 

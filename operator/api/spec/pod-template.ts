@@ -41,24 +41,24 @@ const environmentVariable = z.strictObject({
     .optional()
     .meta({
       description:
-        "Where the value comes from, instead of `value`. Secrets are not allowed, because people who may edit a swarm need not be allowed to read them.",
+        "Where the value comes from, instead of `value`. Secrets are not allowed, because users who may edit a swarm need not be allowed to read them.",
     }),
 });
 
-const environment = (most: number) => listMap(environmentVariable, ["name"], most).default([]);
+const environment = (maxItems: number) => listMap(environmentVariable, ["name"], maxItems).default([]);
 
-/** Name of a part of a pod that differs from the operator's own names. */
-function partName(taken: readonly string[]) {
+/** Name of a container or volume that is not reserved by the operator. */
+function unreservedName(reserved: readonly string[]) {
   const isFree: TextRule = {
-    holds: (value) => !taken.includes(value),
-    cel: `!(self in [${taken.map((name) => `'${name}'`).join(", ")}])`,
+    holds: (value) => !reserved.includes(value),
+    cel: `!(self in [${reserved.map((name) => `'${name}'`).join(", ")}])`,
   };
-  const what = `must be lower-case letters, digits and dashes, and not ${taken.join(", ")}: those are the operator's`;
+  const what = `must be lower-case letters, digits and dashes, and not ${reserved.join(", ")}: those are the operator's`;
   return text(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/, 63, what, isFree);
 }
 
 const volume = z.strictObject({
-  name: partName(["data", "config", "tls"]).meta({ description: "Name of the volume." }),
+  name: unreservedName(["data", "config", "tls"]).meta({ description: "Name of the volume." }),
   configMap: z
     .strictObject({ name: objectName().meta({ description: "Name of the ConfigMap." }) })
     .optional()
@@ -67,14 +67,14 @@ const volume = z.strictObject({
     .strictObject({
       sizeLimit: quantityOrNumber(true)
         .optional()
-        .meta({ description: "Most bytes that the volume may hold, such as 1Gi. Default: no limit." }),
+        .meta({ description: "Maximum size of the volume, such as 1Gi. Default: no limit." }),
     })
     .optional()
     .meta({ description: "An empty folder that is deleted with the pod." }),
 });
 
 const sidecar = z.strictObject({
-  name: partName(["validator"]).meta({ description: "Name of the container." }),
+  name: unreservedName(["validator"]).meta({ description: "Name of the container." }),
   image: image().meta({ description: "Image of the container, from a repository that the installation allows." }),
   command: z
     .array(anyText(1_024))
@@ -86,7 +86,7 @@ const sidecar = z.strictObject({
   resources: resources(true).meta({ description: "Resource requests and limits of the container." }),
   volumeMounts: listMap(
     z.strictObject({
-      name: partName(["data", "config", "tls"]).meta({ description: "Name of one of `volumes`." }),
+      name: unreservedName(["data", "config", "tls"]).meta({ description: "Name of one of `volumes`." }),
       mountPath: text(/^\/[^:]*$/, 512, "must be an absolute path").meta({
         description: "Path of the volume in the container.",
       }),
@@ -128,7 +128,7 @@ export const podTemplate = z
     volumes: listMap(volume, ["name"], 8).optional().meta({ description: "Volumes for `sidecars`. Default: none." }),
     sidecars: listMap(sidecar, ["name"], 4).optional().meta({
       description:
-        "Containers that run beside each validator, with the same restrictions. They see neither its files nor its processes. On one machine none run. Default: none.",
+        "Containers that run beside each validator, with the same restrictions. They see neither its files nor its processes. The devnet does not run them. Default: none.",
     }),
   })
   .prefault({});

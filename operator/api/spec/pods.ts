@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { listMap, objectName, quantityOrNumber, text } from "./fields.ts";
 
-/** Reference to a container image; on one machine, the digest of a bundle. */
+/** Reference to a container image; on the devnet, the digest of a program bundle. */
 export const image = () =>
   text(
     /^[a-zA-Z0-9][a-zA-Z0-9._:/-]*(@sha256:[0-9a-f]{64})?$/,

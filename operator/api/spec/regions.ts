@@ -15,7 +15,7 @@ const toleration = z.strictObject({
     .min(0)
     .max(86_400)
     .optional()
-    .meta({ description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: for good." }),
+    .meta({ description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever." }),
 });
 
 /** Tolerations of pods. */
@@ -45,11 +45,11 @@ export const region = z.strictObject({
   tolerations: tolerations().meta({ description: "Taints that the region's pods tolerate." }),
 });
 
-/** Most entries of `spec.regions`. */
-export const mostRegions = 32;
+/** Maximum number of entries in `spec.regions`. */
+export const maxRegions = 32;
 
 /** `spec.regions`. */
-export const regions = listMap(region, ["name"], mostRegions).min(1);
+export const regions = listMap(region, ["name"], maxRegions).min(1);
 
 /** `spec.placement`. */
 export const placement = z

@@ -10,18 +10,20 @@ export const metric = () => z.enum(["FinalityLatency", "ViewTimeouts", "MissedVo
 const analysisSchema = z.strictObject({
   metric: metric().meta({
     description:
-      "Figure that is compared between the changed seats and the others, over the same views. FinalityLatency: time from proposal to finality. ViewTimeouts: views that timed out. MissedVotes: blocks without a vote. ExecutionLag: blocks not executed yet. Rejections: messages not accepted.",
+      "Metric that is compared between the changed seats and the others, over the same views. FinalityLatency: time from proposal to finality. ViewTimeouts: views that timed out. MissedVotes: blocks without a vote. ExecutionLag: blocks not executed yet. Rejections: messages not accepted.",
   }),
   maxIncreasePercent: z.int().min(0).max(1_000).default(10).meta({
     description:
-      "How much worse than the others the changed seats may be, percent, with 95 % confidence. A share may always be one percentage point higher, and a lag one block.",
+      "How much worse than the others the changed seats may be, percent, with 95 % confidence. A proportion may always be one percentage point higher, and a lag one block.",
   }),
   minSamples: z
     .int()
     .min(30)
     .max(1_000_000)
     .default(300)
-    .meta({ description: "Fewest views for a comparison. With fewer the result is inconclusive, never a success." }),
+    .meta({
+      description: "Minimum number of views for a comparison. With fewer the result is inconclusive, never a success.",
+    }),
 });
 const analyses = () => listMap(analysisSchema, ["metric"], 5);
 /** Metrics that a canary compares by default. */
@@ -52,14 +54,16 @@ export const rollout = z
     promotion: z
       .strictObject({
         auto: z.boolean().default(true).meta({
-          description: "Promote the green fleet without being asked. If false, promotion waits for `swarm promote`.",
+          description: "Promote the green fleet automatically. If false, promotion waits for `swarm promote`.",
         }),
         stepPower: z
           .int()
           .min(1)
           .max(64_000_000)
           .optional()
-          .meta({ description: "Most voting power that moves to the green fleet in one step, at most F. Default: F." }),
+          .meta({
+            description: "Maximum voting power that moves to the green fleet in one step, at most F. Default: F.",
+          }),
         analysis: analyses().default([]).meta({
           description: "Metrics that are checked after every step. If one fails, the rollout is rolled back.",
         }),
@@ -85,14 +89,14 @@ export const canary = z.strictObject({
     .meta({ description: "Number of seats that run with the overrides. Together they may hold at most F power." }),
   overrides: z
     .strictObject({
-      image: image().optional().meta({ description: "Another image for these seats." }),
-      timeoutPolicy: timeoutPolicy().optional().meta({ description: "Another timeout policy for these seats." }),
+      image: image().optional().meta({ description: "Image override for these seats." }),
+      timeoutPolicy: timeoutPolicy().optional().meta({ description: "Timeout policy override for these seats." }),
       minTimeout: z
         .int()
         .min(10)
         .max(60_000)
         .optional()
-        .meta({ description: "Another shortest timeout of a view for these seats, ms." }),
+        .meta({ description: "Minimum view timeout override for these seats, ms." }),
       logLevel: z
         .enum(["trace", "debug", "info", "warn", "error"])
         .default("debug")
@@ -113,5 +117,5 @@ export const canary = z.strictObject({
     .min(1)
     .default(canaryMetrics.map((each) => ({ metric: each, maxIncreasePercent: 10, minSamples: 300 })))
     .meta({ description: "Metrics that decide the trial. An inconclusive trial is aborted." }),
-  description: anyText(280).default("").meta({ description: "Purpose of the trial, for people." }),
+  description: anyText(280).default("").meta({ description: "Human-readable purpose of the trial." }),
 });

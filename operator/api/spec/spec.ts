@@ -2,10 +2,10 @@
 import { z } from "zod";
 import { audit, exposure, gateway, monitoring, tls } from "./access.ts";
 import { authority } from "./authority.ts";
+import { autoscaling, disruption } from "./autoscaling-and-disruption.ts";
 import { consensus } from "./consensus.ts";
 import { genesis } from "./genesis.ts";
 import { members } from "./members.ts";
-import { autoscaling, disruption } from "./operation.ts";
 import { podTemplate } from "./pod-template.ts";
 import { image, imagePullSecrets, resources, security } from "./pods.ts";
 import { placement, regions } from "./regions.ts";
@@ -16,7 +16,7 @@ import { checkpoints, restoreFrom, storage } from "./storage.ts";
 export const spec = z.strictObject({
   image: image().optional().meta({
     description:
-      "Container image of validators and gateways; on one machine, the digest of a bundle. If unset, new pods run the operator's own image; an upgrade of the operator replaces no running validator.",
+      "Container image of validators and gateways; on the devnet, the digest of a program bundle. If unset, new pods run the operator's own image; an upgrade of the operator replaces no running validator.",
   }),
   protocolVersion: z.int().min(1).max(1_000).default(8).meta({
     description:
@@ -31,7 +31,9 @@ export const spec = z.strictObject({
     .min(1)
     .max(100)
     .meta({ description: "Number of seats that the operator runs, spread over the regions." }),
-  regions: regions.meta({ description: "Regions of the seats. Seats are assigned to them in turn, in this order." }),
+  regions: regions.meta({
+    description: "Regions of the seats. Seats are assigned to them round robin, in this order.",
+  }),
   placement: placement.meta({ description: "Failures that the layout of the seats must survive." }),
   genesis: genesis.meta({
     description:
@@ -62,7 +64,7 @@ export const spec = z.strictObject({
     description: "Limits within which an autoscaler may change `replicas`. Default: no limits.",
   }),
   disruption: disruption.meta({
-    description: "How far the operator may disturb the validators, and when it gives up an identity.",
+    description: "How far the operator may disrupt the validators, and when it replaces a lost identity.",
   }),
   monitoring: monitoring.meta({ description: "Logs, metrics and traces." }),
   audit: audit.optional().meta({

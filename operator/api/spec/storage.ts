@@ -48,7 +48,11 @@ const bucketDestination = z.strictObject({
   objectLock: z
     .strictObject({
       mode: z.enum(["Governance", "Compliance"]).default("Compliance").meta({ description: "Object Lock mode." }),
-      days: z.int().min(1).max(36_500).meta({ description: "How long nobody can delete a written object, days." }),
+      days: z
+        .int()
+        .min(1)
+        .max(36_500)
+        .meta({ description: "How long a written object is protected from deletion, days." }),
     })
     .optional()
     .meta({ description: "Object Lock of the written objects. Default: none." }),
@@ -106,7 +110,7 @@ export const checkpoints = z.strictObject({
   }),
   maxAgeSeconds: seconds(300, 31_536_000).default(90_000).meta({
     description:
-      "Greatest age of the newest verified checkpoint, seconds. Beyond it the condition CheckpointFresh is False.",
+      "Maximum age of the newest verified checkpoint, seconds. Beyond it the condition CheckpointFresh is False.",
   }),
   verifyByRestore: z.boolean().default(true).meta({
     description:

@@ -4,8 +4,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { spec as schema, type ValidatorSwarmSpec } from "../spec/spec.ts";
-import { member } from "./invalid-shapes.ts";
-import { edited } from "./invalid-specs.ts";
+import { member } from "./invalid-fields.ts";
+import { withEdits } from "./invalid-specs.ts";
 
 const quickstart: unknown = parse(
   readFileSync(join(import.meta.dirname, "../../../manifests/quickstart.yaml"), "utf8"),
@@ -14,7 +14,7 @@ const s3 = { bucket: "swarm", region: "eu-central-1", credentialsSecret: "bucket
 const auditorKey = generateKeyPairSync("rsa", { modulusLength: 2_048 })
   .publicKey.export({ type: "spki", format: "pem" })
   .toString();
-const written = edited(quickstart, {
+const written = withEdits(quickstart, {
   "spec.image": "validator:1",
   "spec.genesis.institutions": [
     { bic: "QSWADEFFXXX", zone: "EU", key: "ab".repeat(32), reachableParties: ["KLNBDE33XXX"] },

@@ -1,12 +1,12 @@
 /** Specs in which two fields contradict each other. */
 
-import { member } from "./invalid-shapes.ts";
+import { member } from "./invalid-fields.ts";
 import type { InvalidSpec } from "./invalid-specs.ts";
 
 const reachable = { "spec.exposure.type": "LoadBalancer" };
 const bucket = { bucket: "checkpoints", credentialsSecret: "bucket" };
 const everyHour = "0 * * * *";
-const misfit =
+const invalidAmountMessage =
   "The amount has more decimals than its currency (ISO 4217), or is above 9000000000000000 of the currency's smallest unit. Round or lower it.";
 const rich = { currency: "EUR", balance: "50000000000000" };
 /** More accounts and institutions than an API server compares. */
@@ -77,7 +77,7 @@ export const invalidRules: readonly InvalidSpec[] = [
       "us-east holds 18 power, more than F = 17: losing it would stop the swarm. Use at least 4 regions of equal weight, lower its weight, or set surviveRegionLoss to false.",
   },
   {
-    name: "a required region nobody knows",
+    name: "an unknown required region",
     set: { "spec.consensus.coverage.requiredRegions": { moon: 1 } },
     layer: "schema",
     field: "spec.consensus.coverage.requiredRegions",
@@ -120,7 +120,7 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: "2 canary seats hold at least 24 power, more than F = 15. Use fewer, or add seats.",
   },
   {
-    name: "an autoscaler upside down",
+    name: "maxSeats below minSeats",
     set: { "spec.autoscaling": { minSeats: 8, maxSeats: 6 } },
     layer: "schema",
     field: "spec.autoscaling.maxSeats",
@@ -153,7 +153,7 @@ export const invalidRules: readonly InvalidSpec[] = [
       "9 seats put 3 in eu-west, and its weight of 2 cannot be split among them. Raise the weight, or lower maxSeats.",
   },
   {
-    name: "a canary whose timeouts end before they begin",
+    name: "a canary minTimeout above maxTimeout",
     set: { "spec.canary": { seats: 1, overrides: { minTimeout: 10_001 } } },
     layer: "schema",
     field: "spec.canary.overrides.minTimeout",
@@ -174,7 +174,7 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: "A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.",
   },
   {
-    name: "a toleration that ends of what evicts nobody",
+    name: "tolerationSeconds without NoExecute",
     set: { "spec.regions.0.tolerations": [{ key: "a", effect: "NoSchedule", tolerationSeconds: 5 }] },
     layer: "schema",
     field: "spec.regions",
@@ -188,7 +188,7 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: "A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.",
   },
   {
-    name: "a gateway's toleration that ends of what evicts nobody",
+    name: "a gateway's tolerationSeconds without NoExecute",
     set: { "spec.gateway.tolerations": [{ key: "a", tolerationSeconds: 5 }] },
     layer: "schema",
     field: "spec.gateway.tolerations",
@@ -208,7 +208,7 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: "A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.",
   },
   {
-    name: "a checkpoint pod's toleration that ends of what evicts nobody",
+    name: "a checkpoint pod's tolerationSeconds without NoExecute",
     set: {
       "spec.checkpoints": {
         everyBlocks: 1_000,
@@ -221,14 +221,14 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: "tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.",
   },
   {
-    name: "a volume that is two things",
+    name: "a volume with two sources",
     set: { "spec.podTemplate.volumes": [{ name: "rules", configMap: { name: "rules" }, emptyDir: {} }] },
     layer: "schema",
     field: "spec.podTemplate.volumes",
     message: "Each volume needs exactly one of configMap and emptyDir. Remove or add one.",
   },
   {
-    name: "a sidecar that mounts what is no volume of its own",
+    name: "a sidecar that mounts an undeclared volume",
     set: {
       "spec.podTemplate.sidecars": [
         { name: "agent", image: "agent:1", volumeMounts: [{ name: "keys", mountPath: "/keys" }] },
@@ -247,14 +247,14 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: "The threshold of 2 is higher than the number of keys (0). Lower it or add keys.",
   },
   {
-    name: "timeouts upside down",
+    name: "maxTimeout below minTimeout",
     set: { "spec.consensus.minTimeout": 2_000, "spec.consensus.maxTimeout": 1_000 },
     layer: "schema",
     field: "spec.consensus.maxTimeout",
     message: "1000 ms is below minTimeout = 2000 ms. Raise it.",
   },
   {
-    name: "checkpoints at no time",
+    name: "checkpoints without a trigger",
     set: { "spec.checkpoints": { destination: { pvc: {} } } },
     layer: "schema",
     field: "spec.checkpoints",
@@ -278,7 +278,7 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: "Set exactly one of pvc and s3.",
   },
   {
-    name: "a store nobody can find",
+    name: "a store without an address",
     set: { "spec.checkpoints": { schedule: everyHour, destination: { s3: bucket } } },
     layer: "schema",
     field: "spec.checkpoints.destination.s3",
@@ -292,7 +292,7 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: "Set exactly one of checkpoint and s3.",
   },
   {
-    name: "a restore from a store nobody can find",
+    name: "a restore from a store without an address",
     set: { "spec.restoreFrom": { s3: { ...bucket, manifest: "m.json" }, recoverySecret: "recovery" } },
     layer: "schema",
     field: "spec.restoreFrom.s3",
@@ -352,14 +352,14 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: "issuerRef and selfManaged exclude each other. Remove one of them.",
   },
   {
-    name: "an account of nobody",
+    name: "an account of an unknown institution",
     set: { "spec.genesis.accounts.0.institution": "NOSUDEFFXXX" },
     layer: "schema",
     field: "spec.genesis.accounts",
     message: "No institution has the BIC NOSUDEFFXXX. Add it under spec.genesis.institutions, or correct it.",
   },
   {
-    name: "an account of nobody among those of 500 institutions",
+    name: "an account without an owner among those of 500 institutions",
     set: {
       "spec.genesis.institutions": manyBanks,
       "spec.genesis.accounts": [...manyAccounts, { institution: "ZZZZDEFFXXX", currency: "EUR" }],
@@ -373,21 +373,21 @@ export const invalidRules: readonly InvalidSpec[] = [
     set: { "spec.genesis.accounts.0.currency": "JPY", "spec.genesis.accounts.0.balance": "10.50" },
     layer: "schema",
     field: "spec.genesis.accounts.0.balance",
-    message: misfit,
+    message: invalidAmountMessage,
   },
   {
     name: "a limit in thousandths of a cent",
     set: { "spec.genesis.accounts.0.dayLimit": "10.001" },
     layer: "schema",
     field: "spec.genesis.accounts.0.dayLimit",
-    message: misfit,
+    message: invalidAmountMessage,
   },
   {
     name: "more money on an account than a chain can count",
     set: { "spec.genesis.accounts.0.balance": "95000000000000" },
     layer: "schema",
     field: "spec.genesis.accounts.0.balance",
-    message: misfit,
+    message: invalidAmountMessage,
   },
   {
     name: "more money in a currency than a chain can count",
@@ -417,7 +417,7 @@ export const invalidRules: readonly InvalidSpec[] = [
     message: "The key must be the key of a label, such as topology.kubernetes.io/zone.",
   },
   {
-    name: "an affinity without an end",
+    name: "an affinity nested too deeply",
     set: { "spec.regions.0.affinity": nested(40) },
     layer: "planner",
     field: "spec.regions.0.affinity",

@@ -3,8 +3,8 @@
  * all tested against this table.
  */
 import { invalidChanges } from "./invalid-changes.ts";
+import { invalidFields } from "./invalid-fields.ts";
 import { invalidRules } from "./invalid-rules.ts";
-import { invalidShapes } from "./invalid-shapes.ts";
 
 /** Values by dotted path in the object; a number is a position in a list. */
 export type Edits = Readonly<Record<string, unknown>>;
@@ -24,10 +24,10 @@ export interface InvalidSpec {
   readonly server?: string;
 }
 
-export const invalidSpecs: readonly InvalidSpec[] = [...invalidShapes, ...invalidRules, ...invalidChanges];
+export const invalidSpecs: readonly InvalidSpec[] = [...invalidFields, ...invalidRules, ...invalidChanges];
 
 /** Returns a copy of a manifest with some edits. */
-export function edited(manifest: unknown, edits: Edits): unknown {
+export function withEdits(manifest: unknown, edits: Edits): unknown {
   const copy = structuredClone(manifest);
   for (const [path, value] of Object.entries(edits)) {
     const keys = path.split(".");

@@ -7,7 +7,7 @@ import { parse } from "yaml";
 import { createApiClient } from "../../kube/api-client.ts";
 import { systemClock } from "../../kube/clock.ts";
 import { arrayAt, type JsonRecord, type Kind, textAt } from "../../kube/objects.ts";
-import { bodyOf, type ContractServer, createSession, part } from "../server.ts";
+import { bodyOf, type ContractServer, createSession, recordAt } from "../session.ts";
 
 const definitions: Kind = {
   group: "apiextensions.k8s.io",
@@ -52,7 +52,7 @@ export async function openCluster(config: KubeConfig): Promise<ContractServer> {
 }
 
 function isEstablished(definition: JsonRecord | undefined): boolean {
-  return arrayAt(part(definition, "status"), "conditions").some(
+  return arrayAt(recordAt(definition, "status"), "conditions").some(
     (each) => textAt(each, "type") === "Established" && textAt(each, "status") === "True",
   );
 }

@@ -5,12 +5,12 @@ import { sealBlock } from "../../../protocol/codec/block.ts";
 import type { Block } from "../../../protocol/consensus/types.ts";
 import { digest, height, seatIndex, view } from "../../../protocol/consensus/types.ts";
 import { type BlsSigner, blsSigner, memberKeys } from "../../../protocol/crypto/bls.ts";
-import { assemble } from "../../../protocol/crypto/certificates.ts";
+import { assembleCertificate } from "../../../protocol/crypto/certificates.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import type { TrustAnchor } from "../../../protocol/ledger/proof.ts";
 import { type FinalityDocument, finalityDocument } from "../../../protocol/ledger/proof-finality.ts";
 import { testGenesis } from "../../../protocol/ledger/testing/chain.ts";
-import { trustGenesis } from "../../verification.ts";
+import { trustGenesis } from "../../proof-verification.ts";
 
 const hashOf = (text: string) => sha256(new TextEncoder().encode(text));
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
@@ -96,7 +96,7 @@ export function proofOf(blocks: readonly Block[], by: readonly number[]): Finali
     const signature = (signers[seat] as BlsSigner).signBallot(anchor.config, ballot);
     return { ...ballot, signer: seatIndex(seat), signature };
   });
-  const made = assemble(memberKeys(anchor.config), ballot, votes);
+  const made = assembleCertificate(memberKeys(anchor.config), ballot, votes);
   if (made.kind === "bad") throw new Error("the votes do not verify");
   const headers = blocks.map((block) => block.header);
   return finalityDocument({ headers, finalization: made.certificate, handovers: [] });

@@ -1,7 +1,7 @@
 /** Candidates of a leader election against the faulty server, with manual clocks. */
 import { setImmediate } from "node:timers/promises";
 import type { ApiClient } from "../api-client.ts";
-import { aborted, pause } from "../clock.ts";
+import { sleep, waitForAbort } from "../clock.ts";
 import {
   type ElectionEnd,
   type ElectionEvent,
@@ -33,8 +33,8 @@ export interface Candidate {
 export interface Election {
   readonly add: (options: CandidateOptions) => Candidate;
   readonly acting: () => readonly string[];
-  /** Advances the time in small steps, waits after each until everything it caused has ended, then calls `look`. */
-  readonly pass: (milliseconds: number, look?: () => void) => Promise<void>;
+  /** Advances time in small steps; after each, waits until its effects have ended, then calls `onStep`. */
+  readonly pass: (milliseconds: number, onStep?: () => void) => Promise<void>;
   /** Resolves when no more answers are expected. */
   readonly settle: () => Promise<void>;
 }
@@ -46,7 +46,7 @@ export function createElection(world: Fixture): Election {
   const candidates: Candidate[] = [];
   let open = 0;
 
-  /** Counts the open requests, so that the test can tell when nothing more will happen by itself. */
+  /** Counts open requests, so that the test can detect when the system is idle. */
   function counted(api: ApiClient): ApiClient {
     return {
       ...api,
@@ -82,8 +82,8 @@ export function createElection(world: Fixture): Election {
       ...(times ? { times } : {}),
       lead: async (right) => {
         leadership = right;
-        await aborted(right.signal);
-        await pause(clock, endsAfterMs, new AbortController().signal);
+        await waitForAbort(right.signal);
+        await sleep(clock, endsAfterMs, new AbortController().signal);
         leadership = undefined;
       },
     });
@@ -103,12 +103,12 @@ export function createElection(world: Fixture): Election {
     add,
     settle,
     acting: () => candidates.filter((one) => one.acting()).map(({ name }) => name),
-    async pass(milliseconds, look = () => {}) {
+    async pass(milliseconds, onStep = () => {}) {
       await settle();
       for (let left = milliseconds; left > 0; left -= stepMs) {
         time.advance(Math.min(stepMs, left));
         await settle();
-        look();
+        onStep();
       }
     },
   };

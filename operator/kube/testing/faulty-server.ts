@@ -9,14 +9,14 @@ import { KubeConfig } from "../kube-config.ts";
 import { type Fault, linesBefore, type Verb } from "./faults.ts";
 import { isObject, type Json, type JsonObject } from "./field-ownership.ts";
 import {
-  createObjectBase,
+  createObjectStorage,
   type HistoryEntry,
-  type ObjectBase,
   type ObjectPath,
+  type ObjectStorage,
   type Reply,
   statusReply,
-} from "./object-base.ts";
-import { scale } from "./scale.ts";
+} from "./object-storage.ts";
+import { handleScale } from "./scale.ts";
 
 export interface LoggedRequest {
   readonly verb: Verb;
@@ -30,7 +30,7 @@ export interface LoggedRequest {
 }
 
 export interface FaultyServer {
-  readonly objects: ObjectBase;
+  readonly objects: ObjectStorage;
   /** Client configuration whose only cluster is this server. */
   readonly config: KubeConfig;
   readonly requests: readonly LoggedRequest[];
@@ -55,7 +55,7 @@ export interface FaultyServer {
   /** Sets a check of creations, updates and patches; the write is refused with the reply that the check returns. */
   readonly admission: (check: (path: ObjectPath, body: JsonObject) => Reply | undefined) => void;
   /** Sets the handler of GET requests below an object, such as `log` and `proxy/…`. */
-  readonly serveBelow: (serve: Below) => void;
+  readonly serveBelow: (serve: SubresourceHandler) => void;
   readonly close: () => Promise<void>;
 }
 
@@ -63,7 +63,7 @@ export interface FaultyServer {
  * Handler of requests below an object. `subresource` is the path after the object's name. Returns a function that
  * writes the response, or undefined when the path does not exist.
  */
-export type Below = (
+export type SubresourceHandler = (
   path: ObjectPath,
   subresource: string,
   query: URLSearchParams,
@@ -86,7 +86,7 @@ interface WatchState {
 }
 
 export async function startFaultyServer(): Promise<FaultyServer> {
-  const objects = createObjectBase();
+  const objects = createObjectStorage();
   const requests: LoggedRequest[] = [];
   let faults: { readonly verb: Verb; readonly fault: Fault; readonly agent: string | undefined }[] = [];
   const partitioned = new Set<string>();
@@ -95,7 +95,7 @@ export async function startFaultyServer(): Promise<FaultyServer> {
   const pages = new Map<string, { readonly items: readonly JsonObject[]; readonly version: number }>();
   let check: (path: ObjectPath, body: JsonObject) => Reply | undefined = () => undefined;
 
-  let below: Below = () => undefined;
+  let below: SubresourceHandler = () => undefined;
 
   objects.onEntry((entry) => {
     for (const watch of watches) if (concerns(watch.target, entry)) sendEntry(watch, entry);
@@ -152,7 +152,7 @@ export async function startFaultyServer(): Promise<FaultyServer> {
     const manager = query.get("fieldManager") ?? "unknown";
     const name = target.name ?? (isObject(body["metadata"]) ? String(body["metadata"]["name"]) : "");
     const path = { resource: target.resource, namespace: target.namespace, name };
-    if (target.subresource === "scale") return scale(objects, verb, path, body, manager);
+    if (target.subresource === "scale") return handleScale(objects, verb, path, body, manager);
     const refused = verb === "create" || verb === "update" || verb === "patch" ? check(path, body) : undefined;
     if (refused) return refused;
     switch (verb) {
@@ -205,7 +205,7 @@ export async function startFaultyServer(): Promise<FaultyServer> {
       state.response.end(`${JSON.stringify({ type: "ERROR", object: body })}\n`);
       return;
     }
-    strike(state);
+    injectStreamFault(state);
     const repeated = state.fault?.kind === "repeat" ? objects.since(0) : [];
     for (const entry of [...repeated, ...objects.since(from)])
       if (concerns(state.target, entry)) sendEntry(state, entry);
@@ -227,11 +227,11 @@ export async function startFaultyServer(): Promise<FaultyServer> {
     else if (fault?.kind === "cut") response.write(line.slice(0, line.length / 2), () => response.destroy());
     else if (fault?.kind === "garbled")
       response.write(state.lines - 1 === fault.afterLines ? `${line.slice(0, 40)}\n` : line);
-    strike(state);
+    injectStreamFault(state);
   }
 
   /** Applies a fault that does not break a line, once enough lines were sent. */
-  function strike({ response, fault, lines }: WatchState): void {
+  function injectStreamFault({ response, fault, lines }: WatchState): void {
     if (!fault || lines !== linesBefore(fault)) return;
     switch (fault.kind) {
       case "end":

@@ -24,7 +24,7 @@ const notOwned = new Set([
 ]);
 
 /** Formats a path as the server does, e.g. `.spec.replicas`. */
-export const shown = (path: Path) => `.${path.split(separator).join(".")}`;
+export const formatPath = (path: Path) => `.${path.split(separator).join(".")}`;
 
 /** Returns whether a path is the given top-level field or lies below it. */
 export const isBelow = (path: Path, field: string) => path === field || path.startsWith(`${field}${separator}`);

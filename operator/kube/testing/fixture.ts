@@ -4,7 +4,7 @@ import { type Clock, systemClock } from "../clock.ts";
 import type { KubeObject } from "../objects.ts";
 import { type FaultyServer, startFaultyServer } from "./faulty-server.ts";
 import type { JsonObject } from "./field-ownership.ts";
-import type { ObjectPath } from "./object-base.ts";
+import type { ObjectPath } from "./object-storage.ts";
 
 /** Server and client of a test. */
 export { configMaps } from "../kinds.ts";
@@ -56,7 +56,7 @@ export function configMap(
 }
 
 /** Creates or updates a config map as another client of the server. */
-export function put(
+export function putConfigMap(
   { server }: Fixture,
   name: string,
   data: Readonly<Record<string, string>>,

@@ -1,10 +1,16 @@
 /** Scale subresource of the faulty server, over `spec.replicas`, `status.replicas` and `status.selector`. */
 import type { Verb } from "./faults.ts";
 import { isObject, type Json, type JsonObject } from "./field-ownership.ts";
-import { type ObjectBase, type ObjectPath, type Reply, statusReply } from "./object-base.ts";
+import { type ObjectPath, type ObjectStorage, type Reply, statusReply } from "./object-storage.ts";
 
 /** Reads a scale, or sets its replicas by a merge patch or a whole `Scale` object. */
-export function scale(objects: ObjectBase, verb: Verb, path: ObjectPath, body: JsonObject, manager: string): Reply {
+export function handleScale(
+  objects: ObjectStorage,
+  verb: Verb,
+  path: ObjectPath,
+  body: JsonObject,
+  manager: string,
+): Reply {
   if (verb === "get") return scaleOf(objects.get(path));
   if (verb !== "patch" && verb !== "update") return statusReply(405, "MethodNotAllowed", "not for a scale");
   const asked = part(body["spec"])["replicas"];
@@ -14,7 +20,7 @@ export function scale(objects: ObjectBase, verb: Verb, path: ObjectPath, body: J
     ...(resourceVersion === undefined ? {} : { metadata: { resourceVersion } }),
     ...(asked === undefined ? {} : { spec: { replicas: asked } }),
   };
-  // Like the real server, tells the fields set through a subresource from the manager's others.
+  // Like the real server, tracks fields set through a subresource separately from the manager's others.
   return scaleOf(objects.merge(path, patch, `${manager}/scale`));
 }
 

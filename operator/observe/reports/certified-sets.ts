@@ -1,10 +1,10 @@
 /** Converts a proven validator set for the planner. */
 import type { CoverageState } from "../../../protocol/consensus/types.ts";
-import type { Governance } from "../../../protocol/ledger/governance.ts";
+import type { Governance } from "../../../protocol/ledger/governance-transaction.ts";
 import type { TrustedSet } from "../../../protocol/ledger/proof-report.ts";
 import { protocolOf } from "../../../protocol/ledger/protocol.ts";
 import type { CertifiedSets } from "../../plan/snapshot.ts";
-import type { Knowledge } from "./knowledge.ts";
+import type { LightClient } from "./light-client.ts";
 
 /**
  * Builds the sets. `operatorKey` is an ed25519 public key, hexadecimal. A seat is managed when the operator is its
@@ -13,21 +13,21 @@ import type { Knowledge } from "./knowledge.ts";
  */
 export function certifiedSets(
   trusted: TrustedSet,
-  knowledge: Pick<Knowledge, "coverage" | "governance">,
+  knowledge: Pick<LightClient, "coverage" | "governance">,
   operatorKey: string,
 ): CertifiedSets {
-  const known = made.get(trusted);
+  const known = cache.get(trusted);
   const [coverage, under] = [knowledge.coverage(), knowledge.governance()];
   const protocol = under && protocolOf(under.governance);
   if (known?.coverage === coverage && known.protocol === protocol && known.operatorKey === operatorKey)
     return known.sets;
-  const sets = build(trusted, coverage, protocol, operatorKey);
-  made.set(trusted, { coverage, protocol, operatorKey, sets });
+  const sets = buildSets(trusted, coverage, protocol, operatorKey);
+  cache.set(trusted, { coverage, protocol, operatorKey, sets });
   return sets;
 }
 
 /** Caches the result, because a set is proven once per epoch but read with every report. */
-const made = new WeakMap<
+const cache = new WeakMap<
   TrustedSet,
   {
     readonly coverage: CoverageState;
@@ -37,7 +37,7 @@ const made = new WeakMap<
   }
 >();
 
-function build(
+function buildSets(
   { set }: TrustedSet,
   coverage: CoverageState,
   protocol: Governance["protocol"],

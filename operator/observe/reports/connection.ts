@@ -1,20 +1,20 @@
 /**
- * The connection to one validator process: first its identity, then its status for as long as both live. There is one
- * HTTP/2 session at a time. Whatever the validator sends, it costs at most one bounded message every half
- * `statusEveryMs`, and a silent connection ends after `silentMs`.
+ * The connection to one validator process: fetches its identity, then streams its status. There is one HTTP/2 session
+ * at a time. A validator can cost at most one bounded message every half `statusEveryMs`, and an idle connection ends
+ * after `idleTimeoutMs`.
  */
 import { randomBytes } from "node:crypto";
 import type { SecureClientSessionOptions } from "node:http2";
 import { type Client, ConnectError, createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
-import { patientTransport } from "../../../lib/net/patient-transport.ts";
+import { withReadDeadline } from "../../../lib/net/deadline-transport.ts";
 import { challengeLength } from "../../../protocol/crypto/challenge.ts";
 import { AdminService, type GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { backoffDelay } from "../../kube/backoff.ts";
-import { type Clock, pause } from "../../kube/clock.ts";
+import { type Clock, sleep } from "../../kube/clock.ts";
 import type { Claim, PublicKeys } from "../../plan/snapshot.ts";
-import { openSession } from "./session.ts";
-import { readKeys, readStatus, sentence, type Words } from "./words.ts";
+import { type ClaimedStatus, readKeys, readStatus, sanitizeText } from "./claimed-status.ts";
+import { openSession } from "./http2-session.ts";
 
 /** A pod to ask for reports. */
 export interface ReportTarget {
@@ -33,28 +33,28 @@ export type Credentials = () => Pick<SecureClientSessionOptions, "ca" | "cert" |
 
 export interface ConnectionHandlers {
   /** Called after every connection or reconnection. */
-  readonly connected: (keys: Claim<PublicKeys>) => void;
-  readonly said: (words: Words) => void;
+  readonly onConnected: (keys: Claim<PublicKeys>) => void;
+  readonly onStatus: (status: ClaimedStatus) => void;
   /** Called when the connection is lost or could not be made; it is retried. `reason` is a sentence. */
-  readonly down: (reason: string) => void;
+  readonly onDisconnected: (reason: string) => void;
 }
 
 export interface ConnectionOptions {
   readonly clock: Clock;
   readonly random: () => number;
-  /** Least time between two statuses, ms. */
+  /** Minimum interval between two statuses. */
   readonly statusEveryMs: number;
-  /** Longest pause between two attempts to connect, ms. */
+  /** Maximum delay between two connection attempts. */
   readonly retryMs: number;
   readonly credentials: Credentials | undefined;
 }
 
-/** An order to the operator, for the validators' audit trails. */
-export interface NotedOrder {
+/** A user command, for the validators' audit trails. */
+export interface AuditedCommand {
   readonly order: string;
-  /** Who gave it; "" if nobody knows. */
+  /** Its author; "" if unknown. */
   readonly by: string;
-  /** How the operator knows who gave it. */
+  /** How the operator determined the author. */
   readonly source: string;
 }
 
@@ -64,26 +64,26 @@ export interface Connection {
   readonly chainReport: (trustedEpoch: number, transactions: readonly Uint8Array[]) => Promise<GetChainReportResponse>;
   readonly provideGenesis: (document: Uint8Array) => Promise<void>;
   readonly submitGovernance: (transaction: Uint8Array) => Promise<void>;
-  readonly noteOrder: (order: NotedOrder) => Promise<void>;
+  readonly noteOrder: (order: AuditedCommand) => Promise<void>;
   /** Resolves when everything has ended. */
   readonly close: () => Promise<void>;
 }
 
-const callMs = 5_000;
-/** Longest pause between two statuses of an idle chain, ms. */
-const restingMs = 10_000;
-/** Blocks after which the validator sends a status; a learner's lag is measured in these steps (`interest.ts`). */
+const callTimeoutMs = 5_000;
+/** Maximum interval between two statuses of an idle chain. */
+const idleStatusIntervalMs = 10_000;
+/** Blocks after which the validator sends a status; a learner's lag is measured in these steps (`poll-schedule.ts`). */
 const heightStep = 16;
 /**
  * Silence after which the connection counts as dead, ms; shorter than the time after which the planner ignores the last
  * report.
  */
-const silentMs = 25_000;
+const idleTimeoutMs = 25_000;
 /** Pauses between attempts to connect; a starting pod answers within seconds. */
 const backoff = { initialMs: 250, floorMs: 100 };
 /** Limits of answers, bytes. A set of a thousand members with all keys ever used takes a few MiB; a status is small. */
-const largestReport = 8 << 20;
-const largestStatus = 256 << 10;
+const maxReportBytes = 8 << 20;
+const maxStatusBytes = 256 << 10;
 
 /** Connects at once, and again after every failure until it is closed. */
 export function connect(target: ReportTarget, handlers: ConnectionHandlers, options: ConnectionOptions): Connection {
@@ -94,26 +94,26 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
   async function attempt(signal: AbortSignal, succeeded: () => void): Promise<string> {
     const challenge = randomBytes(challengeLength);
     const { small } = link;
-    const identity = await small.getIdentity({ challenge }, { signal, timeoutMs: callMs });
-    handlers.connected(readKeys(identity, challenge));
-    const wanted = { intervalMs: restingMs, closestMs: statusEveryMs, heightStep };
-    for await (const status of guarded(small.watchStatus(wanted, { signal }))) {
-      handlers.said(readStatus(status));
+    const identity = await small.getIdentity({ challenge }, { signal, timeoutMs: callTimeoutMs });
+    handlers.onConnected(readKeys(identity, challenge));
+    const wanted = { intervalMs: idleStatusIntervalMs, closestMs: statusEveryMs, heightStep };
+    for await (const status of withIdleTimeout(small.watchStatus(wanted, { signal }))) {
+      handlers.onStatus(readStatus(status));
       succeeded();
       // Honest validators respect `statusEveryMs`; statuses of others are read at most twice as often.
-      await pause(clock, statusEveryMs / 2, signal);
+      await sleep(clock, statusEveryMs / 2, signal);
     }
     return "it closed the connection";
   }
 
-  /** Ends the connection when nothing arrives for `silentMs`. */
-  async function* guarded<T>(items: AsyncIterable<T>): AsyncGenerator<T> {
-    let cancel = clock.after(silentMs, () => link.end(`it sent nothing for ${silentMs / 1_000} s`));
+  /** Ends the connection when nothing arrives for `idleTimeoutMs`. */
+  async function* withIdleTimeout<T>(items: AsyncIterable<T>): AsyncGenerator<T> {
+    let cancel = clock.after(idleTimeoutMs, () => link.end(`it sent nothing for ${idleTimeoutMs / 1_000} s`));
     try {
       for await (const item of items) {
         cancel();
         yield item;
-        cancel = clock.after(silentMs, () => link.end(`it sent nothing for ${silentMs / 1_000} s`));
+        cancel = clock.after(idleTimeoutMs, () => link.end(`it sent nothing for ${idleTimeoutMs / 1_000} s`));
       }
     } finally {
       cancel();
@@ -133,15 +133,15 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
       }
       link.end("it is opened again");
       if (signal.aborted) return;
-      handlers.down(sentence(reason));
+      handlers.onDisconnected(sanitizeText(reason));
       failures += 1;
-      await pause(clock, backoffDelay({ ...backoff, maxMs: retryMs }, failures, random), signal);
+      await sleep(clock, backoffDelay({ ...backoff, maxMs: retryMs }, failures, random), signal);
       link = openLink(target, options);
     }
   }
   const ended = run();
 
-  const call = { timeoutMs: callMs, signal: closing.signal };
+  const call = { timeoutMs: callTimeoutMs, signal: closing.signal };
   return {
     target,
     chainReport: (trustedEpoch, transactions) =>
@@ -177,7 +177,7 @@ function openLink({ url, servername }: ReportTarget, { clock, credentials }: Con
   const client = (readMaxBytes: number) =>
     createClient(
       AdminService,
-      patientTransport(
+      withReadDeadline(
         createConnectTransport({
           httpVersion: "2",
           baseUrl: url,
@@ -187,5 +187,5 @@ function openLink({ url, servername }: ReportTarget, { clock, credentials }: Con
         }),
       ),
     );
-  return { small: client(largestStatus), large: client(largestReport), end: session.end };
+  return { small: client(maxStatusBytes), large: client(maxReportBytes), end: session.end };
 }

@@ -1,36 +1,36 @@
 /** The state of one pod's validator: its latest status, and what its last chain report has proven. */
 import type { Claim, PublicKeys, Report } from "../../plan/snapshot.ts";
 import { certifiedSets } from "./certified-sets.ts";
+import type { ClaimedStatus } from "./claimed-status.ts";
 import type { ReportTarget } from "./connection.ts";
-import type { Examined, Knowledge } from "./knowledge.ts";
-import type { Words } from "./words.ts";
+import type { LightClient, ReportVerification } from "./light-client.ts";
 
 /** Everything that a pod's report is made from. */
 export interface PodState {
   readonly target: ReportTarget;
   readonly keys: Claim<PublicKeys>;
   /** Undefined when the pod does not answer. */
-  readonly words: Words | undefined;
+  readonly status: ClaimedStatus | undefined;
   /** Wall-clock time when the status came, ms since the Unix epoch. */
-  readonly saidAt: number;
-  readonly examined: Examined;
+  readonly receivedAt: number;
+  readonly examined: ReportVerification;
 }
 
-export const unseen: Pick<PodState, "keys" | "words" | "saidAt" | "examined"> = {
+export const initialPodState: Pick<PodState, "keys" | "status" | "receivedAt" | "examined"> = {
   keys: { kind: "absent" },
-  words: undefined,
-  saidAt: 0,
+  status: undefined,
+  receivedAt: 0,
   examined: { kind: "nothing" },
 };
 
 /** Builds the pod's report; undefined while the pod does not answer. */
-export function reportOf(pod: PodState, knowledge: Knowledge | undefined, operatorKey: string): Report | undefined {
-  const { target, keys, words, saidAt, examined } = pod;
-  if (!words) return undefined;
-  const { height, root, ...claimed } = words;
-  const said = { identity: target.identity, podUid: target.podUid, observedAt: saidAt, keys };
-  const shared = { ...said, ...claimed };
-  if (examined.kind !== "proven" || !knowledge)
+export function reportOf(pod: PodState, lightClient: LightClient | undefined, operatorKey: string): Report | undefined {
+  const { target, keys, status, receivedAt, examined } = pod;
+  if (!status) return undefined;
+  const { height, root, ...claimed } = status;
+  const origin = { identity: target.identity, podUid: target.podUid, observedAt: receivedAt, keys };
+  const shared = { ...origin, ...claimed };
+  if (examined.kind !== "proven" || !lightClient)
     return {
       ...shared,
       height: { kind: "unverified", value: height },
@@ -43,9 +43,9 @@ export function reportOf(pod: PodState, knowledge: Knowledge | undefined, operat
     ...shared,
     height: { kind: "verified", value: header.height },
     root: { kind: "verified", value: header.root },
-    sets: { kind: "verified", value: certifiedSets(trusted, knowledge, operatorKey) },
+    sets: { kind: "verified", value: certifiedSets(trusted, lightClient, operatorKey) },
     shadow,
-    outcomes: { kind: "verified", value: knowledge.outcomes() },
+    outcomes: { kind: "verified", value: lightClient.outcomes() },
   };
 }
 

@@ -1,13 +1,13 @@
 import { afterEach, expect, test } from "vitest";
-import { type Authority, type Issued, issue, makeAuthority } from "../../../lib/testing/certificates.ts";
+import { type Authority, type Issued, issueCertificate, makeAuthority } from "../../../lib/testing/certificates.ts";
 import {
   configFrom,
   scriptedHost,
   scriptedServices,
-  serve,
+  startTestServer,
   type TestServer,
 } from "../../../validator/rpc/testing/servers.ts";
-import { createReporters, type Reporters } from "./reporters.ts";
+import { createReportCollector, type ReportCollector } from "./report-collector.ts";
 
 const open: { close: () => Promise<void> }[] = [];
 afterEach(async () => {
@@ -18,9 +18,9 @@ const dns = "quickstart-eu-west-0-g1.quickstart-peers.default.svc";
 
 /** Starts a validator's services, for the operator; without a name its certificate is for the loopback address. */
 async function servePod(authority: Authority, name?: string): Promise<TestServer> {
-  const { cert, key } = await issue(authority, "CN=pod", name);
+  const { cert, key } = await issueCertificate(authority, "CN=pod", name);
   const tls = { cert: "c", key: "k", clientCa: "a", operators: ["CN=operator"] };
-  const server = await serve(scriptedHost(scriptedServices().services), {
+  const server = await startTestServer(scriptedHost(scriptedServices().services), {
     config: configFrom({ rpc: { host: "127.0.0.1", port: 0, tls } }).rpc,
     tls: { cert, key, clientCa: authority.cert },
   });
@@ -29,9 +29,14 @@ async function servePod(authority: Authority, name?: string): Promise<TestServer
 }
 
 /** Asks one pod over TLS; resolves at the first change, or when the connection has failed. */
-async function ask(server: TestServer, ca: string, own: Partial<Issued>, servername?: string): Promise<Reporters> {
+async function queryPod(
+  server: TestServer,
+  ca: string,
+  own: Partial<Issued>,
+  servername?: string,
+): Promise<ReportCollector> {
   const { promise, resolve } = Promise.withResolvers<void>();
-  const reporters = createReporters({
+  const reporters = createReportCollector({
     operatorKey: "00",
     onChange: () => resolve(),
     credentials: () => ({ ca, ...own }),
@@ -40,41 +45,41 @@ async function ask(server: TestServer, ca: string, own: Partial<Issued>, servern
   open.push(reporters);
   const target = { identity: "one", podUid: "uid", url: `https://127.0.0.1:${server.rpc.port}` };
   reporters.setTargets([servername === undefined ? target : { ...target, servername }]);
-  const refused = expect.poll(() => reporters.trouble("one")).not.toBe("it has not answered yet");
+  const refused = expect.poll(() => reporters.lastError("one")).not.toBe("it has not answered yet");
   await Promise.race([promise, refused]);
   return reporters;
 }
 
-test("credentials that are none are the trouble of one swarm, until they are right", async () => {
+test("malformed credentials affect only one swarm, until they are fixed", async () => {
   const authority = await makeAuthority("CN=authority");
-  const operator = await issue(authority, "CN=operator");
+  const operator = await issueCertificate(authority, "CN=operator");
   const server = await servePod(authority);
   let own: Issued = { cert: "x", key: operator.key };
   const credentials = () => ({ ca: authority.cert, ...own });
-  const reporters = createReporters({ operatorKey: "00", onChange: () => {}, credentials, retryMs: 50 });
+  const reporters = createReportCollector({ operatorKey: "00", onChange: () => {}, credentials, retryMs: 50 });
   open.push(reporters);
   reporters.setTargets([{ identity: "one", podUid: "uid", url: `https://127.0.0.1:${server.rpc.port}` }]);
-  await expect.poll(() => reporters.trouble("one")).toContain("no start line");
+  await expect.poll(() => reporters.lastError("one")).toContain("no start line");
   own = operator;
-  await expect.poll(() => reporters.trouble("one")).not.toContain("no start line");
+  await expect.poll(() => reporters.lastError("one")).not.toContain("no start line");
   await expect.poll(() => reporters.report("one")).toBeDefined();
 });
 
 test("a pod is asked over mutual TLS, under the name in its certificate", async () => {
   const [authority, stranger] = await Promise.all([makeAuthority("CN=authority"), makeAuthority("CN=stranger")]);
-  const operator = await issue(authority, "CN=operator");
+  const operator = await issueCertificate(authority, "CN=operator");
   const server = await servePod(authority, dns);
 
-  const good = await ask(server, authority.cert, operator, dns);
+  const good = await queryPod(server, authority.cert, operator, dns);
   await expect.poll(() => good.report("one")).toMatchObject({ role: "validator", heard: ["one"] });
   expect(await good.provideGenesis("one", Buffer.from("{}"))).toEqual({ kind: "done" });
   for (const bad of [
-    await ask(server, authority.cert, operator),
-    await ask(server, authority.cert, operator, "another.pod"),
-    await ask(server, authority.cert, {}, dns),
-    await ask(server, stranger.cert, operator, dns),
+    await queryPod(server, authority.cert, operator),
+    await queryPod(server, authority.cert, operator, "another.pod"),
+    await queryPod(server, authority.cert, {}, dns),
+    await queryPod(server, stranger.cert, operator, dns),
   ]) {
     expect(bad.report("one")).toBeUndefined();
-    expect(bad.trouble("one")).not.toBe("");
+    expect(bad.lastError("one")).not.toBe("");
   }
 });

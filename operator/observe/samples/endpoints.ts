@@ -1,11 +1,11 @@
 /** Reads samples from the validators' own metrics endpoints, all at once. */
 import { parseExposition } from "./exposition.ts";
-import { metricsRead, type Reading, readingOf } from "./reading.ts";
-import { fetchText, type Read, type SampleTarget } from "./source.ts";
+import { type Reading, readingOf, scrapedMetrics } from "./metrics-reading.ts";
+import { fetchText, type SampleTarget, type ScrapeResult } from "./source.ts";
 
-const wanted = new Set(metricsRead);
+const wanted = new Set(scrapedMetrics);
 
-export async function readEndpoints(targets: readonly SampleTarget[], signal: AbortSignal): Promise<Read> {
+export async function readEndpoints(targets: readonly SampleTarget[], signal: AbortSignal): Promise<ScrapeResult> {
   const read = await Promise.all(targets.map((target) => readEndpoint(target, signal)));
   const reasons = read.flatMap((each) => (typeof each === "string" ? [each] : []));
   return {

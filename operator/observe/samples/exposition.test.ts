@@ -47,14 +47,14 @@ test.each([
   });
 });
 
-test("what nobody asked for may be anything", () => {
+test("lines of unrequested metrics are not validated", () => {
   expect(parseExposition('# x\nother{"} y\n\na_total 1 1700000000000\n', wanted)).toEqual({
     kind: "samples",
     samples: [{ name: "a_total", labels: {}, value: 1 }],
   });
 });
 
-test("it is bounded, and fails on nothing", () => {
+test("the parser is bounded and never throws", () => {
   expect(parseExposition("\n".repeat(20_000), wanted).kind).toBe("refused");
   fc.assert(
     fc.property(fc.string(), (text) => {

@@ -3,12 +3,12 @@
  * which are then compared like those of their own endpoints. Series carry `namespace` and `pod`, as a PodMonitor's do.
  */
 import { z } from "zod";
-import { numberOf, type Sample } from "./exposition.ts";
-import { metricsRead, readingOf } from "./reading.ts";
-import { fetchText, type Read, type SampleSource, type SampleTarget } from "./source.ts";
+import { parseFiniteNumber, type Sample } from "./exposition.ts";
+import { readingOf, scrapedMetrics } from "./metrics-reading.ts";
+import { fetchText, type SampleSource, type SampleTarget, type ScrapeResult } from "./source.ts";
 
 /** Schema of the answer to an instant query (Prometheus HTTP API v1). */
-const answer = z.object({
+const responseSchema = z.object({
   status: z.literal("success"),
   data: z.object({
     resultType: z.literal("vector"),
@@ -19,19 +19,19 @@ const answer = z.object({
 });
 
 /** Query of one round. The names are those of Kubernetes objects, in which only dots are special to a pattern. */
-export function queryFor(namespace: string, targets: readonly SampleTarget[]): string {
+export function buildQuery(namespace: string, targets: readonly SampleTarget[]): string {
   const pods = targets.map(({ identity }) => identity.replaceAll(".", "\\\\.")).join("|");
-  return `{__name__=~"${metricsRead.join("|")}",namespace="${namespace}",pod=~"${pods}"}`;
+  return `{__name__=~"${scrapedMetrics.join("|")}",namespace="${namespace}",pod=~"${pods}"}`;
 }
 
 /** `url` is the server's address, without `/api/v1`. */
 export function prometheusSource(url: string, namespace: string): SampleSource {
-  return async (targets, signal): Promise<Read> => {
+  return async (targets, signal): Promise<ScrapeResult> => {
     if (targets.length === 0) return { readings: [], problem: "" };
-    const body = new URLSearchParams({ query: queryFor(namespace, targets) });
+    const body = new URLSearchParams({ query: buildQuery(namespace, targets) });
     const fetched = await fetchText(`${url.replace(/\/+$/, "")}/api/v1/query`, { method: "POST", body }, signal);
     if (fetched.kind === "failed") return { readings: [], problem: `Prometheus ${fetched.reason}.` };
-    const parsed = answer.safeParse(jsonOf(fetched.text));
+    const parsed = responseSchema.safeParse(jsonOf(fetched.text));
     if (!parsed.success) return { readings: [], problem: "Prometheus answered no vector of samples." };
     const samples = samplesByPod(parsed.data.data.result);
     const readings = targets.flatMap(
@@ -56,14 +56,16 @@ function jsonOf(text: string): unknown {
   }
 }
 
-function samplesByPod(result: z.infer<typeof answer>["data"]["result"]): ReadonlyMap<string, readonly Sample[]> {
+function samplesByPod(
+  result: z.infer<typeof responseSchema>["data"]["result"],
+): ReadonlyMap<string, readonly Sample[]> {
   const pods = new Map<string, Sample[]>();
   for (const {
     metric,
     value: [, text],
   } of result) {
     const { __name__: name = "", pod = "", ...labels } = metric;
-    const value = numberOf(text);
+    const value = parseFiniteNumber(text);
     if (value === undefined) continue;
     const own = pods.get(pod) ?? [];
     pods.set(pod, own);

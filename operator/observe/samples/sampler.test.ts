@@ -5,8 +5,8 @@ import { afterEach, describe, expect, test } from "vitest";
 import { createMetrics } from "../../../validator/rpc/metrics.ts";
 import { systemClock } from "../../kube/clock.ts";
 import { readEndpoints } from "./endpoints.ts";
-import { prometheusSource, queryFor } from "./prometheus.ts";
-import { createSampler, type Measuring, type Sampler } from "./sampler.ts";
+import { buildQuery, prometheusSource } from "./prometheus.ts";
+import { createSampler, type Sampler, type SamplerConfig } from "./sampler.ts";
 import type { SampleTarget } from "./source.ts";
 
 const { signal } = new AbortController();
@@ -71,7 +71,7 @@ describe("endpoints", () => {
     expect(readings[0]?.finality?.counts.map((count, i) => (count > 0 ? i : -1)).filter((i) => i >= 0)).toEqual([3]);
   });
 
-  test("who does not vote, does not answer, or answers anything else is left out and named", async () => {
+  test("validators that do not vote, do not respond or respond with garbage are left out and named", async () => {
     const good = await validator("ann");
     const learner = await validator("bob");
     learner.metrics.set("consensus_voting", {}, 0);
@@ -105,7 +105,7 @@ describe("a Prometheus", () => {
     }));
   const targets = [targetOf("ann", undefined), targetOf("bob", undefined)];
 
-  test("one query for all of them; who has no samples is named", async () => {
+  test("one query covers all validators; those without samples are named", async () => {
     const asked: string[] = [];
     const address = await serve(async (request, response) => {
       let body = "";
@@ -118,10 +118,12 @@ describe("a Prometheus", () => {
       response.end(JSON.stringify({ status: "success", data: { resultType: "vector", result } }));
     });
     const read = await prometheusSource(`http://${address}/`, "bank")(targets, signal);
-    expect(read.readings).toMatchObject([{ seat: "ann", began: 1_700_000_000.5, lag: undefined, finality: undefined }]);
+    expect(read.readings).toMatchObject([
+      { seat: "ann", startTimeSeconds: 1_700_000_000.5, lag: undefined, finality: undefined },
+    ]);
     expect(read.problem).toBe("Prometheus has no samples of bob-g1.");
-    expect(asked).toEqual([`POST /api/v1/query ${queryFor("bank", targets)}`]);
-    expect(queryFor("bank", targets)).toMatch(
+    expect(asked).toEqual([`POST /api/v1/query ${buildQuery("bank", targets)}`]);
+    expect(buildQuery("bank", targets)).toMatch(
       /^\{__name__=~"process_start_time_seconds\|.*",namespace="bank",pod=~"ann-g1\|bob-g1"\}$/,
     );
   });
@@ -151,14 +153,14 @@ describe("the loop", () => {
     samplers.push(sampler);
     return { sampler, next: () => heard.promise };
   }
-  const measuring = (targets: readonly SampleTarget[]): Measuring => ({
+  const measuring = (targets: readonly SampleTarget[]): SamplerConfig => ({
     every: 20,
     targets,
     source: readEndpoints,
     sourceName: "",
   });
 
-  test("windows follow each other without a gap, and are forgotten when nobody watches", async () => {
+  test("windows are contiguous, and dropped when sampling stops", async () => {
     const ann = await validator("ann");
     const { sampler, next } = sampling();
     sampler.measure(measuring([ann.target]));
@@ -172,7 +174,7 @@ describe("the loop", () => {
     expect(sampler.samples()).toEqual({ windows: [], problem: "" });
   });
 
-  test("whoever comes and goes while it runs is measured or named, and at most 32 windows are kept", async () => {
+  test("targets added or removed while it runs are measured or named, and at most 32 windows are kept", async () => {
     const [ann, bob] = [await validator("ann"), await validator("bob")];
     const { sampler, next } = sampling();
     sampler.measure(measuring([ann.target]));

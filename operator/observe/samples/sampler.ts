@@ -1,13 +1,13 @@
 /** Reads a swarm's seats repeatedly while the planner asks for samples, and keeps the last windows. */
 import type { Window } from "../../analysis/window.ts";
-import { type Clock, pause } from "../../kube/clock.ts";
-import type { Watch } from "../../plan/canary.ts";
+import { type Clock, sleep } from "../../kube/clock.ts";
+import type { SamplingRequest } from "../../plan/canary.ts";
 import type { Samples } from "../../plan/snapshot.ts";
 import type { SampleSource, SampleTarget } from "./source.ts";
 import { type Round, windowBetween } from "./windows.ts";
 
 /** The seats to measure, the interval, and the source of the samples. */
-export interface Measuring extends Watch {
+export interface SamplerConfig extends SamplingRequest {
   readonly targets: readonly SampleTarget[];
   readonly source: SampleSource;
   /** Identifies the source; equal names mean the same source. */
@@ -16,14 +16,14 @@ export interface Measuring extends Watch {
 
 export interface Sampler {
   /** Sets what is measured from now on; undefined stops measuring and drops the windows. */
-  readonly measure: (measuring: Measuring | undefined) => void;
+  readonly measure: (measuring: SamplerConfig | undefined) => void;
   readonly samples: () => Samples;
   /** Stops measuring; resolves when nothing is under way. */
   readonly close: () => Promise<void>;
 }
 
 interface Running {
-  readonly current: { measuring: Measuring };
+  readonly current: { measuring: SamplerConfig };
   readonly stop: AbortController;
   readonly ended: Promise<void>;
 }
@@ -32,7 +32,7 @@ interface Running {
  * Number of windows kept. The planner counts each window as it comes; the others are for an operator that restarts in
  * between.
  */
-const mostWindows = 32;
+const maxWindows = 32;
 
 /** `onWindow` is called after each window, and when a problem comes or goes. */
 export function createSampler(clock: Clock, onWindow: () => void): Sampler {
@@ -40,7 +40,7 @@ export function createSampler(clock: Clock, onWindow: () => void): Sampler {
   let windows: readonly Window[] = [];
   let problem = "";
 
-  async function run(of: () => Measuring, signal: AbortSignal): Promise<void> {
+  async function run(of: () => SamplerConfig, signal: AbortSignal): Promise<void> {
     let before: Round | undefined;
     while (!signal.aborted) {
       const began = clock.monotonic();
@@ -48,13 +48,13 @@ export function createSampler(clock: Clock, onWindow: () => void): Sampler {
       const read = await source(targets, signal);
       if (signal.aborted) return;
       const round: Round = { at: clock.wall(), readings: read.readings };
-      const news = read.problem !== problem;
+      const problemChanged = read.problem !== problem;
       problem = read.problem;
       // A clock that was set back gives no window.
-      if (before && round.at > before.at) windows = [...windows, windowBetween(before, round)].slice(-mostWindows);
-      if (before || news) onWindow();
+      if (before && round.at > before.at) windows = [...windows, windowBetween(before, round)].slice(-maxWindows);
+      if (before || problemChanged) onWindow();
       before = round;
-      await pause(clock, Math.max(0, every - (clock.monotonic() - began)), signal);
+      await sleep(clock, Math.max(0, every - (clock.monotonic() - began)), signal);
     }
   }
 

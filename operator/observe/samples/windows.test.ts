@@ -1,6 +1,6 @@
 /** Differences between two readings, and cases in which there is none. */
 import { expect, test } from "vitest";
-import type { MemberViews, Reading } from "./reading.ts";
+import type { MemberViews, Reading } from "./metrics-reading.ts";
 import { windowBetween } from "./windows.ts";
 
 const seats = ["ann", "bob", "cyd", "dan"];
@@ -9,7 +9,7 @@ function reading(seat: string, views: (of: string) => MemberViews, more: Partial
   return {
     seat,
     podUid: `pod of ${seat}`,
-    began: 1,
+    startTimeSeconds: 1,
     views: new Map(seats.filter((each) => each !== seat).map((each) => [each, views(each)])),
     finality: { bounds: [1, 2], counts: [0, 0, 0] },
     messages: { accepted: 0, rejected: 0 },
@@ -44,22 +44,22 @@ test("differences of counters", () => {
   });
 });
 
-test("a seat is judged by the one in the middle of its peers, not by itself", () => {
+test("a seat is measured by its median peer, not by itself", () => {
   const gaveUp = (of: string) => (of === "ann" ? { voted: 60, gaveUp: 30, missed: 10 } : all());
   const share = { timeouts: { trials: 100, events: 30 }, missed: { trials: 100, events: 10 } };
   expect(seen("ann", reading("bob", gaveUp), reading("cyd", gaveUp))).toMatchObject(share);
-  // One liar among three observers cannot change the result in either direction.
+  // One Byzantine observer among three cannot change the result in either direction.
   expect(seen("ann", reading("bob", gaveUp))).toMatchObject({ timeouts: { trials: 100, events: 0 } });
 });
 
 test.each<[string, Partial<Reading>]>([
   ["another pod", { podUid: "another" }],
-  ["a process that began anew", { began: 2 }],
-])("%s did nothing that counts", (_, more) => {
+  ["a process that began anew", { startTimeSeconds: 2 }],
+])("%s is excluded from the window", (_, more) => {
   expect(seen("ann", reading("ann", all, more))).toBeUndefined();
 });
 
-test("a seat that was not read at both ends did nothing that counts", () => {
+test("a seat that was not read at both ends is excluded from the window", () => {
   const without = { ...before, readings: before.readings.slice(1) };
   expect(windowBetween(without, after()).seats.map(({ seat }) => seat)).toEqual(["bob", "cyd", "dan"]);
   expect(windowBetween(before, { at: 3_000, readings: [] }).seats).toEqual([]);
@@ -76,7 +76,7 @@ test.each<[string, Partial<Reading>, string]>([
   expect(left.map(([name]) => name)).toEqual([field]);
 });
 
-test("views that nobody saw pass are no views", () => {
+test("views that no peer observed are not counted", () => {
   const none = windowBetween(before, { ...before, at: 3_000 });
   expect(none.seats.map(({ timeouts, missed }) => [timeouts, missed])).toEqual(seats.map(() => [undefined, undefined]));
 });

@@ -2,8 +2,8 @@
  * Computes what each seat did between two readings. Unknown values are left out: a seat does not count when it was not
  * read at both ends, its process has restarted, or its counters went back.
  */
-import type { Histogram, SeatWindow, Share, Window } from "../../analysis/window.ts";
-import type { MemberViews, Reading } from "./reading.ts";
+import type { Histogram, Proportion, SeatWindow, Window } from "../../analysis/window.ts";
+import type { MemberViews, Reading } from "./metrics-reading.ts";
 
 /** Readings of every seat at one moment, `at` in ms since the Unix epoch. */
 export interface Round {
@@ -14,7 +14,7 @@ export interface Round {
 export function windowBetween(before: Round, after: Round): Window {
   const seats = after.readings.flatMap((now) => {
     const then = before.readings.find(({ seat }) => seat === now.seat);
-    return then && then.podUid === now.podUid && then.began === now.began ? [{ then, now }] : [];
+    return then && then.podUid === now.podUid && then.startTimeSeconds === now.startTimeSeconds ? [{ then, now }] : [];
   });
   return {
     from: before.at,
@@ -24,8 +24,8 @@ export function windowBetween(before: Round, after: Round): Window {
       const views = viewsOf(seat, seats);
       return {
         seat,
-        timeouts: views && share(views, views.gaveUp),
-        missed: views && share(views, views.missed),
+        timeouts: views && proportion(views, views.gaveUp),
+        missed: views && proportion(views, views.missed),
         rejections: rejectionsOf(pair),
         finality: finalityOf(pair),
         lag,
@@ -40,15 +40,15 @@ interface Pair {
 }
 
 const total = ({ voted, gaveUp, missed }: MemberViews) => voted + gaveUp + missed;
-const share = (views: MemberViews, events: number): Share => ({ trials: total(views), events });
+const proportion = (views: MemberViews, events: number): Proportion => ({ trials: total(views), events });
 
 /**
- * The other seats' counts about a seat: those of the median observer, sorted by the share of views in which it saw the
- * seat's vote. A minority of liars cannot push the result beyond what honest observers report, and the seat's own
+ * The other seats' counts for a seat: those of the median observer, sorted by the proportion of views in which it saw
+ * the seat's vote. A Byzantine minority cannot push the result beyond what honest observers report, and the seat's own
  * counts are ignored.
  */
 function viewsOf(seat: string, observers: readonly Pair[]): MemberViews | undefined {
-  const said = observers
+  const observations = observers
     .filter(({ now }) => now.seat !== seat)
     .flatMap(({ then, now }): readonly MemberViews[] => {
       const [a, b] = [then.views.get(seat), now.views.get(seat)];
@@ -57,10 +57,10 @@ function viewsOf(seat: string, observers: readonly Pair[]): MemberViews | undefi
       return Math.min(grown.voted, grown.gaveUp, grown.missed) < 0 || total(grown) === 0 ? [] : [grown];
     })
     .toSorted((a, b) => a.voted / total(a) - b.voted / total(b));
-  return said[Math.floor((said.length - 1) / 2)];
+  return observations[Math.floor((observations.length - 1) / 2)];
 }
 
-function rejectionsOf({ then, now }: Pair): Share | undefined {
+function rejectionsOf({ then, now }: Pair): Proportion | undefined {
   const accepted = now.messages.accepted - then.messages.accepted;
   const rejected = now.messages.rejected - then.messages.rejected;
   return accepted < 0 || rejected < 0 ? undefined : { trials: accepted + rejected, events: rejected };

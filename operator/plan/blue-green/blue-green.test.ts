@@ -1,28 +1,28 @@
 /** Blue-green rollouts from beginning to end: a good release, and how each kind of bad one is found. */
 import { describe, expect, test } from "vitest";
 import { status as statusSchema } from "../../api/status.ts";
-import { memoryOf, toStatus } from "../api.ts";
-import type { Desired } from "../desired.ts";
-import { converge } from "../exploration/converge.ts";
-import { observe } from "../exploration/observe.ts";
-import { planFor } from "../exploration/operator.ts";
-import { running, scenesOf } from "../exploration/scenes.ts";
-import { viewOf } from "../exploration/view.ts";
-import { copy, edit, now, type Scene, tick, type World } from "../exploration/world.ts";
+import { memoryOf, toStatus } from "../api-conversion.ts";
+import type { Desired } from "../desired-state.ts";
+import { converge } from "../model-checker/converge.ts";
+import { observe } from "../model-checker/observe.ts";
+import { planFor } from "../model-checker/operator.ts";
+import { runningWorld, scenariosOf } from "../model-checker/scenarios.ts";
+import { copyWorld, editRegion, now, type Scenario, tick, type World } from "../model-checker/world.ts";
+import { createWorldCache } from "../model-checker/world-cache.ts";
 import { type Plan, plan } from "../plan.ts";
 import type { Gateways } from "../snapshot.ts";
-import { excludedPerMillion } from "./greens.ts";
-import type { GreenRollout } from "./memory.ts";
+import { excludedPerMillion } from "./green-health.ts";
+import type { GreenRollout } from "./rollout-state.ts";
 
-function sceneOf(name: string): Scene {
-  const scene = scenesOf(4).find((each) => each.name === name);
+function scenarioOf(name: string): Scenario {
+  const scene = scenariosOf(4).find((each) => each.name === name);
   if (!scene) throw new Error(`there is no scene ${name}`);
   return scene;
 }
 
 /** Every world from the spec's change of revision until nothing is left to do. */
-function story(scene: Scene): readonly World[] {
-  const outcome = converge({ ...running(scene), spec: 1 }, viewOf(scene), new Set());
+function traceOf(scenario: Scenario): readonly World[] {
+  const outcome = converge({ ...runningWorld(scenario), spec: 1 }, createWorldCache(scenario), new Set());
   if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
   return outcome.worlds;
 }
@@ -39,8 +39,8 @@ const last = (worlds: readonly World[]): World => {
   return world;
 };
 
-const scene = sceneOf("blue-green");
-const worlds = story(scene);
+const scene = scenarioOf("blue-green");
+const worlds = traceOf(scene);
 const at = (stage: string, found = worlds) => {
   const world = found.findLast((each) => stageOf(each) === stage);
   if (!world) throw new Error(`it is never ${stage}`);
@@ -54,7 +54,7 @@ describe("a good release", () => {
     expect(revisions(last(worlds))).toEqual(["b", "b", "b", "b"]);
   });
 
-  test("moves one seat at a time, and its former holder follows on", () => {
+  test("moves one seat at a time, and the previous holder stays as a learner", () => {
     const sets = worlds.filter((each) => stageOf(each) === "Promoting");
     const moved = sets.map((each) => holders(each).filter((key) => key === "g2").length);
     expect([...new Set(moved)]).toEqual([0, 1, 2, 3, 4]);
@@ -95,11 +95,11 @@ describe("a good release", () => {
     });
   });
 
-  test("is tried again when a drained node sent it back, and waits for a green without a seat first", () => {
+  test("is retried after a drained node caused a rollback, and first waits for a green without a seat", () => {
     const identity = "s-r0-0-g2";
     const next = (stage: string, why: "silent" | "unreported", ms: number, change: object) => {
-      const world = copy(at(stage));
-      const region = edit(world, 0);
+      const world = copyWorld(at(stage));
+      const region = editRegion(world, 0);
       region.processes = region.processes.filter((each) => each.identity !== identity);
       for (const pod of region.pods) if (pod.name === identity) Object.assign(pod, change);
       const { memory } = world;
@@ -117,10 +117,10 @@ describe("a good release", () => {
 });
 
 describe("a good release within its rollback window", () => {
-  test("goes back without a former identity that never signs again: a new one takes its seat", () => {
-    const world = { ...copy(at("Promoted")), spec: 0 };
-    for (const volume of edit(world, 0).volumes) if (volume.name.endsWith("-g1")) volume.verdict = "retired";
-    const outcome = converge(world, viewOf(scene), new Set());
+  test("rolls back without a retired blue: a new identity takes its seat", () => {
+    const world = { ...copyWorld(at("Promoted")), spec: 0 };
+    for (const volume of editRegion(world, 0).volumes) if (volume.name.endsWith("-g1")) volume.verdict = "retired";
+    const outcome = converge(world, createWorldCache(scene), new Set());
     if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
     expect(holders(last(outcome.worlds))).toEqual(["g3", "g1", "g1", "g1"]);
     expect(revisions(last(outcome.worlds))).toEqual(["a", "a", "a", "a"]);
@@ -134,14 +134,14 @@ describe("a good release within its rollback window", () => {
     const [former, spec] = scene.specs;
     const promoted = worlds.find((each) => stageOf(each) === "Promoted");
     if (!former || !spec || !promoted) throw new Error("it is never promoted");
-    const asking = viewOf({ ...scene, specs: [former, spec, { ...spec, replaced: ["s-r0-0-g2"] }] });
+    const asking = createWorldCache({ ...scene, specs: [former, spec, { ...spec, replaced: ["s-r0-0-g2"] }] });
     const worldsWith = (from: World, wanted: number) => {
-      const outcome = converge({ ...copy(from), spec: wanted }, asking, new Set());
+      const outcome = converge({ ...copyWorld(from), spec: wanted }, asking, new Set());
       if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
       return outcome.worlds;
     };
-    const world = copy(promoted);
-    const region = edit(world, 0);
+    const world = copyWorld(promoted);
+    const region = editRegion(world, 0);
     const pod = region.pods.find((each) => each.name === "s-r0-0-g2");
     for (const node of region.nodes) if (node.name === pod?.node) node.state = state;
     // The successor runs the same release. The chain does not let its seat return to the blue.
@@ -154,7 +154,7 @@ describe("a good release within its rollback window", () => {
     expect(holders(last(worldsWith(at("Promoted", replaced), 0)))).toEqual(["g4", "g1", "g1", "g1"]);
   });
 
-  test("goes back if a seat stays silent on a good node, and not if it has no node", () => {
+  test("rolls back if a seat stays silent on a healthy node, but not if it has no node", () => {
     const found = worlds.find((each) => stageOf(each) === "Promoted");
     const spec = scene.specs[1];
     const memory = found?.memory;
@@ -162,8 +162,8 @@ describe("a good release within its rollback window", () => {
     if (!found || !memory || !rollout || !spec) throw new Error("it is never promoted");
     const identity = "s-r0-0-g2";
     const stageAfter = (silentMs: number, change: object) => {
-      const world = copy(found);
-      const region = edit(world, 0);
+      const world = copyWorld(found);
+      const region = editRegion(world, 0);
       region.processes = region.processes.filter((each) => each.identity !== identity);
       for (const pod of region.pods) if (pod.name === identity) Object.assign(pod, change);
       const unwell = [{ identity, why: "silent" as const, since: now - silentMs }];
@@ -176,9 +176,9 @@ describe("a good release within its rollback window", () => {
   });
 });
 
-describe("the way back from a good release", () => {
-  test("is the same under an operator that has no reports yet: it notes nothing", () => {
-    const outcome = converge({ ...copy(at("Promoted")), spec: 0 }, viewOf(scene), new Set());
+describe("the rollback of a good release", () => {
+  test("is the same under an operator that has no reports yet, which records nothing", () => {
+    const outcome = converge({ ...copyWorld(at("Promoted")), spec: 0 }, createWorldCache(scene), new Set());
     const [world] =
       outcome.kind === "converged" ? outcome.worlds.filter((each) => stageOf(each) === "RollingBack") : [];
     const spec = scene.specs[0];
@@ -188,13 +188,13 @@ describe("the way back from a good release", () => {
   });
 
   test("begins with the other seats while one former identity is away", () => {
-    const outcome = converge({ ...copy(at("Promoted")), spec: 0 }, viewOf(scene), new Set());
+    const outcome = converge({ ...copyWorld(at("Promoted")), spec: 0 }, createWorldCache(scene), new Set());
     const back = outcome.kind === "converged" && outcome.worlds.find((each) => stageOf(each) === "RollingBack");
     if (!back) throw new Error("it never goes back");
-    const world = copy(back);
-    for (const pod of edit(world, 0).pods) if (pod.name === "s-r0-0-g1") pod.healthy = false;
+    const world = copyWorld(back);
+    for (const pod of editRegion(world, 0).pods) if (pod.name === "s-r0-0-g1") pod.healthy = false;
     const seats = [back, world].map((each) =>
-      planFor(each, scene).actions.flatMap((action) => (action.kind === "take-permit" ? action.claim.seats : [])),
+      planFor(each, scene).actions.flatMap((action) => (action.kind === "acquire-lock" ? action.claim.seats : [])),
     );
     expect(seats).toEqual([["s-r0-0"], ["s-r1-0"]]);
   });
@@ -206,7 +206,7 @@ describe("a swarm that hibernates during a rollout", () => {
   // In the model's sleep more time passes than this deadline allows.
   const awake = { ...spec, rollout: { ...spec.rollout, deadline: tick } };
   const asleep = { ...awake, hibernate: true };
-  const view = viewOf({ ...scene, specs: [former, awake, asleep] });
+  const view = createWorldCache({ ...scene, specs: [former, awake, asleep] });
   const movedIn = (world: World) => holders(world).filter((key) => key === "g2").length;
   const found = (stage: string, moved: number) => {
     const world = worlds.find((each) => stageOf(each) === stage && movedIn(each) === moved);
@@ -215,7 +215,7 @@ describe("a swarm that hibernates during a rollout", () => {
     return { world, memory, rollout: memory.rollout };
   };
   const worldsWith = (from: World, wanted: Desired) => {
-    const outcome = converge({ ...copy(from), spec: view.scene.specs.indexOf(wanted) }, view, new Set());
+    const outcome = converge({ ...copyWorld(from), spec: view.scene.specs.indexOf(wanted) }, view, new Set());
     if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
     return outcome.worlds;
   };
@@ -224,7 +224,7 @@ describe("a swarm that hibernates during a rollout", () => {
     ["Starting", 0, ["Starting", "Shadowing", "AwaitingPromotion", "Promoting", "Promoted", "-"]],
     ["Shadowing", 0, ["Shadowing", "AwaitingPromotion", "Promoting", "Promoted", "-"]],
     ["Promoting", 1, ["Promoting", "Promoted", "-"]],
-  ])("goes on where it was: %s, with %i seats moved", (stage, moved, rest) => {
+  ])("resumes where it was: %s, with %i seats moved", (stage, moved, rest) => {
     const sleeping = last(worldsWith(found(stage, moved).world, asleep));
     expect(revisions(sleeping)).toEqual([]);
     expect(stages(worldsWith(sleeping, awake))).toEqual(rest);
@@ -232,8 +232,8 @@ describe("a swarm that hibernates during a rollout", () => {
 
   test("gives greens and gateways time to come back", () => {
     const { world: before, memory, rollout } = found("Promoting", 1);
-    const world = copy(before);
-    const region = edit(world, 0);
+    const world = copyWorld(before);
+    const region = editRegion(world, 0);
     const identity = "s-r0-0-g2";
     region.processes = region.processes.filter((each) => each.identity !== identity);
     for (const pod of region.pods) if (pod.name === identity) Object.assign(pod, { state: "unscheduled", node: "" });
@@ -270,13 +270,13 @@ describe("a swarm that hibernates during a rollout", () => {
 
 describe("a bad release", () => {
   test.each([
-    ["computes another state", "Starting", 0, "StateRootDiffers", "height 54, expected aa, computed bb"],
+    ["computes another state", "Starting", 0, "StateRootMismatch", "height 54, expected aa, computed bb"],
     ["crashes", "Starting", 0, "GreenCrashed", "ended by itself with exit code 70"],
     ["stalls", "Shadowing", 0, "GreenStalled", "has stood still for 30 s, more than 8 blocks behind height 1000"],
     ["dies of a seat", "Promoting", 1, "GreenCrashed", "ended by itself with exit code 70"],
   ])("that %s is found while %s, with %i seats moved", (flaw, stage, moved, reason, words) => {
-    const scene = sceneOf(`blue-green that ${flaw}`);
-    const worlds = story(scene);
+    const scene = scenarioOf(`blue-green that ${flaw}`);
+    const worlds = traceOf(scene);
     expect(stages(worlds).slice(-3)).toEqual([stage, "RollingBack", reason]);
     const end = last(worlds);
     expect([holders(end), revisions(end)]).toEqual([
@@ -291,9 +291,9 @@ describe("a bad release", () => {
     });
   });
 
-  test("that is far behind and goes on is waited for; standing still it is not", () => {
-    const scene = sceneOf("blue-green that stalls");
-    const world = story(scene).find(({ memory }) => memory?.rollout?.unwell.some(({ why }) => why === "behind"));
+  test("that lags is waited for only while it makes progress", () => {
+    const scene = scenarioOf("blue-green that stalls");
+    const world = traceOf(scene).find(({ memory }) => memory?.rollout?.unwell.some(({ why }) => why === "behind"));
     const rollout = world?.memory?.rollout;
     const spec = scene.specs[1];
     if (!world?.memory || !rollout || !spec) throw new Error("nobody is behind");
@@ -307,9 +307,9 @@ describe("a bad release", () => {
   });
 
   test("that dies once it has every seat is replaced on the volumes that it has", () => {
-    const scene = sceneOf("blue-green that dies at last");
-    const worlds = story(scene);
-    expect(stages(worlds).slice(-3)).toEqual(["Promoted", "Recovering", "GreensDied"]);
+    const scene = scenarioOf("blue-green that dies at last");
+    const worlds = traceOf(scene);
+    expect(stages(worlds).slice(-3)).toEqual(["Promoted", "Recovering", "GreenFleetCrashed"]);
     expect([holders(last(worlds)), revisions(last(worlds))]).toEqual([
       ["g2", "g2", "g2", "g2"],
       ["a", "a", "a", "a"],
@@ -322,8 +322,8 @@ describe("a bad release", () => {
 });
 
 describe("gateways", () => {
-  const scene = sceneOf("blue-green");
-  const worlds = story(scene);
+  const scene = scenarioOf("blue-green");
+  const worlds = traceOf(scene);
   const spec = scene.specs[1];
   const serving = { wanted: 2, ready: 2, revision: "a", replaced: true, message: "" };
   /** The plan for the last world of a long stage, which has waited for gateways for `late` ms. */
@@ -350,13 +350,15 @@ describe("gateways", () => {
       Promoting: { serving: "b", green: undefined },
       Promoted: { serving: "b", green: undefined },
     });
-    const back = story(sceneOf("blue-green that dies of a seat")).findLast((each) => stageOf(each) === "RollingBack");
+    const back = traceOf(scenarioOf("blue-green that dies of a seat")).findLast(
+      (each) => stageOf(each) === "RollingBack",
+    );
     expect(back && planFor(back, scene).gateways).toEqual({ serving: "a", green: undefined });
   });
 
   test("follow pods that are replaced one by one once every seat votes with the new release", () => {
-    const rolling = sceneOf("rollout");
-    const made = story(rolling).map((world) => {
+    const rolling = scenarioOf("rollout");
+    const made = traceOf(rolling).map((world) => {
       const gateways = plan(
         rolling.specs[1] as Desired,
         { ...observe(world, rolling), gateways: serving },
@@ -377,13 +379,13 @@ describe("gateways", () => {
     expect(next(planAt("Shadowing", { ...serving, green: { ...green, ready: true } }))).toBe("AwaitingPromotion");
   });
 
-  test("send a release back whose gateway ends by itself", () => {
+  test("roll back a release whose gateway crashes", () => {
     const green = { revision: "b", ready: true, message: "", lastEnd: { exitCode: 70, reason: "Error" } };
     const { memory } = planAt("Shadowing", { ...serving, green }).status;
     expect(memory.rollout).toMatchObject({ stage: "RollingBack", failure: { reason: "GatewayCrashed" } });
   });
 
-  test("are replaced before the rollout counts as promoted; if they cannot be, it goes back", () => {
+  test("are replaced before the rollout counts as promoted; otherwise it is rolled back", () => {
     expect(next(planAt("Promoting", { ...serving, revision: "b" }))).toBe("Promoted");
     const halfway = { ...serving, revision: "b", replaced: false };
     expect(next(planAt("Promoting", halfway))).toBe("Promoting");
@@ -405,8 +407,8 @@ describe("gateways", () => {
 
 describe("steps that are analysed", () => {
   test("each waits for its evidence, and says so", () => {
-    const scene = sceneOf("blue-green in steps that are analysed");
-    const worlds = story(scene);
+    const scene = scenarioOf("blue-green in steps that are analysed");
+    const worlds = traceOf(scene);
     expect(holders(last(worlds))).toEqual(["g2", "g2", "g2", "g2"]);
     const steps = worlds.flatMap(({ memory }) => memory?.rollout?.step ?? []);
     expect([...new Set(steps.map(({ moved }) => moved.length))]).toEqual([1, 2, 3]);
@@ -418,8 +420,8 @@ describe("steps that are analysed", () => {
   });
 
   test("an inconclusive one is no fault while a person has paused the rollout", () => {
-    const { measured: _, ...scene } = sceneOf("blue-green that is measured to be worse");
-    const world = story(scene).find(({ memory }) => memory?.rollout?.step);
+    const { measured: _, ...scene } = scenarioOf("blue-green that is measured to be worse");
+    const world = traceOf(scene).find(({ memory }) => memory?.rollout?.step);
     const spec = scene.specs[1];
     const memory = world?.memory;
     const rollout = memory?.rollout;
@@ -437,8 +439,8 @@ describe("steps that are analysed", () => {
     ["AnalysisFailed", "worse", "50.00 % against 0.50 %"],
     ["AnalysisInconclusive", undefined, "there are no samples of both sides yet"],
   ] as const)("%s: the first seat goes back, and no other has moved", (reason, measured, message) => {
-    const { measured: _, ...scene } = sceneOf("blue-green that is measured to be worse");
-    const worlds = story(measured ? { ...scene, measured } : scene);
+    const { measured: _, ...scene } = scenarioOf("blue-green that is measured to be worse");
+    const worlds = traceOf(measured ? { ...scene, measured } : scene);
     const moved = worlds.map((each) => holders(each).filter((key) => key === "g2").length);
     expect(Math.max(...moved)).toBe(1);
     expect(holders(last(worlds))).toEqual(["g1", "g1", "g1", "g1"]);

@@ -2,10 +2,10 @@
  * Gateways in a blue-green rollout: one gateway of the new release is proven beside those that take payments; all of
  * them are promoted with the seats, and rolled back with them.
  */
-import type { Facts } from "../facts.ts";
-import { type Fault, hasCrashed } from "./greens.ts";
-import type { GreenRollout } from "./memory.ts";
-import { revisionFor } from "./revision-for.ts";
+import type { Facts } from "../derived-facts.ts";
+import { type Fault, hasCrashed } from "./green-health.ts";
+import type { GreenRollout } from "./rollout-state.ts";
+import { revisionFor } from "./target-revision.ts";
 
 /** Revisions that gateways are made from. */
 export interface GatewayRevisions {
@@ -19,7 +19,7 @@ export interface GatewayRevisions {
  * How long a promotion may wait for so many gateways without a break before it fails, ms. They are replaced one after
  * the other, and the volume of each may have to move to another node.
  */
-const replacePatience = (gateways: number) => Math.max(600_000, 120_000 * gateways);
+const replaceTimeoutMs = (gateways: number) => Math.max(600_000, 120_000 * gateways);
 /** Matches no seat: gateways have no canaries. */
 const noSeat = { seat: "", generation: 0 };
 
@@ -40,14 +40,14 @@ export function gatewayRevisions(facts: Facts): GatewayRevisions {
     case undefined:
       // Gateways follow only after every seat, so that a release that fails on the first seat reaches no gateway.
       return {
-        serving: revision === "" || isEverywhere(facts) ? revisionFor(facts, noSeat) : revision,
+        serving: revision === "" || areAllSeatsUpdated(facts) ? revisionFor(facts, noSeat) : revision,
         green: undefined,
       };
   }
 }
 
 /** Whether every seat runs its intended revision and votes. */
-const isEverywhere = (facts: Facts) =>
+const areAllSeatsUpdated = (facts: Facts) =>
   facts.seats.every(({ member, holder }) => {
     if (!member) return true;
     const isCurrent = holder !== undefined && holder.pod?.revision === revisionFor(facts, holder);
@@ -55,7 +55,10 @@ const isEverywhere = (facts: Facts) =>
   });
 
 /** Says in a sentence why the gateways delay the next stage; undefined when they do not. */
-export function gatewaysWait({ snapshot: { gateways } }: Facts, { stage, to }: GreenRollout): string | undefined {
+export function describeGatewayWait(
+  { snapshot: { gateways } }: Facts,
+  { stage, to }: GreenRollout,
+): string | undefined {
   if (!gateways || gateways.wanted === 0) return undefined;
   const { green, revision, replaced, ready, stopped, message } = gateways;
   // A StatefulSet ends its last gateway of the former release before the next one has shown that it works.
@@ -79,7 +82,7 @@ export function gatewayFault(facts: Facts, rollout: GreenRollout): Fault | undef
       again: false,
     };
   const { gatewaysSince = facts.now } = rollout;
-  return facts.now - gatewaysSince >= replacePatience(wanted)
-    ? { reason: "GatewaysNotReady", message: gatewaysWait(facts, rollout) ?? "", again: false }
+  return facts.now - gatewaysSince >= replaceTimeoutMs(wanted)
+    ? { reason: "GatewaysNotReady", message: describeGatewayWait(facts, rollout) ?? "", again: false }
     : undefined;
 }

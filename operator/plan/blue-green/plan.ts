@@ -1,31 +1,31 @@
 /**
- * Decisions of a blue-green rollout: greens are admitted, seats are rotated to them in steps, and back. stages.ts
- * decides on the stage; every act that takes power or changes the chain is a claim on the one permit.
+ * Decisions of a blue-green rollout: greens are admitted, and seats are rotated to them in steps, or back. stages.ts
+ * decides the stage; every action that takes power or changes the chain claims the disruption lock.
  */
-import type { Chain } from "../chain.ts";
+import type { Chain } from "../chain-state.ts";
 import { seatConvicted } from "../convictions.ts";
 import { act, type Decision, wait } from "../decisions.ts";
-import { byName, type Facts, type Identity, isConvicted, isGivenUp } from "../facts.ts";
-import { admission, caughtUp, chainBusy, membershipClaim } from "../membership.ts";
-import { timeText } from "../time.ts";
-import { gatewaysWait } from "./gateways.ts";
-import { excludedPerMillion, type GreenSeat, greenSeats, leastProven } from "./greens.ts";
-import { checkpointBefore, type GreenRollout } from "./memory.ts";
-import { isHeld, isWanted, promotionWindow, stepPassed, whyNotYet } from "./stages.ts";
+import { byName, type Facts, type Identity, isConvicted, isGivenUp } from "../derived-facts.ts";
+import { claimAdmission, membershipClaim, waitForCatchUp, waitIfChainBusy } from "../membership.ts";
+import { formatTime } from "../time.ts";
+import { describeGatewayWait } from "./gateways.ts";
+import { excludedPerMillion, type GreenSeat, greenSeats, minShadowEvidence } from "./green-health.ts";
+import { type GreenRollout, prePromotionCheckpointName } from "./rollout-state.ts";
+import { findRolloutBlocker, isPaused, isRolloutNeeded, promotionWindow, stepPassed } from "./stages.ts";
 
 export function planBlueGreen(facts: Facts): readonly Decision[] {
   const { chain, memory } = facts;
   if (!chain) return [];
   const { rollout } = memory;
   if (!rollout) {
-    const open = isWanted(facts) ? whyNotYet(facts, chain) : undefined;
-    return open === undefined ? [] : [wait("BlueGreen", "RolloutWaits", open)];
+    const open = isRolloutNeeded(facts) ? findRolloutBlocker(facts, chain) : undefined;
+    return open === undefined ? [] : [wait("BlueGreen", "RolloutPending", open)];
   }
   switch (rollout.stage) {
     case "Starting":
-      return start(facts, chain, rollout);
+      return admitGreens(facts, chain, rollout);
     case "Shadowing":
-      return [wait("BlueGreen", "Shadowing", shadowSentence(facts, rollout))];
+      return [wait("BlueGreen", "Shadowing", describeShadowProgress(facts, rollout))];
     case "AwaitingPromotion":
       return [awaitPromotion(facts, rollout)];
     case "Promoting":
@@ -40,43 +40,43 @@ export function planBlueGreen(facts: Facts): readonly Decision[] {
 }
 
 /** Admits all greens in one transaction, because each transaction ends an epoch. */
-function start(facts: Facts, chain: Chain, rollout: GreenRollout): readonly Decision[] {
+function admitGreens(facts: Facts, chain: Chain, rollout: GreenRollout): readonly Decision[] {
   const seats = greenSeats(facts, rollout);
   const keyless = seats.filter(({ green }) => !green?.keys);
   if (keyless.length > 0)
     return [
       wait(
         "BlueGreen",
-        "GreensStart",
+        "GreensStarting",
         `The green fleet joins the chain once the green pods of ${keyless.map(({ pair }) => pair.seat).join(", ")} report their keys.`,
       ),
     ];
-  const admitted = admission(
+  const admitted = claimAdmission(
     facts,
     chain,
     seats.flatMap(({ green }) => green ?? []),
     "BlueGreen",
   );
-  if (admitted) return [chainBusy(facts, chain) ?? admitted];
+  if (admitted) return [waitIfChainBusy(facts, chain) ?? admitted];
   const behind = seats.flatMap(({ green }) => (green && !rollout.followed.includes(green.name) ? [green] : []));
-  return behind.flatMap((green) => inTopic(caughtUp(chain, green)));
+  return behind.flatMap((green) => inTopic(waitForCatchUp(chain, green)));
 }
 
 const inTopic = (decision: Decision | undefined): readonly Decision[] =>
   decision?.kind === "wait" ? [{ ...decision, topic: "BlueGreen" }] : [];
 
-function shadowSentence(facts: Facts, rollout: GreenRollout): string {
+function describeShadowProgress(facts: Facts, rollout: GreenRollout): string {
   const { minBlocks, minPayments } = facts.desired.rollout;
-  const proven = leastProven(greenSeats(facts, rollout).map(({ green }) => green));
+  const proven = minShadowEvidence(greenSeats(facts, rollout).map(({ green }) => green));
   // Progress is shown in tenths, so that the status does not change with every block.
   const tenths = (part: number, whole: number) => Math.min(10, Math.floor((10 * part) / Math.max(1, whole)));
   const done = proven ? Math.min(tenths(proven.blocks, minBlocks), tenths(proven.payments, minPayments)) : 0;
-  const held = isHeld(facts, rollout) ? " The rollout is paused." : "";
-  const gateways = done === 10 ? ` ${gatewaysWait(facts, rollout) ?? ""}`.trimEnd() : "";
+  const held = isPaused(facts, rollout) ? " The rollout is paused." : "";
+  const gateways = done === 10 ? ` ${describeGatewayWait(facts, rollout) ?? ""}`.trimEnd() : "";
   return `Every green identity must execute ${minBlocks} blocks with ${minPayments} payments and get the certified state roots: ${done * 10} % are done.${gateways}${held}`;
 }
 
-function provenSentence({ evidence }: GreenRollout): string {
+function describeEvidence({ evidence }: GreenRollout): string {
   const { blocks = 0, payments = 0 } = evidence ?? {};
   return `Every green identity executed at least ${blocks} blocks with ${payments} payments and got the certified state roots: with 95 % confidence, fewer than ${excludedPerMillion(payments)} in a million payments would differ.`;
 }
@@ -87,20 +87,20 @@ function provenSentence({ evidence }: GreenRollout): string {
  */
 function awaitPromotion(facts: Facts, rollout: GreenRollout): Decision {
   const { desired, snapshot } = facts;
-  const proven = provenSentence(rollout);
-  if (isHeld(facts, rollout))
+  const proven = describeEvidence(rollout);
+  if (isPaused(facts, rollout))
     return wait("BlueGreen", "Paused", `${proven} The rollout is paused; continue it with swarm resume.`);
   if (!rollout.consented)
     return wait("BlueGreen", "AwaitingPromotion", `${proven} The rollout waits for swarm promote.`);
   const window = promotionWindow(facts, rollout);
   if (window !== undefined) return wait("BlueGreen", "MaintenanceWindow", `${proven} ${window}`);
-  const checkpoint = checkpointBefore(desired.name, rollout);
+  const checkpoint = prePromotionCheckpointName(desired.name, rollout);
   const found = snapshot.checkpoints?.find(({ name }) => name === checkpoint);
   if (snapshot.checkpoints && !found)
     return act("BlueGreen", {
       kind: "request-checkpoint",
       checkpoint,
-      reason: "PromotionBegins",
+      reason: "PromotionStarted",
       message: `${proven} A checkpoint is made before the first seat moves.`,
     });
   if (found?.state === "failed")
@@ -113,12 +113,12 @@ function awaitPromotion(facts: Facts, rollout: GreenRollout): Decision {
 }
 
 /** Sorts seats by power, the lightest first. */
-const ordered = (seats: readonly GreenSeat[]) =>
+const sortByPower = (seats: readonly GreenSeat[]) =>
   seats.toSorted((a, b) => a.power - b.power || byName(a.pair.seat, b.pair.seat));
 
 /** Rotates one seat after the other, each once all greens in seats vote and the analysis does not object. */
 function promote(facts: Facts, chain: Chain, rollout: GreenRollout): readonly Decision[] {
-  const seats = ordered(greenSeats(facts, rollout));
+  const seats = sortByPower(greenSeats(facts, rollout));
   const convicted = seats.find(({ seat }) => isConvicted(seat));
   if (convicted) return [afterConviction(convicted)];
   const next = seats.find(({ moved }) => !moved);
@@ -133,10 +133,10 @@ function promote(facts: Facts, chain: Chain, rollout: GreenRollout): readonly De
       ),
     ];
   if (!next) {
-    const gateways = gatewaysWait(facts, rollout);
-    return gateways === undefined ? [] : [wait("BlueGreen", "GatewaysFollow", gateways)];
+    const gateways = describeGatewayWait(facts, rollout);
+    return gateways === undefined ? [] : [wait("BlueGreen", "GatewaysUpdating", gateways)];
   }
-  if (isHeld(facts, rollout))
+  if (isPaused(facts, rollout))
     return [
       wait(
         "BlueGreen",
@@ -157,8 +157,8 @@ function promote(facts: Facts, chain: Chain, rollout: GreenRollout): readonly De
     ];
   const { green, seat } = next;
   if (!green) return [];
-  const words = `${green.name} takes over ${seat.id} from ${seat.holder?.name ?? "nobody"}, seat ${moved.length + 1} of ${seats.length}.`;
-  return [rotation(facts, chain, next, green, { reason: "GreenProven", words, keepAs: seat.holder?.name })];
+  const description = `${green.name} takes over ${seat.id} from ${seat.holder?.name ?? "no holder"}, seat ${moved.length + 1} of ${seats.length}.`;
+  return [claimRotation(facts, chain, next, green, { reason: "GreenProven", description, keepAs: seat.holder?.name })];
 }
 
 /**
@@ -167,19 +167,22 @@ function promote(facts: Facts, chain: Chain, rollout: GreenRollout): readonly De
  */
 function rollBack(facts: Facts, chain: Chain, rollout: GreenRollout): readonly Decision[] {
   const why = rollout.failure?.message ?? "";
-  const moved = ordered(greenSeats(facts, rollout).filter((each) => each.moved)).toSorted(
+  const moved = sortByPower(greenSeats(facts, rollout).filter((each) => each.moved)).toSorted(
     (a, b) => weight(chain, a) - weight(chain, b),
   );
   const decisions = moved.map((each) => {
     if (isConvicted(each.seat)) return afterConviction(each);
-    if (!each.blue || isGivenUp(each.blue) || each.pair.blueBarred)
+    if (!each.blue || isGivenUp(each.blue) || each.pair.blueIneligible)
       return wait(
         "BlueGreen",
         "BlueLost",
         `${why} The former identity of ${each.pair.seat} is lost or cannot return, and is being replaced.`,
       );
-    const words = `${why} ${each.blue.name} takes ${each.pair.seat} back; ${moved.length} seats are left to go back.`;
-    return rotation(facts, chain, each, each.blue, { reason: rollout.failure?.reason ?? "RolledBack", words });
+    const description = `${why} ${each.blue.name} takes ${each.pair.seat} back; ${moved.length} seats are left to go back.`;
+    return claimRotation(facts, chain, each, each.blue, {
+      reason: rollout.failure?.reason ?? "RolledBack",
+      description,
+    });
   });
   const claims = decisions.filter(({ kind }) => kind === "claim");
   return claims.length > 0 ? claims : decisions.slice(0, 1);
@@ -194,22 +197,22 @@ const weight = (chain: Chain, { seat }: GreenSeat) =>
 
 interface Rotation {
   readonly reason: string;
-  readonly words: string;
+  readonly description: string;
   /** Name under which the former holder follows the chain as a learner. */
   readonly keepAs?: string | undefined;
 }
 
-function rotation(
+function claimRotation(
   facts: Facts,
   chain: Chain,
   { seat, power }: GreenSeat,
   successor: Identity,
-  { reason, words, keepAs }: Rotation,
+  { reason, description, keepAs }: Rotation,
 ): Decision {
   const { member, holder } = seat;
   const { keys } = successor;
-  const [behind] = inTopic(caughtUp(chain, successor));
-  const blocked = chainBusy(facts, chain, facts.memory.rollout?.stage === "RollingBack") ?? behind;
+  const [behind] = inTopic(waitForCatchUp(chain, successor));
+  const blocked = waitIfChainBusy(facts, chain, facts.memory.rollout?.stage === "RollingBack") ?? behind;
   if (blocked) return blocked;
   if (!member || !keys) return wait("BlueGreen", "KeysMissing", `${successor.name} has not reported its public keys.`);
   return membershipClaim({
@@ -227,13 +230,13 @@ function rotation(
       ...(keepAs === undefined ? {} : { keepAs }),
     },
     reason,
-    message: words,
+    message: description,
   });
 }
 
 /**
- * Restarts all greens that are down at once and without the permit: they have no power to lose, and without a quorum
- * the chain cannot vote on anything.
+ * Restarts all failed greens at once, without the disruption lock: they have no power to lose, and without a quorum the
+ * chain cannot vote on anything.
  */
 function recover({ snapshot, ...facts }: Facts, chain: Chain, rollout: GreenRollout): readonly Decision[] {
   const message = rollout.failure?.message ?? "";
@@ -248,12 +251,12 @@ function recover({ snapshot, ...facts }: Facts, chain: Chain, rollout: GreenRoll
         identity: pod.name,
         uid: pod.uid,
         version: pod.version,
-        reason: "GreensDied",
+        reason: "GreenFleetCrashed",
         message: `${pod.name} is started with the former revision on its own volume.`,
       }),
     ];
   });
-  return restarts.length > 0 ? restarts : [wait("BlueGreen", "GreensDied", message)];
+  return restarts.length > 0 ? restarts : [wait("BlueGreen", "GreenFleetCrashed", message)];
 }
 
 /** When the former fleet is removed, ms since the Unix epoch. */
@@ -261,6 +264,6 @@ export const windowEnd = ({ desired }: Facts, { since }: GreenRollout): number =
   since + desired.rollout.rollbackWindow;
 
 /** Status message while the rollback window is open. */
-export function windowSentence(facts: Facts, rollout: GreenRollout): string {
-  return `The former fleet keeps running until ${timeText(windowEnd(facts, rollout))}. Until then swarm rollback takes effect at once.`;
+export function describeRollbackWindow(facts: Facts, rollout: GreenRollout): string {
+  return `The former fleet keeps running until ${formatTime(windowEnd(facts, rollout))}. Until then swarm rollback takes effect at once.`;
 }

@@ -2,69 +2,82 @@
  * Decides on the next stage of a rollout, as a pure function of what was observed. Only evidence leads forward; any
  * fault leads back.
  */
-import { judge, withWindow } from "../../analysis/judge.ts";
-import { type Chain, reachable } from "../chain.ts";
-import type { RolloutOrder } from "../desired.ts";
-import type { Facts } from "../facts.ts";
-import { caughtUp } from "../membership.ts";
-import type { Memory, SeatMemory } from "../snapshot.ts";
-import { windowWait } from "../windows.ts";
-import { gatewayFault, gatewaysWait } from "./gateways.ts";
-import { allDied, type Fault, faultOf, type GreenSeat, greenSeats, leastProven, unwellGreens } from "./greens.ts";
+import { evaluateAnalysis, withWindow } from "../../analysis/verdict.ts";
+import { type Chain, isNodeReachable } from "../chain-state.ts";
+import type { Facts } from "../derived-facts.ts";
+import type { RolloutCommand } from "../desired-state.ts";
+import { describeWindowWait } from "../maintenance-windows.ts";
+import { waitForCatchUp } from "../membership.ts";
+import type { PlannerState, SeatMemory } from "../snapshot.ts";
+import { describeGatewayWait, gatewayFault } from "./gateways.ts";
 import {
-  checkpointBefore,
+  type Fault,
+  findQuorumLossFault,
+  findReleaseFault,
+  findUnhealthyGreens,
+  type GreenSeat,
+  greenSeats,
+  minShadowEvidence,
+} from "./green-health.ts";
+import {
+  type BlueGreenPair,
   type FailedRollout,
   type Failure,
   type GreenRollout,
-  goesBack,
   greenName,
+  isRollingBack,
   isSuccessor,
-  type Pair,
+  prePromotionCheckpointName,
   type RolloutStage,
   type StepTrial,
-} from "./memory.ts";
-import { revisionFor, revisionInForce } from "./revision-for.ts";
+} from "./rollout-state.ts";
+import { revisionFor, revisionInForce } from "./target-revision.ts";
 
 /** How long the analysis of a step may stay inconclusive before the rollout fails, ms. */
-const analysisTimeout = 600_000;
+const analysisTimeoutMs = 600_000;
 
-export type RolloutMemory = Pick<Memory, "revision" | "rollout" | "failedRollout">;
+export type RolloutState = Pick<PlannerState, "revision" | "rollout" | "failedRollout">;
 
-/** The memory of rollouts that follows from this snapshot. */
-export function nextRollout(facts: Facts): RolloutMemory {
+/** The rollout state that follows from this snapshot. */
+export function nextRollout(facts: Facts): RolloutState {
   const { memory, chain, desired, snapshot, now } = facts;
-  const stands = memory.failedRollout?.revision === desired.podRevision && !isCleared(facts);
+  const stands = memory.failedRollout?.revision === desired.podRevision && !isExplainedByNodeLoss(facts);
   const failedRollout = stands ? memory.failedRollout : undefined;
   const { rollout } = memory;
-  const same: RolloutMemory = { revision: revisionInForce(facts), rollout, failedRollout };
+  const same: RolloutState = { revision: revisionInForce(facts), rollout, failedRollout };
   if (!chain || snapshot.swarm.deleting) return same;
   if (desired.paused || desired.hibernate)
     return rollout ? { ...same, rollout: { ...rollout, idleSince: rollout.idleSince ?? now } } : same;
   if (!rollout) {
-    const next = beginsNow(facts, chain) ? begin(facts) : inPlace(facts, chain);
+    const next = beginsNow(facts, chain) ? beginRollout(facts) : beginInPlaceRecovery(facts, chain);
     return next ? { ...same, rollout: next } : same;
   }
-  const died = rollout.stage === "Recovering" ? undefined : allDied(facts, chain, rollout);
+  const died = rollout.stage === "Recovering" ? undefined : findQuorumLossFault(facts, chain, rollout);
   // The rollout may already be going back for the first of the failed greens; the new failure says that all are down.
-  const recovering = { ...at(rollout, "Recovering", now), failure: undefined };
+  const recovering = { ...enterStage(rollout, "Recovering", now), failure: undefined };
   if (died) return { ...same, rollout: { ...recovering, failure: failureOf(facts, recovering, died) } };
   if (!chain.trusted) return same;
-  return goOn(facts, chain, look(facts, chain, withoutHold(facts, resumed(rollout, now))), same);
+  return advanceRollout(
+    facts,
+    chain,
+    withObservations(facts, chain, withoutPausedTime(facts, withoutIdleTime(rollout, now))),
+    same,
+  );
 }
 
 /**
- * Whether a lost machine explains the silence that sent a release back. The cluster reports that 40 s later or more,
- * when the seats are back. The green's pod is still there, because nobody confirms its end.
+ * Whether a lost node explains the silence that caused a rollback. The cluster reports that 40 s later or more, when
+ * the seats are back. The green's pod still exists, because no kubelet confirms its termination.
  */
-const isCleared = ({ memory: { failedRollout }, snapshot }: Facts): boolean =>
+const isExplainedByNodeLoss = ({ memory: { failedRollout }, snapshot }: Facts): boolean =>
   failedRollout?.reason === "GreenSilent" &&
-  snapshot.pods.some((pod) => pod.revision === failedRollout.revision && !reachable(pod, snapshot));
+  snapshot.pods.some((pod) => pod.revision === failedRollout.revision && !isNodeReachable(pod, snapshot));
 
 /**
  * Leaves out the time in which the swarm hibernated or was paused. Greens may come back one after the other, and are
  * expected to keep up once they have caught up again.
  */
-function resumed(rollout: GreenRollout, now: number): GreenRollout {
+function withoutIdleTime(rollout: GreenRollout, now: number): GreenRollout {
   const { since, began, idleSince, heldSince } = rollout;
   if (idleSince === undefined) return rollout;
   const idle = now - idleSince;
@@ -86,10 +99,10 @@ function resumed(rollout: GreenRollout, now: number): GreenRollout {
  * Leaves out the time in which a person has paused the rollout: nothing can be late then, though greens go on, and
  * their faults count.
  */
-function withoutHold(facts: Facts, rollout: GreenRollout): GreenRollout {
+function withoutPausedTime(facts: Facts, rollout: GreenRollout): GreenRollout {
   const { now } = facts;
   const { heldSince, began, step } = rollout;
-  if (isHeld(facts, rollout)) return { ...rollout, heldSince: heldSince ?? now };
+  if (isPaused(facts, rollout)) return { ...rollout, heldSince: heldSince ?? now };
   if (heldSince === undefined) return rollout;
   return { ...rollout, heldSince: undefined, began: began + now - heldSince, step: step && { ...step, since: now } };
 }
@@ -98,20 +111,20 @@ function withoutHold(facts: Facts, rollout: GreenRollout): GreenRollout {
  * Starts a recovery outside a rollout: without a quorum no seat can change hands, so when the revision in force crashes
  * and the spec asks for another, pods run that one on their own volumes.
  */
-function inPlace(facts: Facts, chain: Chain): GreenRollout | undefined {
+function beginInPlaceRecovery(facts: Facts, chain: Chain): GreenRollout | undefined {
   const { seats, desired, now } = facts;
   const from = desired.podRevision;
   const to = revisionInForce(facts);
-  const held = seats.flatMap(({ id, holder }): Pair[] =>
+  const held = seats.flatMap(({ id, holder }): BlueGreenPair[] =>
     holder ? [{ seat: id, blue: holder.generation, green: holder.generation }] : [],
   );
-  const rollout: GreenRollout = { ...fresh(facts), from, to, stage: "Recovering", seats: held };
-  const died = from === to ? undefined : allDied(facts, chain, rollout);
+  const rollout: GreenRollout = { ...newRollout(facts), from, to, stage: "Recovering", seats: held };
+  const died = from === to ? undefined : findQuorumLossFault(facts, chain, rollout);
   return died && { ...rollout, since: now, failure: failureOf(facts, rollout, died) };
 }
 
 /** New generations for the greens, to be written into the status before any object is created for them. */
-export function greenGenerations(rollout: GreenRollout | undefined, before: Memory): readonly SeatMemory[] {
+export function greenGenerations(rollout: GreenRollout | undefined, before: PlannerState): readonly SeatMemory[] {
   if (!rollout || before.rollout) return [];
   return rollout.seats
     .filter(({ blue, green }) => blue !== green)
@@ -119,7 +132,7 @@ export function greenGenerations(rollout: GreenRollout | undefined, before: Memo
 }
 
 /** Whether the spec asks for a revision that is neither in force nor known to fail. */
-export function isWanted(facts: Facts): boolean {
+export function isRolloutNeeded(facts: Facts): boolean {
   const { memory, desired } = facts;
   return (
     desired.rollout.strategy === "BlueGreen" &&
@@ -129,11 +142,11 @@ export function isWanted(facts: Facts): boolean {
 }
 
 /** Says in a sentence why a wanted rollout does not begin yet; undefined when it can. */
-export function whyNotYet({ snapshot, seats, layout }: Facts, chain: Chain): string | undefined {
+export function findRolloutBlocker({ snapshot, seats, layout }: Facts, chain: Chain): string | undefined {
   if (snapshot.permit || chain.pending) return "The rollout begins when the current disruption has ended.";
   if (layout.kind === "refused") return layout.message;
-  const open = seats.filter(({ plan, member, holder, wanting }) =>
-    plan ? !member?.power || !holder || wanting : member !== undefined,
+  const open = seats.filter(({ plan, member, holder, needsIdentity }) =>
+    plan ? !member?.power || !holder || needsIdentity : member !== undefined,
   );
   return open.length === 0
     ? undefined
@@ -141,12 +154,12 @@ export function whyNotYet({ snapshot, seats, layout }: Facts, chain: Chain): str
 }
 
 const beginsNow = (facts: Facts, chain: Chain) =>
-  chain.trusted && isWanted(facts) && whyNotYet(facts, chain) === undefined;
+  chain.trusted && isRolloutNeeded(facts) && findRolloutBlocker(facts, chain) === undefined;
 
-function begin(facts: Facts): GreenRollout {
+function beginRollout(facts: Facts): GreenRollout {
   return {
-    ...fresh(facts),
-    seats: facts.seats.flatMap(({ id, plan, holder, memory }): Pair[] => {
+    ...newRollout(facts),
+    seats: facts.seats.flatMap(({ id, plan, holder, memory }): BlueGreenPair[] => {
       if (!plan || !holder) return [];
       // A generation that was handed out but never made can still be used.
       const known = memory?.generation ?? holder.generation;
@@ -155,7 +168,7 @@ function begin(facts: Facts): GreenRollout {
   };
 }
 
-function fresh(facts: Facts): GreenRollout {
+function newRollout(facts: Facts): GreenRollout {
   const { desired, now } = facts;
   return {
     from: revisionInForce(facts),
@@ -167,90 +180,94 @@ function fresh(facts: Facts): GreenRollout {
     followed: [],
     unwell: [],
     consented: desired.rollout.auto,
-    before: saidOf(desired.rollout.order, desired.podRevision),
+    before: commandKey(desired.rollout.order, desired.podRevision),
     evidence: undefined,
     step: undefined,
     failure: undefined,
   };
 }
 
-/** The last order about a revision with its time, as one text; "" when there is none. */
-const saidOf = (order: RolloutOrder | undefined, revision: string): string =>
-  order?.revision === revision ? `${order.word} ${order.at}` : "";
+/** The last command for a revision with its time, as one string; "" when there is none. */
+const commandKey = (command: RolloutCommand | undefined, revision: string): string =>
+  command?.revision === revision ? `${command.word} ${command.at}` : "";
 
 /** Whether a person has paused the rollout. */
-export function isHeld(facts: Facts, rollout: GreenRollout): boolean {
-  return wordSaid(facts, rollout) === "pause";
+export function isPaused(facts: Facts, rollout: GreenRollout): boolean {
+  return activeCommand(facts, rollout) === "pause";
 }
 
 /**
- * Says in a sentence which maintenance window a promotion waits for; undefined when it waits for none, as after a
- * person's order to promote.
+ * Describes the maintenance window that a promotion waits for; undefined when it waits for none, as after a promote
+ * command.
  */
 export const promotionWindow = (facts: Facts, rollout: GreenRollout): string | undefined =>
-  wordSaid(facts, rollout) === "promote" ? undefined : windowWait(facts.desired, facts.now);
+  activeCommand(facts, rollout) === "promote" ? undefined : describeWindowWait(facts.desired, facts.now);
 
-/** The order that applies to this rollout; orders about an earlier rollout of the same revision do not. */
-function wordSaid({ desired }: Facts, { to, before }: GreenRollout): RolloutOrder["word"] | undefined {
+/** The command that applies to this rollout; commands for an earlier rollout of the same revision do not. */
+function activeCommand({ desired }: Facts, { to, before }: GreenRollout): RolloutCommand["word"] | undefined {
   const { order } = desired.rollout;
-  const said = saidOf(order, to);
-  return said === "" || said === before ? undefined : order?.word;
+  const key = commandKey(order, to);
+  return key === "" || key === before ? undefined : order?.word;
 }
 
-/** Adds this snapshot's observations: holders of seats, greens that have caught up, unwell greens, measurements. */
-function look(facts: Facts, chain: Chain, rollout: GreenRollout): GreenRollout {
+/** Adds this snapshot's observations: seat holders, caught-up greens, unhealthy greens, measurements. */
+function withObservations(facts: Facts, chain: Chain, rollout: GreenRollout): GreenRollout {
   const { desired, snapshot } = facts;
   const seats = greenSeats(facts, rollout);
-  const pairs = rollout.seats.map((pair): Pair => {
+  const pairs = rollout.seats.map((pair): BlueGreenPair => {
     const holder = facts.seats.find(({ id }) => id === pair.seat)?.holder;
     if (!holder || holder.generation === pair.green) return pair;
     return isSuccessor(facts.memory, holder)
-      ? { ...pair, green: holder.generation, blueBarred: true }
+      ? { ...pair, green: holder.generation, blueIneligible: true }
       : { seat: pair.seat, blue: holder.generation, green: pair.green };
   });
   const following = seats.flatMap(({ green, seat, moved }) =>
-    green && (moved ? chain.voting.get(seat.id) === "yes" : caughtUp(chain, green) === undefined) ? [green.name] : [],
+    green && (moved ? chain.voting.get(seat.id) === "yes" : waitForCatchUp(chain, green) === undefined)
+      ? [green.name]
+      : [],
   );
   const followed = [...new Set([...rollout.followed, ...following])].sort();
-  const consented = rollout.consented || desired.rollout.auto || wordSaid(facts, rollout) === "promote";
-  const looked = { ...rollout, seats: pairs, followed, consented };
+  const consented = rollout.consented || desired.rollout.auto || activeCommand(facts, rollout) === "promote";
+  const observed = { ...rollout, seats: pairs, followed, consented };
   // A gateway on a lost node can be replaced by no release.
   const waits =
-    rollout.stage === "Promoting" && !snapshot.gateways?.nodeLost && gatewaysWait(facts, rollout) !== undefined;
+    rollout.stage === "Promoting" && !snapshot.gateways?.nodeLost && describeGatewayWait(facts, rollout) !== undefined;
   return {
-    ...looked,
-    unwell: unwellGreens(facts, chain, looked),
-    step: measured(facts, chain, looked, seats),
+    ...observed,
+    unwell: findUnhealthyGreens(facts, chain, observed),
+    step: updateStepAnalysis(facts, chain, observed, seats),
     gatewaysSince: waits ? (rollout.gatewaysSince ?? facts.now) : undefined,
   };
 }
 
-function goOn(facts: Facts, chain: Chain, rollout: GreenRollout, same: RolloutMemory): RolloutMemory {
+function advanceRollout(facts: Facts, chain: Chain, rollout: GreenRollout, same: RolloutState): RolloutState {
   const { desired, now } = facts;
   const { stage, from, to } = rollout;
-  const going = (next: GreenRollout): RolloutMemory => ({ ...same, rollout: next });
-  if (goesBack(rollout)) return isBack(facts, chain, rollout) ? ended(facts, rollout) : going(rollout);
-  const back = (why: Fault): RolloutMemory =>
-    going({ ...at(rollout, "RollingBack", now), failure: failureOf(facts, rollout, why) });
-  if (wordSaid(facts, rollout) === "rollback")
-    return back({ reason: "RolledBack", message: "Somebody ordered a rollback.", again: false });
+  const going = (next: GreenRollout): RolloutState => ({ ...same, rollout: next });
+  if (isRollingBack(rollout))
+    return isRollbackComplete(facts, chain, rollout) ? finishRollback(facts, rollout) : going(rollout);
+  const rollBack = (why: Fault): RolloutState =>
+    going({ ...enterStage(rollout, "RollingBack", now), failure: failureOf(facts, rollout, why) });
+  if (activeCommand(facts, rollout) === "rollback")
+    return rollBack({ reason: "RolledBack", message: "A user requested a rollback.", again: false });
   if (desired.podRevision !== to) {
     if (stage === "Promoted" && desired.podRevision !== from) return promoted(to);
-    return back(
+    return rollBack(
       desired.podRevision === from
         ? { reason: "SpecReverted", message: "The spec asks for the former revision again.", again: true }
         : { reason: "Superseded", message: "The spec now asks for another revision.", again: true },
     );
   }
-  const wrong = faultOf(facts, chain, rollout) ?? gatewayFault(facts, rollout) ?? analysisFault(facts, rollout);
-  if (wrong) return back(wrong);
+  const wrong =
+    findReleaseFault(facts, chain, rollout) ?? gatewayFault(facts, rollout) ?? analysisFault(facts, rollout);
+  if (wrong) return rollBack(wrong);
   const over = stage === "Promoted" && now - rollout.since >= desired.rollout.rollbackWindow;
   if (over) return promoted(to);
-  const next = isHeld(facts, rollout) ? stage : stageAfter(facts, chain, rollout);
-  return going(next === stage ? rollout : { ...at(rollout, next, now), ...proofFor(facts, rollout, next) });
+  const next = isPaused(facts, rollout) ? stage : stageAfter(facts, chain, rollout);
+  return going(next === stage ? rollout : { ...enterStage(rollout, next, now), ...proofFor(facts, rollout, next) });
 }
 
-const at = (rollout: GreenRollout, stage: RolloutStage, now: number): GreenRollout => ({
+const enterStage = (rollout: GreenRollout, stage: RolloutStage, now: number): GreenRollout => ({
   ...rollout,
   stage,
   since: now,
@@ -258,12 +275,12 @@ const at = (rollout: GreenRollout, stage: RolloutStage, now: number): GreenRollo
   step: undefined,
 });
 
-const promoted = (revision: string): RolloutMemory => ({ revision, rollout: undefined, failedRollout: undefined });
+const promoted = (revision: string): RolloutState => ({ revision, rollout: undefined, failedRollout: undefined });
 
 /** Evidence that the greens have given by the time they await promotion. */
 function proofFor(facts: Facts, rollout: GreenRollout, next: RolloutStage): Partial<GreenRollout> {
   if (next !== "AwaitingPromotion") return {};
-  return { evidence: leastProven(greenSeats(facts, rollout).map(({ green }) => green)) };
+  return { evidence: minShadowEvidence(greenSeats(facts, rollout).map(({ green }) => green)) };
 }
 
 function stageAfter(facts: Facts, chain: Chain, rollout: GreenRollout): RolloutStage {
@@ -273,12 +290,12 @@ function stageAfter(facts: Facts, chain: Chain, rollout: GreenRollout): RolloutS
     case "Starting":
       return seats.every(({ pair }) => rollout.followed.includes(greenName(pair))) ? "Shadowing" : stage;
     case "Shadowing":
-      return isProven(facts, rollout) && !gatewaysWait(facts, rollout) ? "AwaitingPromotion" : stage;
+      return isProven(facts, rollout) && !describeGatewayWait(facts, rollout) ? "AwaitingPromotion" : stage;
     case "AwaitingPromotion":
       return rollout.consented && !promotionWindow(facts, rollout) && isSaved(facts, rollout) ? "Promoting" : stage;
     case "Promoting":
       return seats.every(({ moved, seat }) => moved && chain.voting.get(seat.id) === "yes") &&
-        !gatewaysWait(facts, rollout)
+        !describeGatewayWait(facts, rollout)
         ? "Promoted"
         : stage;
     default:
@@ -291,7 +308,7 @@ function stageAfter(facts: Facts, chain: Chain, rollout: GreenRollout): RolloutS
  * checkpoints.
  */
 function isSaved({ desired, snapshot: { checkpoints } }: Facts, rollout: GreenRollout): boolean {
-  const wanted = checkpointBefore(desired.name, rollout);
+  const wanted = prePromotionCheckpointName(desired.name, rollout);
   return checkpoints === undefined || checkpoints.some(({ name, state }) => name === wanted && state === "saved");
 }
 
@@ -300,7 +317,7 @@ function isProven(facts: Facts, rollout: GreenRollout): boolean {
   const greens = greenSeats(facts, rollout).map(({ green }) => green);
   // A quarantined green has yet to show the proof of a difference.
   if (greens.some((green) => green?.report?.role !== "learner")) return false;
-  const proven = leastProven(greens);
+  const proven = minShadowEvidence(greens);
   const { minBlocks, minPayments } = facts.desired.rollout;
   return proven !== undefined && proven.blocks >= minBlocks && proven.payments >= minPayments;
 }
@@ -314,7 +331,7 @@ function failureOf(facts: Facts, rollout: GreenRollout, { reason, message, again
  * Whether the way back is complete: no green holds a seat, or after a recovery every member runs the former revision
  * and votes.
  */
-function isBack(facts: Facts, chain: Chain, rollout: GreenRollout): boolean {
+function isRollbackComplete(facts: Facts, chain: Chain, rollout: GreenRollout): boolean {
   if (facts.snapshot.permit || chain.pending) return false;
   const seats = greenSeats(facts, rollout);
   if (rollout.stage === "RollingBack") return seats.every(({ moved }) => !moved);
@@ -326,14 +343,14 @@ function isBack(facts: Facts, chain: Chain, rollout: GreenRollout): boolean {
 }
 const noIdentity = { seat: "", generation: 0 };
 
-function ended({ now, desired }: Facts, { from, to, failure }: GreenRollout): RolloutMemory {
+function finishRollback({ now, desired }: Facts, { from, to, failure }: GreenRollout): RolloutState {
   const stands = failure !== undefined && !failure.again && desired.podRevision === to;
   const failedRollout: FailedRollout | undefined = stands ? { ...failure, revision: to, ended: now } : undefined;
   return { revision: from, rollout: undefined, failedRollout };
 }
 
 /** Comparison since the last step; starts anew with every step, once all greens in seats vote. */
-function measured(
+function updateStepAnalysis(
   { desired, snapshot, now }: Facts,
   chain: Chain,
   { stage, step }: GreenRollout,
@@ -359,9 +376,9 @@ function measured(
 
 function analysisFault({ desired, now }: Facts, { step, heldSince }: GreenRollout): Fault | undefined {
   if (!step) return undefined;
-  const { kind, message } = judge(desired.rollout.analysis, step.tallies);
+  const { kind, message } = evaluateAnalysis(desired.rollout.analysis, step.tallies);
   if (kind === "Abort") return { reason: "AnalysisFailed", message, again: false };
-  const over = kind === "Inconclusive" && heldSince === undefined && now - step.since >= analysisTimeout;
+  const over = kind === "Inconclusive" && heldSince === undefined && now - step.since >= analysisTimeoutMs;
   return over ? { reason: "AnalysisInconclusive", message, again: false } : undefined;
 }
 
@@ -373,6 +390,6 @@ export function stepPassed(
   const { analysis } = desired.rollout;
   if (analysis.length === 0) return { passed: true, message: "" };
   if (!step) return { passed: false, message: "The analysis of the step begins when every seat that moved votes." };
-  const { kind, message } = judge(analysis, step.tallies);
+  const { kind, message } = evaluateAnalysis(analysis, step.tallies);
   return { passed: kind === "Promote", message };
 }

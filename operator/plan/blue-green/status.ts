@@ -1,13 +1,13 @@
-/** The status of a rollout as people see it. */
+/** User-facing status of a rollout. */
 
-import { type Finding, judge } from "../../analysis/judge.ts";
+import { evaluateAnalysis, type Finding } from "../../analysis/verdict.ts";
 import type { Decision } from "../decisions.ts";
-import type { Facts } from "../facts.ts";
-import { excludedPerMillion, greenSeats } from "./greens.ts";
-import { blueName, goesBack, greenName, type RolloutStage } from "./memory.ts";
-import { windowEnd, windowSentence } from "./plan.ts";
-import { revisionFor, revisionInForce } from "./revision-for.ts";
-import { isHeld } from "./stages.ts";
+import type { Facts } from "../derived-facts.ts";
+import { excludedPerMillion, greenSeats } from "./green-health.ts";
+import { describeRollbackWindow, windowEnd } from "./plan.ts";
+import { blueName, greenName, isRollingBack, type RolloutStage } from "./rollout-state.ts";
+import { isPaused } from "./stages.ts";
+import { revisionFor, revisionInForce } from "./target-revision.ts";
 
 export interface RolloutStatus {
   readonly stage: "Idle" | "Restarting" | RolloutStage;
@@ -70,9 +70,9 @@ export function describeRollout(
       shadowedBlocks: evidence?.blocks,
       shadowedPayments: evidence?.payments,
       excludedDefectsPerMillion: evidence && excludedPerMillion(evidence.payments),
-      paused: rollout.stage !== "Promoted" && !goesBack(rollout) && isHeld(facts, rollout),
-      waitingFor: rollout.stage === "Promoted" ? windowSentence(facts, rollout) : messageOf(waiting),
-      analysis: rollout.step ? judge(facts.desired.rollout.analysis, rollout.step.tallies).findings : [],
+      paused: rollout.stage !== "Promoted" && !isRollingBack(rollout) && isPaused(facts, rollout),
+      waitingFor: rollout.stage === "Promoted" ? describeRollbackWindow(facts, rollout) : messageOf(waiting),
+      analysis: rollout.step ? evaluateAnalysis(facts.desired.rollout.analysis, rollout.step.tallies).findings : [],
       message: rollout.failure?.message ?? "",
       since: rollout.since,
       until: rollout.stage === "Promoted" ? windowEnd(facts, rollout) : undefined,

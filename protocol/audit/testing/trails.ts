@@ -2,12 +2,12 @@
 
 import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { messageHeaderLength } from "../../codec/payment-message.ts";
-import { encodeBundle } from "../bundle.ts";
 import { type NoteSigner, verifierKey } from "../checkpoint.ts";
-import { type AuditRecord, actOf, actRecord, encodeRecord } from "../record.ts";
-import { nameOfKey } from "../seal.ts";
-import { append, encodeHead, newTrail, publish, type Trail, type TrailFile } from "../trail.ts";
-import { type Verdict, verifyTrail } from "../verify.ts";
+import { encodeEntryBundle } from "../entry-bundle.ts";
+import { type AuditRecord, createActionRecord, encodeRecord, parseAction } from "../record.ts";
+import { keyFingerprint } from "../seal.ts";
+import { appendEntries, encodeHead, newTrail, publishTrail, type Trail, type TrailFile } from "../trail.ts";
+import { type TrailVerdict, verifyTrail } from "../verify.ts";
 
 export const origin = "validator-swarm/test/seat-0";
 export const signer = ed25519Signer(new Uint8Array(32).fill(1));
@@ -15,7 +15,7 @@ export const firstKey = new Uint8Array(32).fill(2);
 
 export type Files = Map<string, Uint8Array>;
 
-export const note = (n: number, length = 20): AuditRecord => ({
+export const sampleRecord = (n: number, length = 20): AuditRecord => ({
   kind: "message",
   direction: "taken",
   time: 1_700_000_000_000 + n,
@@ -32,7 +32,7 @@ export function batchRecord(time: number, digest: string, uetr: string): AuditRe
   return { kind: "batch", direction: "done", time, party: "", content };
 }
 
-export interface Growing {
+export interface TrailBuilder {
   add(entries: readonly Uint8Array[]): void;
   /** What a checkpoint would sign now. */
   readonly head: { readonly size: number; readonly root: Uint8Array };
@@ -42,7 +42,11 @@ export interface Growing {
 }
 
 /** Begins a trail without a volume. `write` gets the files that never change. */
-export function growTrail(write: (file: TrailFile) => void, name = origin, by: NoteSigner = signer): Growing {
+export function createTrailBuilder(
+  write: (file: TrailFile) => void,
+  name = origin,
+  by: NoteSigner = signer,
+): TrailBuilder {
   const verifier = Buffer.from(`${verifierKey(name, by.publicKey)}\n`);
   let trail = newTrail(firstKey);
   let given = 0;
@@ -50,7 +54,7 @@ export function growTrail(write: (file: TrailFile) => void, name = origin, by: N
   write({ path: "verifier", bytes: verifier });
   return {
     add(entries) {
-      const grown = append(trail, encodeBundle(entries));
+      const grown = appendEntries(trail, encodeEntryBundle(entries));
       trail = grown.trail;
       given += entries.length;
       for (const file of grown.files) write(file);
@@ -59,10 +63,10 @@ export function growTrail(write: (file: TrailFile) => void, name = origin, by: N
       return trail;
     },
     get head() {
-      return publish(trail, name, by);
+      return publishTrail(trail, name, by);
     },
     open() {
-      const { open, checkpoint } = publish(trail, name, by);
+      const { open, checkpoint } = publishTrail(trail, name, by);
       const head = encodeHead({ trail, given, lowest: 0, bytes: 0 });
       return [...open, { path: "checkpoint", bytes: checkpoint }, { path: "head", bytes: head }];
     },
@@ -70,32 +74,39 @@ export function growTrail(write: (file: TrailFile) => void, name = origin, by: N
 }
 
 /** Returns the first record of a trail. */
-export const beginning = (name: string, by: NoteSigner): AuditRecord =>
-  actRecord(1, "", { act: "trail-began", verifier: verifierKey(name, by.publicKey), firstKey: nameOfKey(firstKey) });
+export const createFirstRecord = (name: string, by: NoteSigner): AuditRecord =>
+  createActionRecord(1, "", {
+    act: "trail-began",
+    verifier: verifierKey(name, by.publicKey),
+    firstKey: keyFingerprint(firstKey),
+  });
 
 /** Returns a trail with these records, published at the end; `cuts` are the numbers of records added at once. */
-export function trailOf(
+export function buildTrail(
   records: readonly AuditRecord[],
   cuts: readonly number[] = [],
   name = origin,
   by: NoteSigner = signer,
 ): { files: Files; trail: Trail } {
   const files: Files = new Map();
-  const growing = growTrail(({ path, bytes }) => files.set(path, bytes), name, by);
-  const began = records[0]?.kind === "act" && actOf(records[0])?.act === "trail-began";
-  if (!began) growing.add(encodeRecord(beginning(name, by)));
+  const builder = createTrailBuilder(({ path, bytes }) => files.set(path, bytes), name, by);
+  const began = records[0]?.kind === "act" && parseAction(records[0])?.act === "trail-began";
+  if (!began) builder.add(encodeRecord(createFirstRecord(name, by)));
   const entries = records.flatMap(encodeRecord);
   for (let at = 0, turn = 0; at < entries.length; turn++) {
     const count = Math.max(1, cuts[turn % Math.max(1, cuts.length)] ?? entries.length);
-    growing.add(entries.slice(at, at + count));
+    builder.add(entries.slice(at, at + count));
     at += count;
   }
-  for (const { path, bytes } of growing.open()) files.set(path, bytes);
-  return { files, trail: growing.trail };
+  for (const { path, bytes } of builder.open()) files.set(path, bytes);
+  return { files, trail: builder.trail };
 }
 
-/** Returns the verdict of an auditor who has the trail's first key, or of somebody without it, and the records read. */
-export function check(files: Files, as: "auditor" | "anybody" = "auditor"): Verdict & { records: AuditRecord[] } {
+/** Verifies a trail with its first key (as the auditor) or without it. Returns the verdict and the records read. */
+export function verifyFiles(
+  files: Files,
+  as: "auditor" | "anybody" = "auditor",
+): TrailVerdict & { records: AuditRecord[] } {
   const records: AuditRecord[] = [];
   const verdict = verifyTrail({
     files: { read: (path) => files.get(path) },

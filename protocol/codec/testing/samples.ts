@@ -13,6 +13,7 @@ import type {
 import { digest, epoch, height, seatIndex, view, zeroDigest } from "../../consensus/types.ts";
 import { type Batch, buildBatch } from "../batch.ts";
 import { sealBlock } from "../block.ts";
+import { buildBundle, writeEntry } from "../bundle.ts";
 import { concat } from "../bytes.ts";
 import {
   buildMessage,
@@ -25,35 +26,34 @@ import {
   writeRecord,
 } from "../payment-message.ts";
 import { commitment, type PrivateItem, privateRoot } from "../private-payload.ts";
-import { buildSheet, writeRow } from "../sheet.ts";
 
 /** Returns `count` bytes that count up from `start`. */
-export function counting(start: number, count: number): Uint8Array {
+export function sequentialBytes(start: number, count: number): Uint8Array {
   return Uint8Array.from({ length: count }, (_, i) => (start + i) & 0xff);
 }
 
-const named = (start: number): Digest => digest(Buffer.from(counting(start, 32)).toString("hex"));
+const sequentialDigest = (start: number): Digest => digest(Buffer.from(sequentialBytes(start, 32)).toString("hex"));
 
-export const sampleChain: Digest = named(0xc0);
+export const sampleChain: Digest = sequentialDigest(0xc0);
 export const voteKinds: readonly VoteKind[] = ["notarize", "nullify", "finalize"];
 export const regionKinds: readonly RegionBallot["kind"][] = ["suspect", "sight"];
 
 export function sampleBallot(kind: VoteKind): Ballot {
-  return { kind, epoch: epoch(3), view: view(70_000), block: kind === "nullify" ? zeroDigest : named(0xb0) };
+  return { kind, epoch: epoch(3), view: view(70_000), block: kind === "nullify" ? zeroDigest : sequentialDigest(0xb0) };
 }
 
 export function sampleCertificate(kind: VoteKind): Certificate {
-  return { ...sampleBallot(kind), signers: [0, 2, 3, 9].map(seatIndex), signature: counting(0x10, 96) };
+  return { ...sampleBallot(kind), signers: [0, 2, 3, 9].map(seatIndex), signature: sequentialBytes(0x10, 96) };
 }
 
 /** A certificate with a list of the peer keys' signatures. */
 export const listedCertificate: Certificate = {
   ...sampleCertificate("notarize"),
-  signature: counting(0x10, 4 * 64),
+  signature: sequentialBytes(0x10, 4 * 64),
 };
 
 export function sampleRegionBallot(kind: RegionBallot["kind"]): RegionBallot {
-  return { kind, epoch: epoch(3), modeSeq: 70_000, region: named(0xb0) };
+  return { kind, epoch: epoch(3), modeSeq: 70_000, region: sequentialDigest(0xb0) };
 }
 
 export function sampleRegionCertificate(kind: RegionBallot["kind"]): RegionCertificate {
@@ -63,10 +63,10 @@ export function sampleRegionCertificate(kind: RegionBallot["kind"]): RegionCerti
 
 export const sampleBody: Body = {
   batches: [
-    { digest: named(0x01), payments: 8_000, bytes: 512_240, zone: "" },
-    { digest: named(0x02), payments: 3, bytes: 432, zone: "EU" },
+    { digest: sequentialDigest(0x01), payments: 8_000, bytes: 512_240, zone: "" },
+    { digest: sequentialDigest(0x02), payments: 3, bytes: 432, zone: "EU" },
   ],
-  governance: [{ bytes: counting(0x30, 10), closesEpoch: true }],
+  governance: [{ bytes: sequentialBytes(0x30, 10), closesEpoch: true }],
   coverage: [{ kind: "degrade-region", region: "eu-west", certificate: sampleRegionCertificate("suspect") }],
 };
 
@@ -76,15 +76,15 @@ const header: Omit<Header, "bodyHash" | "reveal"> = {
   view: view(70_000),
   height: height(2 ** 40 + 1),
   parentView: view(69_998),
-  parent: named(0xa0),
+  parent: sequentialDigest(0xa0),
   time: 1_767_225_600_123,
   proposer: seatIndex(2),
   closing: true,
   rootHeight: height(2 ** 40 - 7),
-  root: named(0xd0),
+  root: sequentialDigest(0xd0),
 };
 
-export const sampleBlock: Block = sealBlock(header, sampleBody, counting(0x50, 96));
+export const sampleBlock: Block = sealBlock(header, sampleBody, sequentialBytes(0x50, 96));
 export const emptyBlock: Block = sealBlock(
   { ...header, closing: false },
   { batches: [], governance: [], coverage: [] },
@@ -92,18 +92,18 @@ export const emptyBlock: Block = sealBlock(
 );
 /** A block with a trail head, as from protocol version 5 on. */
 export const anchoringBlock: Block = sealBlock(
-  { ...header, trail: { trail: 2, size: 70_001, root: named(0xe0) } },
+  { ...header, trail: { trail: 2, size: 70_001, root: sequentialDigest(0xe0) } },
   sampleBody,
   undefined,
 );
 
 export const samplePrivate: readonly PrivateItem[] = [1, 2, 3].map((i) => ({
-  salt: counting(i, 16),
+  salt: sequentialBytes(i, 16),
   content: new TextEncoder().encode(`{"remittance":"invoice ${i}"}`),
 }));
 
 export const sampleRecords: readonly PaymentRecord[] = samplePrivate.map((item, i) => ({
-  uetr: counting(0x70 + i, 16),
+  uetr: sequentialBytes(0x70 + i, 16),
   debtor: 7,
   creditor: 4_000_000_000 + i,
   amount: [1, 123_456_789_012, Number.MAX_SAFE_INTEGER][i] ?? 0,
@@ -126,30 +126,30 @@ function sampleMessage(id: string, records: readonly PaymentRecord[], root: Uint
     expiry: 1_767_312_000_000,
     privateRoot: root,
   };
-  const checked = checkMessage(buildMessage(fields, packed, () => counting(0x80, 64)));
+  const checked = checkMessage(buildMessage(fields, packed, () => sequentialBytes(0x80, 64)));
   if (checked.kind === "refused") throw new Error(checked.error.reason);
   return checked.value;
 }
 
 export const samplePayments: PaymentMessage = sampleMessage("MSG-1", sampleRecords, privateRoot(samplePrivate));
-const sampleRows = sampleRecords.map((record, i) => {
-  return writeRow({ record, messageKey: messageKey(`ROW-${i}`), institution: i, expiry: 1_767_312_000_000 + i });
+const sampleEntries = sampleRecords.map((record, i) => {
+  return writeEntry({ record, messageKey: messageKey(`ROW-${i}`), institution: i, expiry: 1_767_312_000_000 + i });
 });
-const checkedSheet = checkMessage(
-  buildSheet(
+const checkedBundle = checkMessage(
+  buildBundle(
     {
       chainId: sampleChain,
       zone: 1,
-      delegate: counting(0x20, 32),
+      delegate: sequentialBytes(0x20, 32),
       signedAt: 1_767_308_400_000,
       privateRoot: privateRoot(samplePrivate),
     },
-    concat(...sampleRows),
-    () => counting(0x80, 64),
+    concat(...sampleEntries),
+    () => sequentialBytes(0x80, 64),
   ),
 );
-if (checkedSheet.kind === "refused") throw new Error(checkedSheet.error.reason);
-export const sampleSheet: PaymentMessage = checkedSheet.value;
+if (checkedBundle.kind === "refused") throw new Error(checkedBundle.error.reason);
+export const sampleBundle: PaymentMessage = checkedBundle.value;
 
 export const sampleBatch: Batch = buildBatch(1, [
   samplePayments,

@@ -5,7 +5,6 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { defaultParameters } from "../parameters.ts";
-import { totals } from "../power.ts";
 import { recover } from "../recover.ts";
 import type { State } from "../state.ts";
 import { startEpoch, step } from "../step.ts";
@@ -33,13 +32,14 @@ import type {
   Vote,
 } from "../types.ts";
 import { digest, epoch, height, power, seatIndex } from "../types.ts";
+import { computeThresholds } from "../voting-power.ts";
 
 export function hashOf(value: unknown): Digest {
   return digest(bytesToHex(sha256(utf8ToBytes(JSON.stringify(value)))));
 }
 
 /** Marks a value as verified, in place of `crypto/`. */
-export function trust<T>(value: T): Verified<T> {
+export function asVerified<T>(value: T): Verified<T> {
   return value as Verified<T>;
 }
 
@@ -52,8 +52,8 @@ export interface ClusterOptions {
   readonly seed: number;
   /** Probability that a message is lost. */
   readonly loss?: number;
-  /** Returns what a member tells another in place of a message; undefined: nothing. */
-  readonly tell?: (from: SeatIndex, to: SeatIndex, message: Broadcast) => Broadcast | undefined;
+  /** Rewrites a message between two members; undefined drops it. */
+  readonly intercept?: (from: SeatIndex, to: SeatIndex, message: Broadcast) => Broadcast | undefined;
 }
 
 export function testConfig(options: Omit<ClusterOptions, "seed">): EpochConfig {
@@ -118,7 +118,7 @@ export interface Cluster {
 
 export function createCluster(options: ClusterOptions): Cluster {
   const config = testConfig(options);
-  const random = generator(options.seed);
+  const random = createRandom(options.seed);
   const cut = new Set<string>();
   const batches = new Map<Digest, BatchReference>();
   const allBlocks = new Map<Digest, Block>();
@@ -148,8 +148,8 @@ export function createCluster(options: ClusterOptions): Cluster {
   function send(node: Node, message: Broadcast): void {
     for (const peer of nodes) {
       if (peer === node || cut.has(`${node.seat}>${peer.seat}`) || random() < (options.loss ?? 0)) continue;
-      const told = options.tell ? options.tell(node.seat, peer.seat, message) : message;
-      if (told) at(1 + 4 * random(), () => feed(peer, toInput(node.seat, told)));
+      const delivered = options.intercept ? options.intercept(node.seat, peer.seat, message) : message;
+      if (delivered) at(1 + 4 * random(), () => feed(peer, toInput(node.seat, delivered)));
     }
   }
 
@@ -157,7 +157,7 @@ export function createCluster(options: ClusterOptions): Cluster {
     if (message.kind === "vote") return { kind: "vote", from, vote: message.vote };
     if (message.kind === "region-vote") return { kind: "region-vote", from, vote: message.vote };
     if (message.kind === "certificate") return { kind: "certificate", from, certificate: message.certificate };
-    return { kind: "proposal", from, proposal: trust(message.proposal) };
+    return { kind: "proposal", from, proposal: asVerified(message.proposal) };
   }
 
   const later = (node: Node, input: Input) => at(0, () => feed(node, input));
@@ -185,19 +185,19 @@ export function createCluster(options: ClusterOptions): Cluster {
         allBlocks.set(block.hash, block);
         const proposal: Proposal = { block, signature: new Uint8Array(0), finalization: effect.finalization };
         node.disk.proposals.set(header.view, proposal);
-        later(node, { kind: "proposal", from: node.seat, proposal: trust(proposal) });
+        later(node, { kind: "proposal", from: node.seat, proposal: asVerified(proposal) });
         send(node, { kind: "proposal", proposal });
         return;
       }
       case "assemble-region": {
         const by = { signers: effect.votes.map(({ signer }) => signer), signature: new Uint8Array(0) };
-        return later(node, { kind: "region-proven", certificate: trust({ ...effect.ballot, ...by }) });
+        return later(node, { kind: "region-proven", certificate: asVerified({ ...effect.ballot, ...by }) });
       }
       case "assemble":
       case "extend":
       case "verify-certificate":
       case "verify-vote":
-        return later(node, answerOf(config, effect));
+        return later(node, fakeVerify(config, effect));
       case "broadcast":
         return send(node, effect.message);
       case "set-timer": {
@@ -267,7 +267,7 @@ export function createCluster(options: ClusterOptions): Cluster {
   function restart(node: Node): void {
     node.up = true;
     node.timers.clear();
-    node.state = recovered(config, node, initialExecuted);
+    node.state = recoverNode(config, node, initialExecuted);
     for (const batch of batches.values()) feed(node, { kind: "batch-held", batch, creator: undefined });
     feed(node, { kind: "start" });
   }
@@ -349,20 +349,20 @@ function createTimeline() {
   };
 }
 
-type Question = Extract<Effect, { kind: "assemble" | "extend" | "verify-certificate" | "verify-vote" }>;
+type VerifierEffect = Extract<Effect, { kind: "assemble" | "extend" | "verify-certificate" | "verify-vote" }>;
 
 /** Answers in place of `crypto/`: an empty signature is genuine. */
-function answerOf({ members, faultModel }: EpochConfig, effect: Question): Input {
+function fakeVerify({ members, faultModel }: EpochConfig, effect: VerifierEffect): Input {
   const isGenuine = ({ signature }: Vote | Certificate) => signature.length === 0;
   if (effect.kind === "verify-vote") {
     const { vote } = effect;
-    return isGenuine(vote) ? { kind: "vote-verified", vote: trust(vote) } : { kind: "vote-refused", vote };
+    return isGenuine(vote) ? { kind: "vote-verified", vote: asVerified(vote) } : { kind: "vote-refused", vote };
   }
   if (effect.kind === "verify-certificate") {
     const { certificate, from } = effect;
     const signed = certificate.signers.reduce((sum, seat) => sum + (members[seat]?.power ?? 0), 0);
-    return signed >= totals(members, faultModel).quorum && isGenuine(certificate)
-      ? { kind: "certificate-verified", certificate: trust(certificate) }
+    return signed >= computeThresholds(members, faultModel).quorum && isGenuine(certificate)
+      ? { kind: "certificate-verified", certificate: asVerified(certificate) }
       : { kind: "certificate-refused", from, certificate };
   }
   const bad = effect.votes.filter((vote) => !isGenuine(vote)).map(({ signer }) => signer);
@@ -370,7 +370,7 @@ function answerOf({ members, faultModel }: EpochConfig, effect: Question): Input
   const none = { signers: [], signature: new Uint8Array(0) };
   const base = effect.kind === "extend" ? effect.certificate : { ...effect.ballot, ...none };
   const signers = [...new Set([...base.signers, ...effect.votes.map(({ signer }) => signer)])].sort((a, b) => a - b);
-  return { kind: "assembled", certificate: trust({ ...base, signers }) };
+  return { kind: "assembled", certificate: asVerified({ ...base, signers }) };
 }
 
 function blocksTo(all: ReadonlyMap<Digest, Block>, anchor: Digest, tip: Digest, above: Height): readonly Block[] {
@@ -393,14 +393,14 @@ function certificatesOf(nodes: readonly Node[], above: View, below: View): reado
 }
 
 /** Returns the core's state after a restart from the node's disk. */
-function recovered(config: EpochConfig, { seat, disk, coverage }: Node, initial: ExecutedState): State {
+function recoverNode(config: EpochConfig, { seat, disk, coverage }: Node, initial: ExecutedState): State {
   const last = disk.final.at(-1);
   const { height: at = height(0) } = last?.block.header ?? {};
   const executed = last ? { height: at, root: hashOf(`root ${at}`), coverage, sequence: 0 } : initial;
   return recover(config, seat, {
     votes: [...disk.votes.values()],
-    proposals: [...disk.proposals.values()].map((proposal) => trust(proposal)),
-    said: [
+    proposals: [...disk.proposals.values()].map((proposal) => asVerified(proposal)),
+    statements: [
       ...disk.votes.values(),
       ...[...disk.proposals.values()].map(({ block: { hash, header } }) => {
         const { epoch, view } = header;
@@ -409,7 +409,7 @@ function recovered(config: EpochConfig, { seat, disk, coverage }: Node, initial:
     ],
     blocks: [...disk.blocks.values()].filter((block) => block.header.height > executed.height),
     certificates: [],
-    finalized: last && { block: last.block, finalization: trust(last.finalization) },
+    finalized: last && { block: last.block, finalization: asVerified(last.finalization) },
     settled: height(Math.max(0, at - 8)),
     unsettled: disk.final.slice(-8).map(({ block }) => block),
     executed: [executed],
@@ -428,7 +428,7 @@ export function assertAgreement(cluster: Cluster): void {
 }
 
 /** A small seeded generator (mulberry32), so that a seed reproduces a run. */
-export function generator(seed: number): () => number {
+export function createRandom(seed: number): () => number {
   let a = seed >>> 0;
   return () => {
     a = (a + 0x6d2b79f5) | 0;

@@ -1,5 +1,5 @@
 /** One member on its own; the test plays its peers. */
-import { leader } from "../leader.ts";
+import { electLeader } from "../leader-election.ts";
 import type { State } from "../state.ts";
 import { startEpoch, step } from "../step.ts";
 import type {
@@ -15,14 +15,14 @@ import type {
   VoteKind,
 } from "../types.ts";
 import { height, seatIndex, view, zeroDigest } from "../types.ts";
-import { hashOf, testConfig, trust } from "./cluster.ts";
+import { asVerified, hashOf, testConfig } from "./cluster.ts";
 
 export const config = testConfig({ powers: [1, 1, 1, 1] });
 export const coverage = { modeSeq: 0, degraded: [] };
 export const batch = { digest: hashOf("a batch"), payments: 1, bytes: 300, zone: "" };
 
 /** Creates a member that is fed by hand and collects its effects. */
-export function member(self: SeatIndex, epochConfig: EpochConfig = config, begin?: State) {
+export function createMember(self: SeatIndex, epochConfig: EpochConfig = config, begin?: State) {
   let state: State =
     begin ?? startEpoch(epochConfig, self, { height: height(0), root: epochConfig.anchor.root, coverage, sequence: 0 });
   let monotonic = 0;
@@ -58,7 +58,7 @@ export function member(self: SeatIndex, epochConfig: EpochConfig = config, begin
   };
 }
 
-export const leaderOfFirst = leader(config, view(1));
+export const leaderOfFirst = electLeader(config, view(1));
 /** A member that does not lead view 1, so that the test can play its leader. */
 export const self = seatIndex((leaderOfFirst + 1) % 4);
 export const others = [0, 1, 2, 3].map(seatIndex).filter((seat) => seat !== self);
@@ -77,7 +77,7 @@ export function block(
     parentView: view(0),
     parent: config.anchor.hash,
     time: 2_000,
-    proposer: leader(config, view(at)),
+    proposer: electLeader(config, view(at)),
     closing: false,
     rootHeight: height(0),
     root: config.anchor.root,
@@ -96,7 +96,7 @@ export const proposal = (of: Block): Proposal => ({
 export const propose = (of: Block): Input => ({
   kind: "proposal",
   from: of.header.proposer,
-  proposal: trust(proposal(of)),
+  proposal: asVerified(proposal(of)),
 });
 export const vote = (kind: VoteKind, at: number, signer: SeatIndex, of: Block | undefined): Vote => ({
   kind,
@@ -106,7 +106,7 @@ export const vote = (kind: VoteKind, at: number, signer: SeatIndex, of: Block | 
   signer,
   signature: new Uint8Array(96),
 });
-export const say = (from: SeatIndex, what: Vote): Input => ({ kind: "vote", from, vote: what });
+export const voteInput = (from: SeatIndex, what: Vote): Input => ({ kind: "vote", from, vote: what });
 export const certificate = (
   kind: VoteKind,
   at: number,
@@ -122,8 +122,8 @@ export const certificate = (
 });
 export const casts = (effects: readonly Effect[]) =>
   effects.filter((effect) => effect.kind === "cast").map((effect) => `${effect.ballot.kind} ${effect.ballot.view}`);
-export const started = (epochConfig?: EpochConfig, seat = self, begin?: State) => {
-  const one = member(seat, epochConfig, begin);
+export const startMember = (epochConfig?: EpochConfig, seat = self, begin?: State) => {
+  const one = createMember(seat, epochConfig, begin);
   one.feed({ kind: "start" });
   return one;
 };

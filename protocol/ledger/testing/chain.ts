@@ -1,8 +1,9 @@
 /** A small chain for tests and benchmarks: institutions with keys, accounts, blocks of payment messages. */
 import { hexToBytes } from "@noble/hashes/utils.js";
-import { atOnce } from "../../../lib/async/cooperative-scheduler.ts";
+import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
 import { type Batch, buildBatch } from "../../codec/batch.ts";
 import { sealBlock } from "../../codec/block.ts";
+import { buildBundle, writeEntry } from "../../codec/bundle.ts";
 import { concat } from "../../codec/bytes.ts";
 import {
   buildMessage,
@@ -14,7 +15,6 @@ import {
   recordLength,
   writeRecord,
 } from "../../codec/payment-message.ts";
-import { buildSheet, writeRow } from "../../codec/sheet.ts";
 import type { Block, Body, Digest } from "../../consensus/types.ts";
 import { epoch, height, seatIndex, view } from "../../consensus/types.ts";
 import { createLedger, type LedgerCrypto, type SettlementLedger } from "../execute.ts";
@@ -147,7 +147,7 @@ export function testChain(
       blocks.push(block);
       ledger.begin(block);
       for (const batch of batches)
-        atOnce(ledger.apply(batch, () => (typeof authentic === "function" ? authentic() : authentic)));
+        runToCompletion(ledger.apply(batch, () => (typeof authentic === "function" ? authentic() : authentic)));
       return ledger.end();
     },
   };
@@ -216,16 +216,16 @@ export function delegating(perPaymentLimit = 1_000_000_000, perDayLimit?: number
 }
 
 /** A payment in a message of its own. */
-export interface RowFields extends PaymentFields {
+export interface EntryFields extends PaymentFields {
   readonly message: string;
   readonly institution?: number;
   readonly expiry?: number;
 }
 
-/** Returns a sheet of these rows, signed by `delegate` by default. */
-export function sheet(
+/** Returns a bundle of these entries, signed by `delegate` by default. */
+export function bundle(
   chain: Pick<TestChain, "chainId" | "genesis">,
-  rows: readonly RowFields[],
+  entries: readonly EntryFields[],
   changes: {
     readonly delegate?: string;
     readonly chainId?: Digest;
@@ -233,8 +233,8 @@ export function sheet(
     readonly signedAt?: number;
   } = {},
 ) {
-  const made = rows.map(({ message: id, institution = 0, expiry = chain.genesis.time + 3_600_000, ...payment }) => {
-    return writeRow({ record: readRecord(records([payment]), 0), messageKey: messageKey(id), institution, expiry });
+  const made = entries.map(({ message: id, institution = 0, expiry = chain.genesis.time + 3_600_000, ...payment }) => {
+    return writeEntry({ record: readRecord(records([payment]), 0), messageKey: messageKey(id), institution, expiry });
   });
   const { chainId = chain.chainId, zone = 0, signedAt = chain.genesis.time } = changes;
   const fields = {
@@ -244,7 +244,7 @@ export function sheet(
     delegate: hexToBytes(changes.delegate ?? delegate),
     privateRoot: new Uint8Array(32),
   };
-  const checked = checkMessage(buildSheet(fields, concat(...made), () => new Uint8Array(64)));
+  const checked = checkMessage(buildBundle(fields, concat(...made), () => new Uint8Array(64)));
   if (checked.kind === "refused") throw new Error(checked.error.reason);
   return checked.value;
 }

@@ -1,7 +1,7 @@
-/** Dashboard for people who support a bank's clients: are files taken, answered and delivered? */
-import { type Dashboard, ofSwarm, quantile, rate } from "../panel.ts";
+/** Dashboard for client support: are files accepted, answered and delivered? */
+import { type Dashboard, quantile, rate, swarmSelectors } from "../panel.ts";
 
-const { of, buckets } = ofSwarm;
+const { of, buckets } = swarmSelectors;
 
 export const gateway: Dashboard = {
   name: "gateway",
@@ -10,21 +10,21 @@ export const gateway: Dashboard = {
   panels: [
     {
       title: "Files",
-      description: "Files by answer. repeated: the same file was sent again and got its first answer.",
+      description: "Files by result. repeated: an idempotent replay, which got the original response.",
       view: "lines",
       unit: "ops",
       queries: [{ expr: rate(of("gateway_files_total"), "result"), legend: "{{result}}" }],
     },
     {
       title: "Messages sent to validators",
-      description: "busy, unavailable: the client was told to send the file again later.",
+      description: "busy, unavailable: the client has to resend the file later.",
       view: "lines",
       unit: "ops",
       queries: [{ expr: rate(of("gateway_submissions_total"), "outcome"), legend: "{{outcome}}" }],
-      runbook: "GatewayTurnsPaymentsAway",
+      runbook: "GatewayRejectingPayments",
     },
     {
-      title: "From a file to its answers",
+      title: "File latency",
       description:
         "Time for 99 % of files: until validators have accepted them, and until every payment has its outcome.",
       view: "lines",

@@ -1,13 +1,13 @@
 /** Dashboard for people who run the operator: does it act, and do its requests succeed? */
-import { anywhere, type Dashboard, quantile, rate } from "../panel.ts";
+import { type Dashboard, globalSelectors, quantile, rate } from "../panel.ts";
 
-const { of, buckets, counts } = anywhere;
+const { of, buckets, counts } = globalSelectors;
 
 export const operator: Dashboard = {
   name: "operator",
   title: "Operator",
   description:
-    "Whether the operator works, and the API server lets it. Without an operator swarms still settle payments, but nobody repairs them.",
+    "Whether the operator works, and the API server lets it. Without an operator swarms still settle payments, but are not repaired.",
   panels: [
     {
       title: "Leaders",
@@ -16,7 +16,7 @@ export const operator: Dashboard = {
       unit: "none",
       queries: [{ expr: `sum by (lease) (${of("operator_leader")})`, legend: "{{lease}}" }],
       bad: { below: 1 },
-      runbook: "OperatorNotActing",
+      runbook: "OperatorNotReconciling",
     },
     {
       title: "Swarms that are not ready",
@@ -39,7 +39,7 @@ export const operator: Dashboard = {
       unit: "s",
       queries: [{ expr: `max(${of("operator_reconcile_longest_running_seconds")})`, legend: "age" }],
       bad: { from: 120 },
-      runbook: "OperatorNotActing",
+      runbook: "OperatorNotReconciling",
     },
     {
       title: "Reconciliations",
@@ -49,18 +49,18 @@ export const operator: Dashboard = {
       queries: [{ expr: rate(counts("operator_reconcile_duration_seconds"), "outcome"), legend: "{{outcome}}" }],
     },
     {
-      title: "Time of a reconciliation",
-      description: "Half and 99 % of reconciliations take less.",
+      title: "Reconcile duration",
+      description: "Median and 99th percentile.",
       view: "lines",
       unit: "s",
       queries: [0.5, 0.99].map((q) => ({
         expr: quantile(q, buckets("operator_reconcile_duration_seconds")),
-        legend: q === 0.5 ? "half" : "99 %",
+        legend: q === 0.5 ? "p50" : "p99",
       })),
     },
     {
-      title: "Waiting for a reconciliation",
-      description: "99 % of objects wait less. Above 10 s there is more work than `concurrency` allows.",
+      title: "Work queue latency",
+      description: "99th percentile. Above 10 s there is more work than `concurrency` allows.",
       view: "lines",
       unit: "s",
       queries: [{ expr: quantile(0.99, buckets("operator_queue_wait_seconds")), legend: "wait" }],

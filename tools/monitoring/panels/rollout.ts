@@ -1,7 +1,7 @@
 /** Dashboard for people who change a swarm: the progress, and whether the changed seats do as well as the others. */
-import { type Dashboard, ofSwarm, quantile, rate } from "../panel.ts";
+import { type Dashboard, quantile, rate, swarmSelectors } from "../panel.ts";
 
-const { of, buckets } = ofSwarm;
+const { of, buckets } = swarmSelectors;
 
 export const rollout: Dashboard = {
   name: "rollout",
@@ -31,7 +31,7 @@ export const rollout: Dashboard = {
     {
       title: "Current disruption",
       description:
-        "How long the disruption permit has been taken, and for what. The operator returns it when the seat votes again.",
+        "How long the disruption lock has been held, and for what. The operator releases it when the seat votes again.",
       view: "lines",
       unit: "s",
       queries: [
@@ -74,7 +74,7 @@ export const rollout: Dashboard = {
     },
     {
       title: "From proposal to finality",
-      description: "99 % of views take less, by seat.",
+      description: "99th percentile, by seat.",
       view: "lines",
       unit: "s",
       queries: [{ expr: quantile(0.99, buckets("finality_latency_seconds"), "seat"), legend: "{{seat}}" }],

@@ -1,6 +1,7 @@
 /** Dashboard for people on call: do payments settle, which seats are missing, and what may still fail? */
-import { missingSeats, seatsToSpare, settledPayments, settlementLatency } from "../figures.ts";
-import { type Dashboard, ofSwarm as series } from "../panel.ts";
+
+import { type Dashboard, swarmSelectors as series } from "../panel.ts";
+import { missingSeats, seatsToSpare, settledPayments, settlementLatency } from "../shared-queries.ts";
 
 const { of } = series;
 const window = "$__rate_interval";
@@ -13,14 +14,14 @@ export const swarm: Dashboard = {
   panels: [
     {
       title: "Payments settled",
-      description: "Payments per second. 0 can mean that none were sent: compare with the payments that wait.",
+      description: "Payments per second. 0 can mean that none were sent: compare with the pending payments.",
       view: "number",
       unit: "ops",
       queries: [{ expr: settledPayments(series, window), legend: "settled" }],
       runbook: "SwarmNotSettling",
     },
     {
-      title: "Payments that wait",
+      title: "Pending payments",
       description:
         "Payments that a validator holds and that are in no final block yet. Some hundreds are normal; a number that keeps growing is not.",
       view: "number",
@@ -63,13 +64,13 @@ export const swarm: Dashboard = {
       ],
     },
     {
-      title: "From accepted to settled",
+      title: "Settlement latency",
       description: "Time from a payment's acceptance to its settlement.",
       view: "lines",
       unit: "s",
       queries: [
-        { expr: settlementLatency(series, 0.5, window), legend: "half" },
-        { expr: settlementLatency(series, 0.99, window), legend: "99 %" },
+        { expr: settlementLatency(series, 0.5, window), legend: "p50" },
+        { expr: settlementLatency(series, 0.99, window), legend: "p99" },
       ],
       bad: { from: 5 },
       runbook: "SettlementSlow",

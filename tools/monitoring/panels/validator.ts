@@ -1,8 +1,8 @@
-/** Dashboard for people who look for a cause: every seat beside the others. */
+/** Dashboard for diagnosis: all seats side by side. */
 import { loopSampleMs } from "../../../validator/rpc/metrics-table.ts";
-import { type Dashboard, ofSwarm, quantile, rate } from "../panel.ts";
+import { type Dashboard, quantile, rate, swarmSelectors } from "../panel.ts";
 
-const { of, buckets } = ofSwarm;
+const { of, buckets } = swarmSelectors;
 const bySeat = (expr: string) => [{ expr, legend: "{{seat}}" }];
 
 export const validator: Dashboard = {
@@ -38,8 +38,7 @@ export const validator: Dashboard = {
     },
     {
       title: "Phases of a view",
-      description:
-        "Half of the views take less. propose includes the wait for payments; commit is a vote's way there and back.",
+      description: "Median. propose includes the wait for payments; commit is a vote's round trip.",
       view: "lines",
       unit: "s",
       queries: [{ expr: quantile(0.5, buckets("consensus_round_duration_seconds"), "phase"), legend: "{{phase}}" }],
@@ -59,7 +58,7 @@ export const validator: Dashboard = {
       queries: bySeat(rate(of("stage_seconds_total", { stage: "persist" }), "seat")),
     },
     {
-      title: "Disk takes writes",
+      title: "Disk writable",
       description: "0: a write failed, and the validator does not vote until one succeeds.",
       view: "states",
       unit: "none",
@@ -80,11 +79,11 @@ export const validator: Dashboard = {
       description: "Share of the space that the trail may take. At 100 % the oldest records are deleted.",
       view: "lines",
       unit: "percentunit",
-      queries: bySeat(`max by (seat) (${of("audit_trail_unfiled_bytes")} / ${of("audit_trail_limit_bytes")})`),
-      runbook: "AuditTrailNotFiled",
+      queries: bySeat(`max by (seat) (${of("audit_trail_unarchived_bytes")} / ${of("audit_trail_limit_bytes")})`),
+      runbook: "AuditTrailNotArchived",
     },
     {
-      title: "Payments that wait",
+      title: "Pending payments",
       description: "Payments in no final block yet, by the validator that holds them.",
       view: "lines",
       unit: "short",
@@ -113,7 +112,7 @@ export const validator: Dashboard = {
     },
     {
       title: "Event loop delay",
-      description: "99 % of the waits for the event loop are shorter. Above 0.1 s votes come late.",
+      description: "99th percentile. Above 0.1 s votes come late.",
       view: "lines",
       unit: "s",
       queries: bySeat(

@@ -50,7 +50,7 @@ groups:
           severity: critical
         annotations:
           summary: A validator of {{ $labels.swarm }} signed contradictory messages, or computed a wrong state
-          description: Settled payments are safe as long as validators with at most F power do this. Somebody may have stolen a key.
+          description: Settled payments are safe as long as validators with at most F power do this. A key may have been stolen.
           runbook_url: /d/swarm-runbooks#validatormisbehaves
       - alert: SignatureRefused
         expr: |-
@@ -63,15 +63,15 @@ groups:
           summary: "{{ $labels.seat }} of {{ $labels.swarm }} tried to contradict its own signatures, and was stopped"
           description: No wrong signature left the validator. Its release has a bug, or its volume was restored from an old copy.
           runbook_url: /d/swarm-runbooks#signaturerefused
-      - alert: GatewayTurnsPaymentsAway
+      - alert: GatewayRejectingPayments
         expr: sum by (swarm) (rate(gateway_submissions_total{outcome=~"busy|unavailable"}[5m])) > 0.5 * sum by (swarm) (rate(gateway_submissions_total[5m])) and on (swarm) swarm:settled_height:changes2m > 0
         for: 5m
         labels:
           severity: critical
         annotations:
           summary: Gateways of {{ $labels.swarm }} refuse most payments
-          description: Clients are told to try again later, because queues are full or no validator answers the gateway.
-          runbook_url: /d/swarm-runbooks#gatewayturnspaymentsaway
+          description: Clients have to retry later, because queues are full or no validator answers the gateway.
+          runbook_url: /d/swarm-runbooks#gatewayrejectingpayments
       - alert: GatewaysUnavailable
         expr: max by (swarm) (operator_swarm_condition{condition="GatewaysAvailable",status="False"}) unless on (swarm) (operator_swarm_condition{condition="QuorumAvailable",status=~"False|Unknown"} unless on (swarm) swarm:settled_height:changes2m > 0)
         for: 2m
@@ -96,27 +96,27 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Soon nobody can pay through the gateways of {{ $labels.swarm }}
+          summary: Payments will soon fail at the gateways of {{ $labels.swarm }}
           description: Their certificate, for clients or for validators, or a revocation list is about to expire.
           runbook_url: /d/swarm-runbooks#gatewaycertificateoverdue
-      - alert: VolumeFillsUp
-        expr: min by (swarm, seat) (storage_left_bytes < storage_log_bytes)
+      - alert: VolumeFillingUp
+        expr: min by (swarm, seat) (storage_available_bytes < storage_log_bytes)
         for: 5m
         labels:
           severity: critical
         annotations:
           summary: The volume of {{ $labels.seat }} of {{ $labels.swarm }} fills up
           description: It has room for {{ $value | humanize1024 }}B more, and then stops voting. The other volumes hold the same blocks.
-          runbook_url: /d/swarm-runbooks#volumefillsup
-      - alert: GatewayVolumeFillsUp
+          runbook_url: /d/swarm-runbooks#volumefillingup
+      - alert: GatewayVolumeFillingUp
         expr: min by (swarm, pod) (gateway_volume_free_ratio) < 0.1
         for: 5m
         labels:
           severity: critical
         annotations:
           summary: The volume of {{ $labels.pod }} of {{ $labels.swarm }} fills up
-          description: Of its room {{ $value | humanizePercentage }} is left. A gateway with a full volume takes no payments, and the others hold much the same records.
-          runbook_url: /d/swarm-runbooks#gatewayvolumefillsup
+          description: "{{ $value | humanizePercentage }} of its capacity is free. A gateway with a full volume takes no payments, and the others hold much the same records."
+          runbook_url: /d/swarm-runbooks#gatewayvolumefillingup
       - alert: SwarmSeatMissing
         expr: sum by (swarm, seat, region) (operator_seat_power{voting=~"no|unknown"}) > 0 and on (swarm) swarm:seats_to_spare > 0
         for: 15m
@@ -153,15 +153,15 @@ groups:
           summary: "{{ $labels.swarm }} has no recent verified checkpoint, or its newest run left work undone"
           description: The condition CheckpointFresh says why. What the store lacks would be lost with all volumes.
           runbook_url: /d/swarm-runbooks#swarmcheckpointstale
-      - alert: AuditTrailNotFiled
-        expr: min by (swarm, seat) ((audit_trail_limit_bytes - audit_trail_unfiled_bytes) / rate(audit_trail_written_bytes_total[10m])) and on (swarm, seat) audit_trail_unfiled_bytes > 0.5 * audit_trail_limit_bytes
+      - alert: AuditTrailNotArchived
+        expr: min by (swarm, seat) ((audit_trail_limit_bytes - audit_trail_unarchived_bytes) / rate(audit_trail_written_bytes_total[10m])) and on (swarm, seat) audit_trail_unarchived_bytes > 0.5 * audit_trail_limit_bytes
         for: 15m
         labels:
           severity: warning
         annotations:
           summary: The audit trail of {{ $labels.seat }} of {{ $labels.swarm }} is not archived
           description: In {{ $value | humanizeDuration }} its oldest records will be deleted, although no other copy of them exists.
-          runbook_url: /d/swarm-runbooks#audittrailnotfiled
+          runbook_url: /d/swarm-runbooks#audittrailnotarchived
       - alert: AuditDayUnsigned
         expr: time() - (max by (swarm) (audit_signed_until_timestamp_seconds) > 0) > 172800
         for: 15m
@@ -171,7 +171,7 @@ groups:
           summary: No auditor has signed a day's totals of {{ $labels.swarm }}
           description: The oldest unsigned day began {{ $value | humanizeDuration }} ago.
           runbook_url: /d/swarm-runbooks#auditdayunsigned
-      - alert: OperatorNotActing
+      - alert: OperatorNotReconciling
         expr: |-
           sum by (lease) (operator_leader) != 1
           or
@@ -186,4 +186,4 @@ groups:
         annotations:
           summary: No operator repairs, scales or updates swarms
           description: Payments still settle. Until an operator runs again, failed seats are not replaced, and alerts about missing seats do not work.
-          runbook_url: /d/swarm-runbooks#operatornotacting
+          runbook_url: /d/swarm-runbooks#operatornotreconciling

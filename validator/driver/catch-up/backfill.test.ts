@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
 import { encodeBlock } from "../../../protocol/codec/block.ts";
 import { toHex } from "../../../protocol/codec/bytes.ts";
-import { decodeBatches, decodeBlocks, encodeBatches, encodeBlocks } from "../../../protocol/codec/exchange.ts";
 import { messageHash, messageKey } from "../../../protocol/codec/payment-message.ts";
+import { decodeBatches, decodeBlocks, encodeBatches, encodeBlocks } from "../../../protocol/codec/peer-requests.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { decodeOutcome, encodeOutcome } from "../../../protocol/ledger/outcome.ts";
 import { verifyProof } from "../../../protocol/ledger/proof.ts";
 import type { PaymentState, ProofResult } from "../services.ts";
-import { anchorOf } from "../testing/anchor.ts";
-import { answering, everyone, expectSameRoots } from "../testing/settling.ts";
 import { createSwarm, type Swarm, type SwarmOptions } from "../testing/swarm.ts";
+import { allMembers, expectSameRoots, tamperWithReplies } from "../testing/swarm-helpers.ts";
+import { anchorOf } from "../testing/trust-anchor.ts";
 
 async function answerOf<T>(swarm: Swarm, asked: Promise<T>): Promise<T> {
   const answers: T[] = [];
@@ -45,7 +45,7 @@ async function expectProven(swarm: Swarm, index: number, id: string, message: Ui
 }
 
 /** This peer claims that every old payment was rejected. */
-const lying = answering((index, protocol, truth) => {
+const lying = tamperWithReplies((index, protocol, truth) => {
   const reply = protocol === "fetch-blocks" && index === 0 ? decodeBlocks(truth) : undefined;
   if (reply?.kind !== "ok") return truth;
   const outcomes = reply.value.outcomes.map((bytes) => {
@@ -57,7 +57,7 @@ const lying = answering((index, protocol, truth) => {
   return encodeBlocks({ ...reply.value, blocks: reply.value.blocks.map(encodeBlock), outcomes });
 });
 
-test("payments stay provable when the log let go of them, and on who began from a checkpoint after them", async () => {
+test("payments stay provable after log pruning, and on a validator that started from a later checkpoint", async () => {
   const swarm = createSwarm({
     seed: 51,
     protocolVersion: 4,
@@ -66,7 +66,7 @@ test("payments stay provable when the log let go of them, and on who began from 
     parameters: { epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 },
     port: lying,
   });
-  for (const i of everyone) await swarm.start(i);
+  for (const i of allMembers) await swarm.start(i);
   const messages = new Map<string, Uint8Array>();
   const settle = async (index: number, id: string) => {
     const message = swarm.message(optionsOf(id));
@@ -74,11 +74,11 @@ test("payments stay provable when the log let go of them, and on who began from 
     const sent = swarm.submit(index, message, swarm.privateOf(optionsOf(id)));
     await swarm.until(() => sent.result?.kind === "accepted", 10_000);
   };
-  const sheet = swarm.sheet([
+  const bundle = swarm.bundle([
     { id: "s", private: "a name" },
     { id: "t", institution: 1, private: "a name" },
   ]);
-  expect(await answerOf(swarm, swarm.driver(0).services.submit(sheet.message, sheet.private, ""))).toMatchObject({
+  expect(await answerOf(swarm, swarm.driver(0).services.submit(bundle.message, bundle.private, ""))).toMatchObject({
     kind: "accepted",
   });
   for (let i = 0; i < 16; i++) await settle(i % 4, `a${i}`);
@@ -86,7 +86,7 @@ test("payments stay provable when the log let go of them, and on who began from 
     for (const id of ids) await expectProven(swarm, index, id, messages.get(id) as Uint8Array);
   };
   const lowestOf = (index: number) => swarm.nodes[index]?.store?.lowestHeight ?? 0;
-  await swarm.until(() => everyone.every((i) => lowestOf(i) > 20), 120_000);
+  await swarm.until(() => allMembers.every((i) => lowestOf(i) > 20), 120_000);
   await proven(1, ["a0", "a15"]);
 
   await swarm.start(4);
@@ -109,8 +109,8 @@ test("payments stay provable when the log let go of them, and on who began from 
   await swarm.start(4);
   await proven(4, ["a0"]);
   await settle(1, "later");
-  await swarm.until(() => [...everyone, 4].every((i) => swarm.settled(i) === 172), 20_000);
-  await expectSameRoots(swarm, [...everyone, 4]);
+  await swarm.until(() => [...allMembers, 4].every((i) => swarm.settled(i) === 172), 20_000);
+  await expectSameRoots(swarm, [...allMembers, 4]);
   for (const { failures } of swarm.nodes) expect(failures).toEqual([]);
 });
 
@@ -119,17 +119,17 @@ const missing = ({ nodes }: Swarm, index: number) => {
   return history.missingBelow(lowestHeight);
 };
 
-/** Starts four members, and waits until their logs have let go of the first blocks. */
+/** Starts four members, and waits until their logs have pruned the first blocks. */
 async function oldSwarm(options: Partial<SwarmOptions>, first = async (_: Swarm) => {}): Promise<Swarm> {
   const parameters = { checkpointInterval: 5, idleInterval: 1_000, suspectAfter: 600_000 };
   const swarm = createSwarm({ seed: 52, learners: 1, segmentBytes: 1 << 13, parameters, ...options });
-  for (const i of everyone) await swarm.start(i);
+  for (const i of allMembers) await swarm.start(i);
   await first(swarm);
-  await swarm.until(() => everyone.every((i) => swarm.nodes[i]!.store!.lowestHeight > 5), 200_000);
+  await swarm.until(() => allMembers.every((i) => swarm.nodes[i]!.store!.lowestHeight > 5), 200_000);
   return swarm;
 }
 
-test("a peer that waits for a region with its settlement gives fewer old blocks, and nobody takes that for a lie", async () => {
+test("a peer whose settlement waits for a region serves fewer old blocks, and is not penalized", async () => {
   const swarm = await oldSwarm({});
   // No region is suspected here, so nothing settles without all of them.
   swarm.crash(3);
@@ -157,12 +157,12 @@ test("a peer that waits for a region with its settlement gives fewer old blocks,
   expect(await states()).toEqual(["settled", "settled"]);
 });
 
-test("a private payload that one peer alone does not give is waited for", async () => {
+test("waits for a private payload that only one peer fails to serve", async () => {
   let isAlone = true;
   let message: Uint8Array = new Uint8Array(0);
   const swarm = await oldSwarm(
     {
-      port: answering((index, protocol, bytes) => {
+      port: tamperWithReplies((index, protocol, bytes) => {
         const batches = protocol === "fetch-batches" && index === 0 ? decodeBatches(bytes) : undefined;
         if (batches?.kind === "ok") return encodeBatches(batches.value.map(({ batch }) => ({ batch, privates: [] })));
         const blocks = protocol === "fetch-blocks" && index !== 0 && isAlone ? decodeBlocks(bytes) : undefined;
@@ -207,7 +207,7 @@ test("a peer that takes seconds for each batch holds up the old blocks for secon
       }
     },
   );
-  await swarm.until(() => everyone.every((i) => swarm.nodes[i]!.store!.lowestHeight > 30), 200_000);
+  await swarm.until(() => allMembers.every((i) => swarm.nodes[i]!.store!.lowestHeight > 30), 200_000);
   await swarm.start(4);
   await swarm.until(() => missing(swarm, 4) === 0 && swarm.nodes[4]!.store!.lowestHeight > 20, 60_000);
   expect(slow).toBeDefined();

@@ -9,27 +9,27 @@ import {
   decodeBlocks,
   encodeFetchBatches,
   encodeFetchBlocks,
-} from "../../../protocol/codec/exchange.ts";
-import { powerOf } from "../../../protocol/consensus/power.ts";
+} from "../../../protocol/codec/peer-requests.ts";
 import type { Block, Certificate, Digest, Height } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import { powerOf } from "../../../protocol/consensus/voting-power.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { decidedMessages, decodeOutcome } from "../../../protocol/ledger/outcome.ts";
-import { type PastBlock, StorageFaultError } from "../../storage/types.ts";
+import { type BackfilledBlock, StorageFaultError } from "../../storage/types.ts";
 import type { ChainView } from "../chain-view.ts";
-import { leafOf } from "../execution/eras.ts";
-import { reachOf } from "../execution/settlement.ts";
+import { readHistoryLeaf } from "../execution/history-eras.ts";
+import { lowestQueryableHeight } from "../execution/settlement.ts";
 import type { Limits } from "../limits.ts";
-import { matchPrivates } from "../mempool/receiving.ts";
-import type { Common } from "../options.ts";
+import { matchPrivatePayloads } from "../mempool/batch-receiver.ts";
+import type { DriverContext } from "../options.ts";
+import { createPeerRanking } from "../peer-ranking.ts";
 import type { Network, PeerName } from "../ports.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";
-import { createStanding } from "../standing.ts";
-import { checkOutcome } from "./past.ts";
+import { verifyOutcome } from "./outcome-verification.ts";
 import { beginTransfer, type Transfer } from "./transfer.ts";
 
 export interface BackfillOptions
-  extends Pick<Common, "clock" | "inTurns" | "store" | "membership" | "ledger" | "observe" | "onFatal"> {
+  extends Pick<DriverContext, "clock" | "inTurns" | "store" | "membership" | "ledger" | "observe" | "onFatal"> {
   readonly network: Pick<Network, "request">;
   readonly guard: Pick<DiskGuard, "healthy" | "report">;
   readonly chain: () => ChainView;
@@ -42,22 +42,22 @@ export interface BackfillOptions
 }
 
 /** Delay before the first request, ms: catching up goes first. */
-const patienceMs = 5_000;
-/** Pause when nothing is missing, or no peer has what is, ms. */
-const restMs = 60_000;
-const pauseMs = 50;
+const initialDelayMs = 5_000;
+/** Delay when nothing is missing, or no peer has the missing blocks. */
+const idleDelayMs = 60_000;
+const minDelayMs = 50;
 const bytesPerSecond = 4 << 20;
-const blocksAtOnce = 64;
+const blocksPerRequest = 64;
 
 /** A missing block whose hash is known from its child. */
-interface Wanted {
+interface MissingBlock {
   readonly height: Height;
   readonly hash: Digest;
   /** Finalization of the child or of a later block, which makes this one final too. */
   readonly finalization: Certificate;
 }
 
-/** The peer that is being asked, and one transfer for all that it is asked for at once. */
+/** The current peer, and the transfer shared by all requests of one step. */
 interface Source {
   readonly peer: PeerName;
   readonly transfer: Transfer;
@@ -71,69 +71,69 @@ type Step =
 export function createBackfill(options: BackfillOptions): { stop(): Promise<void> } {
   const { clock, inTurns, store, guard, membership, ledger, limits } = options;
   let stopped = false;
-  const standing = createStanding<PeerName>(clock);
+  const ranking = createPeerRanking<PeerName>(clock);
   /** Peers that did not help since the last one that did. */
   const refused = new Set<PeerName>();
   /** Peers that gave the wanted block without its private payloads since the last block was added. */
-  const without = new Set<PeerName>();
-  /** False while the wanted block is taken without its private payloads, because a quorum has none. */
-  let insists = true;
+  const peersWithoutPayloads = new Set<PeerName>();
+  /** False while the missing block is accepted without its private payloads, because a quorum lacks them. */
+  let requiresPayloads = true;
   let writing: Promise<void> = Promise.resolve();
-  let cancel = clock.after(patienceMs, look);
+  let cancel = clock.after(initialDelayMs, runStep);
 
-  function look(): void {
+  function runStep(): void {
     step()
       .then((done) => {
-        if (!stopped) cancel = clock.after(waitAfter(done), look);
+        if (!stopped) cancel = clock.after(delayAfter(done), runStep);
       })
       .catch(options.onFatal);
   }
 
-  function waitAfter(step: Step): number {
+  function delayAfter(step: Step): number {
     if (step.kind === "added") {
       refused.clear();
-      return Math.max(pauseMs, (step.bytes / bytesPerSecond) * 1_000);
+      return Math.max(minDelayMs, (step.bytes / bytesPerSecond) * 1_000);
     }
-    if (step.kind === "early") return patienceMs;
-    if (step.kind === "refused" && options.peers().some((peer) => !refused.has(peer))) return pauseMs;
+    if (step.kind === "early") return initialDelayMs;
+    if (step.kind === "refused" && options.peers().some((peer) => !refused.has(peer))) return minDelayMs;
     refused.clear();
-    insists = !(insists && isGone());
-    without.clear();
-    return insists ? restMs : pauseMs;
+    requiresPayloads = !(requiresPayloads && quorumLacksPayloads());
+    peersWithoutPayloads.clear();
+    return requiresPayloads ? idleDelayMs : minDelayMs;
   }
 
   /** Returns whether a quorum, this member included, lacks the private payloads of the wanted block. */
-  function isGone(): boolean {
+  function quorumLacksPayloads(): boolean {
     const { config, self, totals, seatOf } = membership();
-    const seats = [...without].flatMap((peer) => seatOf(peer) ?? []);
+    const seats = [...peersWithoutPayloads].flatMap((peer) => seatOf(peer) ?? []);
     return powerOf(config, self === undefined ? seats : [...seats, self]) >= totals.quorum;
   }
 
-  async function wanted(): Promise<Wanted | undefined> {
+  async function findMissingBlock(): Promise<MissingBlock | undefined> {
     const lowest = store.lowestHeight;
     if (store.history.isFull) return undefined;
     // The checkpoint's own block has a header here but no outcome. Leaves are known as far back as executed keys.
     const height = (await store.outcome(lowest)) ? store.history.missingBelow(lowest) : lowest;
-    if (height <= options.baseHeight || !(await leafOf(store, ledger(), toHeight(height)))) return undefined;
+    if (height <= options.baseHeight || !(await readHistoryLeaf(store, ledger(), toHeight(height)))) return undefined;
     const child = await store.finalBlock(toHeight(height + 1));
     return child && { height: toHeight(height), hash: child.block.header.parent, finalization: child.finalization };
   }
 
   async function step(): Promise<Step> {
-    const peer = standing.order(options.peers()).find((each) => !refused.has(each));
+    const peer = ranking.order(options.peers()).find((each) => !refused.has(each));
     const lowest = store.lowestHeight;
     if (!guard.healthy || lowest === 0 || lowest >= ledger().executed.height) return { kind: "early" };
-    const next = peer === undefined ? undefined : await wanted();
+    const next = peer === undefined ? undefined : await findMissingBlock();
     if (!next || peer === undefined) return { kind: "nothing" };
-    const limit = Math.min(blocksAtOnce, next.height - options.baseHeight);
-    const done = await ask(peer, next, limit);
+    const limit = Math.min(blocksPerRequest, next.height - options.baseHeight);
+    const done = await fetchRange(peer, next, limit);
     if (done.kind === "refused") refused.add(peer);
     // A peer that gives less than it could is asked after the others.
-    standing.answered(peer, done.kind === "added" && (done.blocks === limit || done.bytes > bytesPerSecond));
+    ranking.recordReply(peer, done.kind === "added" && (done.blocks === limit || done.bytes > bytesPerSecond));
     return done;
   }
 
-  async function ask(peer: PeerName, next: Wanted, limit: number): Promise<Step> {
+  async function fetchRange(peer: PeerName, next: MissingBlock, limit: number): Promise<Step> {
     const above = toHeight(next.height - limit);
     const request = encodeFetchBlocks({ tip: undefined, above, limit, settled: true });
     const transfer = beginTransfer(options, peer);
@@ -145,13 +145,13 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
     // A checkpoint is of a final block. Until that is settled, which may take until a region is back, the peer gives
     // only older ones.
     if ((blocks.at(-1)?.header.height ?? 0) < next.height) return { kind: "refused" };
-    return take({ peer, transfer }, next, blocks, outcomes);
+    return storeBlocks({ peer, transfer }, next, blocks, outcomes);
   }
 
   /** Stores as many of the blocks as prove correct, from the newest on. */
-  async function take(
+  async function storeBlocks(
     from: Source,
-    first: Wanted,
+    first: MissingBlock,
     blocks: readonly Block[],
     outcomes: readonly Uint8Array[],
   ): Promise<Step> {
@@ -160,18 +160,18 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
     try {
       for (let i = blocks.length - 1; i >= 0 && !stopped; i--) {
         const block = blocks[i] as Block;
-        const leaf = await leafOf(store, ledger(), height);
+        const leaf = await readHistoryLeaf(store, ledger(), height);
         if (!leaf) break;
         const past =
           block.hash === hash && block.header.height === height
-            ? await complete(from, block, outcomes[i] as Uint8Array, leaf)
+            ? await fetchBlockContent(from, block, outcomes[i] as Uint8Array, leaf)
             : "a block that is not its child's parent";
         if (typeof past === "string") options.penalize(from.peer, past);
         if (!past || typeof past === "string" || stopped) break;
-        writing = store.addPast({ ...past, finalization: first.finalization });
+        writing = store.backfill({ ...past, finalization: first.finalization });
         await writing;
-        insists = true;
-        without.clear();
+        requiresPayloads = true;
+        peersWithoutPayloads.clear();
         bytes += past.batches.reduce((sum, batch) => sum + batch.bytes.length, 1_000);
         hash = block.header.parent;
         height = toHeight(height - 1);
@@ -181,7 +181,7 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
       if (stopped) return { kind: "nothing" };
       writing = store.history.flush(-1);
       await writing;
-      options.observe({ kind: "history", from: reachOf(store), bytes: store.history.bytes });
+      options.observe({ kind: "history", from: lowestQueryableHeight(store), bytes: store.history.bytes });
     } catch (error) {
       // A full disk has no room for old blocks; any other fault is the volume's.
       const isFull = error instanceof StorageFaultError && error.fault.kind === "no-space";
@@ -192,22 +192,22 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
   }
 
   /**
-   * Returns the block with everything that belongs to it; undefined if the peer lacks it or is too slow, a sentence if
-   * it lies.
+   * Fetches a block's batches and payloads and verifies its outcome. Returns undefined if the peer lacks them or is too
+   * slow, and the violation if it sent invalid data.
    */
-  async function complete(
+  async function fetchBlockContent(
     { peer, transfer }: Source,
     block: Block,
     claimed: Uint8Array,
     leaf: Uint8Array,
-  ): Promise<Omit<PastBlock, "finalization"> | string | undefined> {
-    const batches = new Map<Digest, Parameters<typeof matchPrivates>[0]>();
-    const privates: PastBlock["privates"][number][] = [];
+  ): Promise<Omit<BackfilledBlock, "finalization"> | string | undefined> {
+    const batches = new Map<Digest, Parameters<typeof matchPrivatePayloads>[0]>();
+    const privates: BackfilledBlock["privates"][number][] = [];
     const missing = new Set(block.body.batches.map(({ digest }) => digest));
-    const told = decodeOutcome(claimed);
-    if (told.kind === "refused") return told.error.reason;
+    const claimedOutcome = decodeOutcome(claimed);
+    if (claimedOutcome.kind === "refused") return claimedOutcome.error.reason;
     // The payload of a message that an earlier block decided is kept with that one.
-    const decided = new Set(decidedMessages(told.value));
+    const decided = new Set(decidedMessages(claimedOutcome.value));
     const isDecided = (message: string) => decided.has(message);
     while (missing.size > 0) {
       const digests = [...missing].slice(0, limits.replyBatches);
@@ -221,18 +221,18 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
         if (batch.kind === "refused" || !missing.delete(batch.value.digest)) return "a batch that was not asked for";
         batches.set(batch.value.digest, batch.value);
         const zone = options.chain().zoneName(batch.value.zone);
-        const isOurs = zone !== undefined && membership().keeps(zone);
+        const isOurs = zone !== undefined && membership().storesZone(zone);
         const parts = isOurs
-          ? await inTurns(request, matchPrivates(batch.value, push.privates, isDecided))
+          ? await inTurns(request, matchPrivatePayloads(batch.value, push.privates, isDecided))
           : { parts: [], missing: false };
         if (parts === "false") return "private payloads that are not those committed to";
-        if (parts.missing) without.add(peer);
-        if (parts.missing && insists) return undefined;
+        if (parts.missing) peersWithoutPayloads.add(peer);
+        if (parts.missing && requiresPayloads) return undefined;
         privates.push(...parts.parts);
         await clock.yield();
       }
     }
-    const outcome = checkOutcome(
+    const outcome = verifyOutcome(
       block,
       claimed,
       batches,

@@ -1,28 +1,28 @@
 /**
  * Fetches what this member missed.
  *
- * In: the core's requests, and claims of members to have more. Out: certified blocks for the core, or a peer's
- * checkpoint in place of ledger and core, and then the blocks from before that checkpoint. No single member is
- * believed: only hashes, certificates, or more members than may all lie.
+ * In: the core's requests, and members' claims to be ahead. Out: certified blocks for the core, or a peer's checkpoint
+ * in place of ledger and core, and then the blocks from before that checkpoint. No single member is trusted: only
+ * hashes, certificates, or members with more than F power.
  */
 import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
 import type { Commits } from "../commits.ts";
 import type { Execution } from "../execution/execution.ts";
-import { baseHeight } from "../execution/ledger-port.ts";
-import type { Intake } from "../mempool/intake.ts";
-import type { Common } from "../options.ts";
+import { baseHeight } from "../execution/open-ledger.ts";
+import type { Mempool } from "../mempool/mempool.ts";
+import type { DriverContext } from "../options.ts";
 import type { Peers } from "../peers.ts";
 import type { Signing } from "../signing/signing.ts";
 import { createBackfill } from "./backfill.ts";
-import { createBlocks } from "./blocks.ts";
-import { createRestoring } from "./restoring.ts";
-import { createSuccessors } from "./successors.ts";
-import { createViews } from "./views.ts";
+import { createBlockSync } from "./block-sync.ts";
+import { createCheckpointSync } from "./checkpoint-sync.ts";
+import { createMemberDiscovery } from "./member-discovery.ts";
+import { createViewSync } from "./view-sync.ts";
 
 export interface CatchUpOptions
-  extends Common,
+  extends DriverContext,
     Pick<Signing, "guard" | "voting" | "shadow" | "outbox">,
-    Pick<Intake, "batches" | "index" | "submissions" | "ordered">,
+    Pick<Mempool, "batches" | "index" | "submissions" | "ordered">,
     Pick<Execution, "executor" | "settlement" | "checkpoints">,
     Pick<Commits, "commit"> {
   readonly peers: () => Peers;
@@ -32,20 +32,20 @@ export type CatchUp = ReturnType<typeof createCatchUp>;
 
 export function createCatchUp(options: CatchUpOptions) {
   const { chain, view, ledger, voting, shadow, executor, peers } = options;
-  const restore = createRestoring({
+  const restore = createCheckpointSync({
     ...options,
     replaceLedger(restored: SettlementLedger, time: number) {
-      shadow.jumped();
+      shadow.resetComputed();
       options.jump(restored, time);
-      voting.lookAtRules(restored);
+      voting.checkProtocolSupport(restored);
     },
   });
-  const successors = createSuccessors({
+  const successors = createMemberDiscovery({
     ...options,
     isConnected: (peer) => peers().isConnected(peer),
     onFound: () => peers().dial(),
   });
-  const blocks = createBlocks({
+  const blocks = createBlockSync({
     ...options,
     membership: successors.membership,
     peerAt: (seat) => options.membership().others.find((other) => other.seat === seat)?.peer,
@@ -58,7 +58,7 @@ export function createCatchUp(options: CatchUpOptions) {
   return {
     blocks,
     successors,
-    fetchViews: createViews(options),
+    fetchViews: createViewSync(options),
     /** Starts to fetch blocks older than those on the volume. */
     fillBack() {
       const penalize = options.penalizePeer;

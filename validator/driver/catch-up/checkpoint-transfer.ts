@@ -1,28 +1,28 @@
-/** Fetches a peer's checkpoint in parts. Nothing of it is used before `checkpoint-check.ts` has verified it. */
+/** Fetches a peer's checkpoint in parts. Nothing of it is used before `checkpoint-verification.ts` has verified it. */
 import {
   decodeBlocks,
   decodeCheckpointPart,
   encodeFetchBlocks,
   encodeFetchCheckpoint,
-} from "../../../protocol/codec/exchange.ts";
+} from "../../../protocol/codec/peer-requests.ts";
 import type { Block, Certificate, Height, Verified } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
 import { verifyFinalization } from "../../../protocol/crypto/certificates.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
 import type { Checkpoint } from "../../storage/types.ts";
-import { saveEra } from "../execution/eras.ts";
+import { saveEra } from "../execution/history-eras.ts";
 import type { Limits } from "../limits.ts";
-import type { Common } from "../options.ts";
+import type { DriverContext } from "../options.ts";
 import type { Network, PeerName } from "../ports.ts";
-import { keysPart, statePart } from "../queries/serving.ts";
+import { keysPart, statePart } from "../queries/peer-requests.ts";
 import {
   type CheckpointFault,
   type CheckpointPart,
   type CheckpointTrust,
-  checkCheckpoint,
-} from "./checkpoint-check.ts";
-import { handoversIn, type StoredHandover } from "./handover-transfer.ts";
+  verifyCheckpointClaim,
+} from "./checkpoint-verification.ts";
+import { extractHandovers, type StoredHandover } from "./handover-transfer.ts";
 import { beginTransfer } from "./transfer.ts";
 
 export interface FetchedCheckpoint {
@@ -43,27 +43,27 @@ export interface FetchedCheckpoint {
 export type CheckpointFetch =
   | ({ readonly kind: "fetched" } & FetchedCheckpoint)
   | { readonly kind: "none"; readonly reason: string }
-  /** The fault is one that no honest member makes. */
+  /** No honest member causes this fault. */
   | { readonly kind: "dishonest"; readonly fault: CheckpointFault; readonly reason: string };
 
-export interface TransferOptions extends Pick<Common, "clock" | "keys" | "chain" | "store"> {
+export interface TransferOptions extends Pick<DriverContext, "clock" | "keys" | "chain" | "store"> {
   readonly network: Pick<Network, "request">;
   readonly limits: Pick<Limits, "requestTimeoutMs" | "replyBlocks">;
 }
 
 /**
- * What a transfer may take. Only the whole state shows whether it is genuine, so a peer could send without an end. A
- * bound doubles whenever it ended a transfer, because the state may be large.
+ * Limits of a transfer. Only the complete state can be verified, so a peer could send endlessly. A limit doubles
+ * whenever it ends a transfer, because the state may be large.
  */
-export interface Allowance {
+export interface TransferBudget {
   /** Time after which the transfer is given up, however fast it is, ms. */
-  longestMs: number;
+  maxDurationMs: number;
   /** Bytes of state, which are kept in memory. */
   stateBytes: number;
 }
 
 interface TransferTerms extends Pick<CheckpointTrust, "staged"> {
-  readonly allowance: Allowance;
+  readonly allowance: TransferBudget;
 }
 
 const none = (reason: string): CheckpointFetch => ({ kind: "none", reason });
@@ -79,30 +79,30 @@ export async function fetchCheckpoint(
   above: Height,
 ): Promise<CheckpointFetch> {
   const { network, keys, chain, store, staged, allowance, limits } = options;
-  const transfer = beginTransfer(options, peer, allowance.longestMs);
+  const transfer = beginTransfer(options, peer, allowance.maxDurationMs);
 
-  async function part(height: Height, index: number) {
+  async function fetchPart(height: Height, index: number) {
     const bytes = await transfer("fetch-checkpoint", encodeFetchCheckpoint({ height, part: index }));
     return bytes && decodeCheckpointPart(bytes);
   }
 
-  const first = await part(toHeight(0), 0);
+  const first = await fetchPart(toHeight(0), 0);
   if (!first) return none("no answer");
   if (first.kind === "refused") return dishonest("malformed", first.error.reason);
   const { height, parts, proof } = first.value;
   if (height <= above || !proof) return none("it has no newer checkpoint that is proven");
   if (proof.block.header.epoch < keys().config.epoch) return none("its checkpoint is of an earlier epoch");
 
-  async function* received(): AsyncGenerator<CheckpointPart> {
+  async function* streamParts(): AsyncGenerator<CheckpointPart> {
     let stateBytes = 0;
     for (let i = 0; i < parts; i++) {
-      const fetched = i === 0 ? first : await part(height, i);
+      const fetched = i === 0 ? first : await fetchPart(height, i);
       if (!fetched) return yield { kind: "missing", reason: "it stopped answering, or is too slow" };
       if (fetched.kind === "refused") return yield { kind: "malformed", reason: fetched.error.reason };
       if (fetched.value.height !== height) return yield { kind: "missing", reason: "it has dropped the checkpoint" };
       const kind = partKinds.get(fetched.value.content[0] ?? -1);
       if (kind === undefined) return yield { kind: "malformed", reason: "a checkpoint's part that is none" };
-      // The certified state does not tell how many keys there are, so a peer could send them without end.
+      // The certified state does not include the number of keys, so a peer could send them endlessly.
       if (await staged.isFull()) return yield { kind: "missing", reason: "its executed keys leave too little space" };
       if (kind === "state") stateBytes += fetched.value.content.length;
       if (stateBytes > allowance.stateBytes) {
@@ -117,16 +117,16 @@ export async function fetchCheckpoint(
     height,
     proof,
     handovers: async (from: number) => {
-      const answer = await part(height, parts + from);
-      return answer?.kind === "ok" ? handoversIn(answer.value) : undefined;
+      const answer = await fetchPart(height, parts + from);
+      return answer?.kind === "ok" ? extractHandovers(answer.value) : undefined;
     },
-    parts: received(),
+    parts: streamParts(),
   };
   const closed = (era: number, leaves: Uint8Array) => saveEra(store, era, leaves);
-  const believed = await checkCheckpoint({ chain, keys: keys(), store, staged, closed }, claim);
-  if (believed.kind !== "believed") return believed;
-  const { checkpoint, ledger, handovers, certificate } = believed;
-  const found = { kind: "fetched", checkpoint, ledger, keys: believed.keys, handovers } as const;
+  const verified = await verifyCheckpointClaim({ chain, keys: keys(), store, staged, closed }, claim);
+  if (verified.kind !== "believed") return verified;
+  const { checkpoint, ledger, handovers, certificate } = verified;
+  const found = { kind: "fetched", checkpoint, ledger, keys: verified.keys, handovers } as const;
   // The checkpoint ends an epoch whose set is not known here. The state names its last block, and that is enough.
   if (handovers.length > 0 && ledger.epochConfig.anchor.height === height)
     return { ...found, blocks: [], finalization: certificate };
@@ -137,9 +137,9 @@ export async function fetchCheckpoint(
   const chainFrom = reply.kind === "ok" ? decodeBlocks(reply.bytes) : undefined;
   if (chainFrom?.kind !== "ok") return none("it does not give the checkpoint's block");
   const { blocks, finalization } = chainFrom.value;
-  if (blocks[0]?.header.height !== height || finalization?.epoch !== believed.keys.config.epoch)
+  if (blocks[0]?.header.height !== height || finalization?.epoch !== verified.keys.config.epoch)
     return none("it does not give the checkpoint's block");
-  const certified = verifyFinalization(believed.keys, blocks.at(-1), finalization);
+  const certified = verifyFinalization(verified.keys, blocks.at(-1), finalization);
   const linked = blocks.every((next, i) => i === 0 || next.header.parent === blocks[i - 1]?.hash);
   if (!certified || !linked)
     return dishonest("no-chain", "blocks that are no chain, or that no finalization makes final");

@@ -1,17 +1,17 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { memberKeys } from "../../../protocol/crypto/bls.ts";
-import { createProofs, type ProofsOptions } from "../queries/proofs.ts";
-import { accept, everyone } from "../testing/settling.ts";
+import { createProofs, type ProofsOptions } from "../queries/settlement-proofs.ts";
 import { createSwarm } from "../testing/swarm.ts";
-import { encodeHandovers, followTo } from "./handover-transfer.ts";
+import { allMembers, submitUntilAccepted } from "../testing/swarm-helpers.ts";
+import { encodeHandovers, followHandovers } from "./handover-transfer.ts";
 
 /** Builds a chain of several epochs, and a member that serves its handovers from an epoch on. */
 async function chainOfEpochs() {
   const swarm = createSwarm({ seed: 37, parameters: { epochBlocks: 8, checkpointInterval: 5, idleInterval: 50 } });
   await swarm.startAll();
-  for (let i = 0; i < 6; i++) await accept(swarm, i % 4, `a${i}`);
-  await swarm.until(() => everyone.every((i) => swarm.driver(i).services.status().epoch > 3), 120_000);
+  for (let i = 0; i < 6; i++) await submitUntilAccepted(swarm, i % 4, `a${i}`);
+  await swarm.until(() => allMembers.every((i) => swarm.driver(i).services.status().epoch > 3), 120_000);
   await swarm.until(() => swarm.nodes[0]!.store!.handovers.has(3), 20_000);
   const handovers = [...swarm.nodes[0]!.store!.handovers].map(([, bytes]) => bytes);
   return { chain: swarm.chain, keys: memberKeys(swarm.genesisConfig), handovers };
@@ -19,12 +19,12 @@ async function chainOfEpochs() {
 
 test("leads from genesis to the epoch, and keeps every step", async () => {
   const { keys, handovers } = await chainOfEpochs();
-  const way = await followTo(3, keys, async () => encodeHandovers(handovers));
+  const way = await followHandovers(3, keys, async () => encodeHandovers(handovers));
   expect(way).toMatchObject({ kind: "way", keys: { config: { epoch: 3 } } });
   expect(way.kind === "way" && way.handovers.map(({ epoch }) => epoch)).toEqual([1, 2, 3]);
   // The handovers come in several answers, each starting where the last one ended.
   const asked: number[] = [];
-  const steps = await followTo(3, keys, async (from) => {
+  const steps = await followHandovers(3, keys, async (from) => {
     asked.push(from);
     return encodeHandovers(handovers.slice(from, from + 1));
   });
@@ -37,13 +37,13 @@ test("from a set that is not kept, the next one that is comes first", async () =
   const kept = new Map(handovers.map((bytes, i) => [i + 1, bytes] as const).filter(([epoch]) => epoch !== 1));
   const options: unknown = { chain, keys: () => keys, store: { handovers: kept } };
   const proofs = createProofs(options as ProofsOptions);
-  expect(proofs.way(0, 3)).toEqual([kept.get(3)]);
-  expect(proofs.way(1, 3)).toEqual([kept.get(2), kept.get(3)]);
+  expect(proofs.handoverPath(0, 3)).toEqual([kept.get(3)]);
+  expect(proofs.handoverPath(1, 3)).toEqual([kept.get(2), kept.get(3)]);
 });
 
-test("ends where a peer has no more to show, and at what no honest member sends", async () => {
+test("stops when a peer has no more handovers, or sends an invalid one", async () => {
   const { keys, handovers } = await chainOfEpochs();
-  const from = (bytes: Uint8Array | undefined) => followTo(3, keys, async () => bytes);
+  const from = (bytes: Uint8Array | undefined) => followHandovers(3, keys, async () => bytes);
   expect(await from(undefined)).toEqual({ kind: "none" });
   expect(await from(encodeHandovers([]))).toEqual({ kind: "none" });
   expect(await from(encodeHandovers(handovers.slice(0, 2)))).toEqual({ kind: "none" });
@@ -52,7 +52,7 @@ test("ends where a peer has no more to show, and at what no honest member sends"
   // An honest peer may lack the sets that lead from the asker's to these.
   const { members } = createSwarm({ seed: 37, members: 8 }).genesisConfig;
   const strangers = memberKeys({ ...keys.config, members: members.slice(4) });
-  expect(await followTo(3, strangers, async () => whole)).toEqual({ kind: "none" });
+  expect(await followHandovers(3, strangers, async () => whole)).toEqual({ kind: "none" });
   await fc.assert(
     fc.asyncProperty(fc.nat(whole.length - 1), fc.integer({ min: 1, max: 255 }), async (at, change) => {
       const broken = whole.slice();

@@ -1,11 +1,11 @@
-/** Follows a peer's handovers from this member's epoch to a later one. Each is believed only for its proof. */
-import { bytesEqual, reader, writer } from "../../../protocol/codec/bytes.ts";
-import type { FetchCheckpointReply } from "../../../protocol/codec/exchange.ts";
+/** Follows a peer's handovers from this member's epoch to a later one, verifying the proof of each. */
+import { bytesEqual, createReader, createWriter } from "../../../protocol/codec/bytes.ts";
+import type { FetchCheckpointReply } from "../../../protocol/codec/peer-requests.ts";
 import type { EpochConfig } from "../../../protocol/consensus/types.ts";
 import { type MemberKeys, memberKeys, parseMemberKeys, verifyPossession } from "../../../protocol/crypto/bls.ts";
 import { verifyCertificate } from "../../../protocol/crypto/certificates.ts";
-import { bridge, handOver } from "../../../protocol/ledger/handover.ts";
-import { decodeHandover, encodeHandover } from "../../../protocol/ledger/proof-bytes.ts";
+import { selectHandoverPath, verifyHandover } from "../../../protocol/ledger/handover.ts";
+import { decodeHandover, encodeHandover } from "../../../protocol/ledger/proof-codec.ts";
 
 /** The handover to an epoch's set, as stored. */
 export interface StoredHandover {
@@ -13,18 +13,18 @@ export interface StoredHandover {
   readonly bytes: Uint8Array;
 }
 
-export type Way =
+export type HandoverPath =
   | { readonly kind: "way"; readonly keys: MemberKeys; readonly handovers: readonly StoredHandover[] }
   /** The peer has no handovers that reach so far. */
   | { readonly kind: "none" }
-  /** The reason is a fault that no honest member makes. */
+  /** No honest member causes this fault. */
   | { readonly kind: "dishonest"; readonly reason: string };
 
-/** The first byte of a checkpoint part with handovers. The others are in `queries/serving.ts`. */
+/** The first byte of a checkpoint part with handovers. The others are in `queries/peer-requests.ts`. */
 export const handoversPart = 2;
 
 export function encodeHandovers(handovers: readonly Uint8Array[]): Uint8Array {
-  const out = writer();
+  const out = createWriter();
   for (const each of handovers) {
     out.u32(each.length);
     out.bytes(each);
@@ -33,29 +33,31 @@ export function encodeHandovers(handovers: readonly Uint8Array[]): Uint8Array {
 }
 
 /** Returns the handovers in a peer's answer, encoded by `encodeHandovers`; undefined if there are none. */
-export function handoversIn(answer: Pick<FetchCheckpointReply, "content"> | undefined): Uint8Array | undefined {
+export function extractHandovers(answer: Pick<FetchCheckpointReply, "content"> | undefined): Uint8Array | undefined {
   return answer?.content[0] === handoversPart ? answer.content.subarray(1) : undefined;
 }
 
 /** Returns undefined if the bytes are no list of handovers. */
 function decodeHandovers(bytes: Uint8Array): readonly Uint8Array[] | undefined {
-  const input = reader(bytes);
+  const input = createReader(bytes);
   const found: Uint8Array[] = [];
-  while (input.left > 0 && !input.failed) found.push(input.bytes(input.u32()).slice());
+  while (input.remaining > 0 && !input.failed) found.push(input.bytes(input.u32()).slice());
   return input.failed ? undefined : found;
 }
 
-/** Follows handovers to the epoch. `ask` returns the peer's list from an epoch on, undefined without an answer. */
-export async function followTo(
+/**
+ * Follows handovers to the epoch. `fetchHandovers` returns the peer's list from an epoch on; undefined without a reply.
+ */
+export async function followHandovers(
   epoch: number,
   from: MemberKeys,
-  ask: (from: number) => Promise<Uint8Array | undefined>,
-): Promise<Way> {
+  fetchHandovers: (from: number) => Promise<Uint8Array | undefined>,
+): Promise<HandoverPath> {
   const handovers: StoredHandover[] = [];
   let trusted: EpochConfig = from.config;
   while (trusted.epoch < epoch) {
     const before = trusted.epoch;
-    const answer = await ask(before);
+    const answer = await fetchHandovers(before);
     if (!answer) return { kind: "none" };
     const list = decodeHandovers(answer);
     if (!list) return { kind: "dishonest", reason: "handovers that are no list" };
@@ -64,10 +66,10 @@ export async function followTo(
       if (!handover || !bytesEqual(encodeHandover(handover), bytes))
         return { kind: "dishonest", reason: "a handover that is not its layout" };
       if (handover.header.epoch <= trusted.epoch) continue;
-      const result = handOver({ config: trusted, ...crypto }, trusted, handover);
+      const result = verifyHandover({ config: trusted, ...crypto }, trusted, handover);
       if (result.kind === "refused") {
         // An honest peer may lack the sets between, and not know that they are needed.
-        if (!bridge(trusted, [], handover)) return { kind: "none" };
+        if (!selectHandoverPath(trusted, [], handover)) return { kind: "none" };
         return { kind: "dishonest", reason: `a handover: ${result.reason}` };
       }
       trusted = result.config;
@@ -79,8 +81,8 @@ export async function followTo(
   return trusted.epoch === epoch ? { kind: "way", keys: memberKeys(trusted), handovers } : { kind: "none" };
 }
 
-const crypto: Omit<Parameters<typeof handOver>[0], "config"> = {
-  // This is called with sets that nobody has vouched for yet, so a key in them may be invalid.
+const crypto: Omit<Parameters<typeof verifyHandover>[0], "config"> = {
+  // Called with sets that are not verified yet, so a key in them may be invalid.
   verifyCertificate(certificate, config) {
     const keys = parseMemberKeys(config);
     return keys !== undefined && verifyCertificate(keys, certificate) !== undefined;

@@ -1,6 +1,6 @@
 /**
- * Asks one peer again and again for the pieces of something large. A peer that sends next to nothing each time would
- * hold up who needs it without ever being silent, so a transfer that is too slow ends.
+ * A series of requests to one peer for the pieces of something large. A peer that trickles data would stall the
+ * requester without ever timing out, so a transfer has a minimum rate.
  */
 import type { Limits } from "../limits.ts";
 import type { Clock, Network, PeerName, StreamProtocol } from "../ports.ts";
@@ -14,24 +14,24 @@ export interface TransferPorts {
   readonly limits: Pick<Limits, "requestTimeoutMs">;
 }
 
-/** Slowest transfer that is not given up, bytes a second. It applies after the first `patienceMs`. */
-const slowestBytes = 32 * 1024;
-const patienceMs = 20_000;
+/** Minimum transfer rate. It applies after the first `gracePeriodMs`. */
+const minBytesPerSecond = 32 * 1024;
+const gracePeriodMs = 20_000;
 
-/** `longestMs`: time after which the transfer ends, however fast it is. */
+/** `maxDurationMs`: time after which the transfer ends, however fast it is. */
 export function beginTransfer(
   { clock, network, limits }: TransferPorts,
   peer: PeerName,
-  longestMs = Number.POSITIVE_INFINITY,
+  maxDurationMs = Number.POSITIVE_INFINITY,
 ): Transfer {
   const began = clock.now().monotonic;
-  let taken = 0;
+  let receivedBytes = 0;
   return async (protocol, request) => {
-    const allowed = Math.min(longestMs, patienceMs + (1_000 * taken) / slowestBytes);
+    const allowed = Math.min(maxDurationMs, gracePeriodMs + (1_000 * receivedBytes) / minBytesPerSecond);
     if (clock.now().monotonic - began > allowed) return undefined;
     const reply = await network.request(peer, protocol, request, limits.requestTimeoutMs);
     if (reply.kind === "failed") return undefined;
-    taken += reply.bytes.length;
+    receivedBytes += reply.bytes.length;
     return reply.bytes;
   };
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { allSettled, everyone, expectSameRoots } from "../testing/settling.ts";
 import { createSwarm } from "../testing/swarm.ts";
+import { allMembers, allSettled, expectSameRoots } from "../testing/swarm-helpers.ts";
 
 test("more payments than the volumes hold settle between two regular checkpoints", async () => {
   const swarm = createSwarm({ seed: 61, segmentBytes: 1 << 16 });
@@ -10,12 +10,12 @@ test("more payments than the volumes hold settle between two regular checkpoints
   for (let i = 1; i <= 70; i++) {
     const message = { id: `${i}`, private: remittance };
     swarm.submit(i % 4, swarm.message(message), swarm.privateOf(message));
-    await swarm.until(() => everyone.every((index) => swarm.settled(index) === i), 20_000);
+    await swarm.until(() => allMembers.every((index) => swarm.settled(index) === i), 20_000);
   }
   for (const { events, store } of swarm.nodes) {
     expect(events.filter(({ kind }) => kind === "disk")).toEqual([]);
     expect(store!.lowestHeight).toBeGreaterThan(16);
-    // What the log dropped is still answered for.
+    // Payments that the log has pruned can still be queried.
     expect(store!.history.missingBelow(store!.lowestHeight)).toBeLessThan(store!.lowestHeight - 1);
   }
   swarm.crash(0);
@@ -28,7 +28,7 @@ test("a payment that reached no leader while many blocks passed is still there a
   const swarm = createSwarm({ seed: 62, segmentBytes: 1 << 13, batchGrace: 8, parameters });
   await swarm.startAll();
   const [mute, ...others] = swarm.nodes.map(({ name }) => name);
-  // This member hears what the others say, and they hear nothing of it.
+  // This member receives the others' messages, but its own are dropped.
   for (const other of others) swarm.network.link(mute!, other, { up: false });
   swarm.submit(0, swarm.message({ id: "a" }));
   await swarm.until(() => swarm.nodes[0]!.store!.lowestHeight > 60, 60_000);

@@ -2,25 +2,25 @@
  * Executes final blocks in the ledger.
  *
  * In: final blocks in order, with their batches. Out: the executed state, the outcome of each payment, checkpoints on
- * the volume, and the core's input `executed`. Only this room advances the ledger. It waits for batches and for the
- * volume, never for a vote, and signs nothing.
+ * the volume, and the core's input `executed`. Only this component advances the ledger. It waits for batches and for
+ * the volume, never for a vote, and signs nothing.
  */
 import type { Block, ExecutedState } from "../../../protocol/consensus/types.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
-import { replay } from "../catch-up/recovery.ts";
-import type { Intake } from "../mempool/intake.ts";
-import type { Common } from "../options.ts";
-import { createGoverned } from "../queries/chain-report.ts";
+import { replayBlocks } from "../catch-up/crash-recovery.ts";
+import type { Mempool } from "../mempool/mempool.ts";
+import type { DriverContext } from "../options.ts";
+import { createGovernanceOutcomes } from "../queries/chain-report.ts";
 import type { Signing } from "../signing/signing.ts";
 import { createCheckpoints } from "./checkpoints.ts";
 import { createExecutor } from "./executor.ts";
-import { createRehearsal } from "./rehearsal.ts";
-import { createSettlement, keepOutcome } from "./settlement.ts";
+import { createRehearsal } from "./protocol-rehearsal.ts";
+import { createSettlement, storeOutcome } from "./settlement.ts";
 
 export interface ExecutionOptions
-  extends Common,
+  extends DriverContext,
     Pick<Signing, "guard" | "voting" | "shadow" | "governance">,
-    Pick<Intake, "batches" | "fetching" | "index" | "submissions" | "paidFor"> {
+    Pick<Mempool, "batches" | "fetching" | "index" | "submissions" | "paidFor"> {
   /** Called when the ledger has executed the last block of an epoch. */
   readonly turnEpoch: (closing: Block, executed: ExecutedState) => Promise<void>;
   /** Called after each block. */
@@ -38,11 +38,11 @@ async function flushKeys({ store: { keys }, guard, onFatal }: ExecutionOptions):
 /** Resolves when all final blocks that are complete on the volume have been executed. */
 export async function createExecution(options: ExecutionOptions) {
   const { store, observe, feed, state, ledger, view, membership, voting, shadow, governance, index } = options;
-  const governed = createGoverned();
+  const governed = createGovernanceOutcomes();
   const rehearsal = createRehearsal(options);
   const executor = createExecutor({
     ...options,
-    ledger: () => rehearsal.beside(ledger()),
+    ledger: () => rehearsal.wrapLedger(ledger()),
     chain: () => view,
     applied(stored, { messages }) {
       for (const { batch } of stored) {
@@ -54,12 +54,12 @@ export async function createExecution(options: ExecutionOptions) {
     ended: [governed.executed, shadow.executed],
     executed,
   });
-  const replayed = await replay(store, ledger(), async (block) => {
+  const replayed = await replayBlocks(store, ledger(), async (block) => {
     if (store.keys.needsFlush) await store.keys.flush().then(store.keys.merge);
     const result = await executor.execute(block);
     options.passed(block);
     // The process may have died when the block was durable and its outcome was not.
-    if (!(await store.outcome(result.height))) keepOutcome(store, result);
+    if (!(await store.outcome(result.height))) storeOutcome(store, result);
     if (block.header.closing) options.enter(options.epochAfter(block));
     return result;
   });
@@ -77,7 +77,7 @@ export async function createExecution(options: ExecutionOptions) {
     settlement.executed(block, result);
     const lacking = [...state().awaitedBatches.keys()].filter((digest) => options.batches.lacks(digest) !== undefined);
     feed({ kind: "executed", height, root, coverage, sequence, lacking });
-    // After a restart only reading a batch shows what is missing, so nobody was asked for it yet.
+    // After a restart only reading a batch shows what is missing, so it has not been requested yet.
     for (const batch of block.body.batches) if (lacking.includes(batch.digest)) options.fetching.fetchFinal(batch);
     governance.executed(block, result);
     for (const region of new Set([...before, ...coverage.degraded])) {
@@ -88,7 +88,7 @@ export async function createExecution(options: ExecutionOptions) {
     if (block.header.closing) await options.turnEpoch(block, { height, root, coverage, sequence });
     options.onExecuted();
     if (store.keys.needsFlush) await flushKeys(options);
-    voting.lookAtRules(ledger());
+    voting.checkProtocolSupport(ledger());
   }
 
   return { governed, rehearsal, executor, replayed, settlement, checkpoints };

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { createPace } from "./executor.ts";
+import { createTimeSlicer } from "./executor.ts";
 
-/** Returns the times at which other work gets a turn, ms. Each step takes half a millisecond. */
-async function turnsOf(batches: number, steps: number, backlog: number): Promise<readonly number[]> {
+/** Returns the times at which the executor yields, ms. Each step takes half a millisecond. */
+async function yieldTimes(batches: number, steps: number, backlog: number): Promise<readonly number[]> {
   let monotonic = 0;
   const turns: number[] = [];
   const clock = { now: () => ({ monotonic, wall: 0 }), yield: async () => void turns.push(monotonic) };
@@ -12,19 +12,19 @@ async function turnsOf(batches: number, steps: number, backlog: number): Promise
       monotonic += 0.5;
     }
   }
-  const pace = createPace(clock, () => backlog);
+  const pace = createTimeSlicer(clock, () => backlog);
   for (let i = 0; i < batches; i++) await pace(batch());
-  // The executor ends each block with a turn.
+  // The executor yields at the end of each block.
   await clock.yield();
   return turns;
 }
 
-test("many small batches take as many turns as one large one", async () => {
-  expect(await turnsOf(12, 1, 0)).toEqual([2, 4, 6]);
-  expect(await turnsOf(1, 12, 0)).toEqual([2, 4, 6]);
+test("many small batches take as many time slices as one large one", async () => {
+  expect(await yieldTimes(12, 1, 0)).toEqual([2, 4, 6]);
+  expect(await yieldTimes(1, 12, 0)).toEqual([2, 4, 6]);
 });
 
-test("turns are longer while blocks wait, but votes wait for at most 16 ms", async () => {
-  expect(await turnsOf(8, 4, 3)).toEqual([8, 16]);
-  expect(await turnsOf(16, 4, 100)).toEqual([16, 32]);
+test("time slices grow with the backlog, but votes wait for at most 16 ms", async () => {
+  expect(await yieldTimes(8, 4, 3)).toEqual([8, 16]);
+  expect(await yieldTimes(16, 4, 100)).toEqual([16, 32]);
 });

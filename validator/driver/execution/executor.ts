@@ -1,14 +1,14 @@
-/** Executes final blocks in order, off the voting path: other work gets a turn every few milliseconds. */
+/** Executes final blocks in order, off the voting path, yielding to the event loop every few milliseconds. */
 import type { Block } from "../../../protocol/consensus/types.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { ChainView } from "../chain-view.ts";
-import { isAuthentic } from "../mempool/authenticity.ts";
-import type { Batches, StoredBatch } from "../mempool/batches.ts";
-import type { Fetching } from "../mempool/fetching.ts";
-import type { Common } from "../options.ts";
+import type { BatchFetcher } from "../mempool/batch-fetcher.ts";
+import type { BatchStore, StoredBatch } from "../mempool/batch-store.ts";
+import { isAuthentic } from "../mempool/message-signatures.ts";
+import type { DriverContext } from "../options.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";
-import { measured, measuredSteps } from "../signing/measure.ts";
-import type { Executing } from "./rehearsal.ts";
+import { measureStage, measureSteps } from "../signing/stage-timing.ts";
+import type { ExecutingLedger } from "./protocol-rehearsal.ts";
 
 export interface Executor {
   /** Number of final blocks that wait. */
@@ -23,11 +23,11 @@ export interface Executor {
   stop(): void;
 }
 
-export interface ExecutorOptions extends Pick<Common, "clock" | "observe" | "onFatal"> {
-  readonly batches: Batches;
-  readonly fetching: Fetching;
+export interface ExecutorOptions extends Pick<DriverContext, "clock" | "observe" | "onFatal"> {
+  readonly batches: BatchStore;
+  readonly fetching: BatchFetcher;
   readonly guard: DiskGuard;
-  readonly ledger: () => Executing;
+  readonly ledger: () => ExecutingLedger;
   readonly chain: () => ChainView;
   /** Called with a block's batches, in order, once the whole block is executed. */
   readonly applied: (batches: readonly StoredBatch[], result: ExecutedBlock) => void;
@@ -37,21 +37,24 @@ export interface ExecutorOptions extends Pick<Common, "clock" | "observe" | "onF
   readonly executed: (block: Block, result: ExecutedBlock) => Promise<void>;
 }
 
-/** Time for payments before others' votes and messages get their turn, ms. A step that has begun is finished. */
-const atOnceMs = 2;
+/** Time slice for execution before yielding to votes and messages. A step that has begun is finished. */
+const sliceMs = 2;
 /**
- * Most such time, ms. It grows with each block that waits: a busy loop would otherwise accept payments faster than it
+ * Maximum time slice. The slice grows with the backlog: a busy loop would otherwise accept payments faster than it
  * executes them, until all queues are full.
  */
-const longestAtOnceMs = 16;
+const maxSliceMs = 16;
 
-/** Returns a function that takes steps. All its calls share their turns, because a block may have many small batches. */
-export function createPace(clock: Pick<Common["clock"], "now" | "yield">, backlog: () => number) {
+/**
+ * Returns a function that runs steps in time slices. All its calls share them, because a block may have many small
+ * batches.
+ */
+export function createTimeSlicer(clock: Pick<DriverContext["clock"], "now" | "yield">, backlog: () => number) {
   let began = clock.now().monotonic;
-  const isOver = () => clock.now().monotonic - began >= Math.min(atOnceMs * (1 + backlog()), longestAtOnceMs);
+  const isSliceOver = () => clock.now().monotonic - began >= Math.min(sliceMs * (1 + backlog()), maxSliceMs);
   return async (steps: Iterator<void>): Promise<void> => {
     for (let isDone = false; !isDone; ) {
-      if (isOver()) {
+      if (isSliceOver()) {
         await clock.yield();
         began = clock.now().monotonic;
       }
@@ -60,7 +63,7 @@ export function createPace(clock: Pick<Common["clock"], "now" | "yield">, backlo
   };
 }
 
-const given = Symbol("abandoned");
+const abandonedMarker = Symbol("abandoned");
 
 export function createExecutor(options: ExecutorOptions): Executor {
   const { clock, batches, fetching, guard, ledger, chain, observe } = options;
@@ -69,8 +72,8 @@ export function createExecutor(options: ExecutorOptions): Executor {
   let paused = false;
   let running: Promise<void> | undefined;
   let abandon = () => {};
-  let abandoned = new Promise<typeof given>((resolve) => {
-    abandon = () => resolve(given);
+  let abandoned = new Promise<typeof abandonedMarker>((resolve) => {
+    abandon = () => resolve(abandonedMarker);
   });
 
   /** Loads a final block's batch. Waits until it arrives, because a quorum has it. Undefined if abandoned. */
@@ -79,25 +82,25 @@ export function createExecutor(options: ExecutorOptions): Executor {
       const stored = await guard.retry(() => batches.load(reference.digest));
       if (stored) return stored;
       fetching.fetchFinal(reference);
-      if ((await Promise.race([batches.whenHere(reference.digest), abandoned])) === given) return undefined;
+      if ((await Promise.race([batches.whenStored(reference.digest), abandoned])) === abandonedMarker) return undefined;
     }
   }
 
   async function execute(block: Block): Promise<ExecutedBlock | undefined> {
-    const machine = ledger();
-    machine.begin(block);
+    const stateMachine = ledger();
+    stateMachine.begin(block);
     const applied: StoredBatch[] = [];
-    const pace = createPace(clock, () => queue.length);
+    const runSliced = createTimeSlicer(clock, () => queue.length);
     for (const reference of block.body.batches) {
       const stored = await load(reference);
       if (!stored) return undefined;
       const authentic = (i: number) => isAuthentic(stored, i, chain(), block.header.time);
-      await pace(measuredSteps(clock, observe, "execute", machine.apply(stored.batch, authentic)));
+      await runSliced(measureSteps(clock, observe, "execute", stateMachine.apply(stored.batch, authentic)));
       applied.push(stored);
     }
     if (applied.length > 0) await clock.yield();
-    const result = measured(clock, observe, "root", () => machine.end());
-    for (const hear of options.ended) hear(result);
+    const result = measureStage(clock, observe, "root", () => stateMachine.end());
+    for (const listener of options.ended) listener(result);
     options.applied(applied, result);
     return result;
   }
@@ -106,7 +109,7 @@ export function createExecutor(options: ExecutorOptions): Executor {
     try {
       for (let block = queue.shift(); block !== undefined && !stopped; block = queue.shift()) {
         const result = await execute(block);
-        // The executor was stopped in the meantime, so nobody is notified.
+        // The executor was stopped in the meantime, so skip the notification.
         if (!result || stopped) return;
         await options.executed(block, result);
       }
@@ -143,7 +146,7 @@ export function createExecutor(options: ExecutorOptions): Executor {
       abandon();
       await running;
       abandoned = new Promise((resolve) => {
-        abandon = () => resolve(given);
+        abandon = () => resolve(abandonedMarker);
       });
     },
     stop() {

@@ -5,25 +5,25 @@
 import { toHex } from "../../../protocol/codec/bytes.ts";
 import type { Block, Certificate, Height } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import { isUndecided, outcomesOf } from "../../../protocol/ledger/bundle-entries.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
 import { type BlockOutcome, decodeOutcome, encodeOutcome } from "../../../protocol/ledger/outcome.ts";
-import { isOpen, outcomesOf } from "../../../protocol/ledger/rows.ts";
 import type { ExecutedBlock, MessageOutcome } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
 import type { Limits } from "../limits.ts";
+import { decidedFraction } from "../mempool/batch-usage.ts";
 import { BoundedMap } from "../mempool/bounded-map.ts";
-import { type Pending, pendingKey, type Submissions } from "../mempool/submissions.ts";
-import { shareDecided } from "../mempool/worth.ts";
-import type { Common } from "../options.ts";
-import { NotKept, type SettledBlock } from "../services.ts";
+import { type PendingSubmission, pendingKey, type SubmissionQueue } from "../mempool/submission-queue.ts";
+import type { DriverContext } from "../options.ts";
+import { BlockPrunedError, type SettledBlock } from "../services.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";
-import { baseHeight } from "./ledger-port.ts";
+import { baseHeight } from "./open-ledger.ts";
 
 export interface Settlement {
   /** Every block up to this height is executed here and settled. */
   readonly height: Height;
   /** Lowest height whose payments this validator can still answer for. */
-  readonly reach: Height;
+  readonly historyFrom: Height;
   /** Payments settled since genesis. */
   readonly payments: number;
   /** Records the height that the core reports as settled. Execution may still be behind it. */
@@ -33,24 +33,24 @@ export interface Settlement {
    * Moves to a checkpoint of this height. Earlier blocks are not held here. They are final but may still wait for a
    * region or a zone, so they count as settled only once the core reports them.
    */
-  jump(height: Height): void;
+  skipToCheckpoint(height: Height): void;
   /** The finalization that settled the newest height known to the core. */
   readonly finalization: Certificate | undefined;
   outcome(height: Height): Promise<BlockOutcome | undefined>;
   /** Returns the height of an executed message by institution and key, or by hash, if it is still in memory. */
   heightOfMessage(institution: number, messageKey: Uint8Array): Height | undefined;
   heightOfHash(messageHash: Uint8Array): Height | undefined;
-  /** Remembers an executed message again after a client asked for it. */
-  recall(height: Height, message: MessageOutcome): void;
+  /** Caches an executed message's height again after a client queried it. */
+  cacheHeight(height: Height, message: MessageOutcome): void;
   stream(fromHeight: number, signal: AbortSignal): AsyncIterable<SettledBlock>;
   stop(): void;
 }
 
-export interface SettlementOptions extends Pick<Common, "clock" | "store" | "observe" | "chain"> {
-  readonly submissions: Submissions;
+export interface SettlementOptions extends Pick<DriverContext, "clock" | "store" | "observe" | "chain"> {
+  readonly submissions: SubmissionQueue;
   readonly guard: Pick<DiskGuard, "persist">;
   readonly ledger: () => Pick<SettlementLedger, "executed" | "state">;
-  readonly limits: Pick<Limits, "rememberedBlocks" | "rememberedPayments" | "rememberedMessages" | "rememberedSheets">;
+  readonly limits: Pick<Limits, "rememberedBlocks" | "rememberedPayments" | "rememberedMessages" | "rememberedBundles">;
 }
 
 export function createSettlement(options: SettlementOptions): Settlement {
@@ -61,8 +61,8 @@ export function createSettlement(options: SettlementOptions): Settlement {
     Math.max(paymentsOf(outcome), Math.ceil(limits.rememberedPayments / limits.rememberedBlocks)),
   );
   const headers = new BoundedMap<Height, Pick<Block, "hash" | "header">>(limits.rememberedBlocks);
-  const { recall, heightOfMessage, heightOfHash } = createMessageHeights(limits);
-  const acceptedIn = new Map<Height, Pending[]>();
+  const { cacheHeight, heightOfMessage, heightOfHash } = createMessageHeights(limits);
+  const acceptedIn = new Map<Height, PendingSubmission[]>();
   /** Payments settled since genesis up to each executed block that is not settled yet. */
   const settledBy = new Map<Height, number>();
   let executed = ledger().executed.height;
@@ -74,30 +74,30 @@ export function createSettlement(options: SettlementOptions): Settlement {
   let stopped = false;
   let waiting: (() => void)[] = [];
 
-  function remember(outcome: BlockOutcome): void {
+  function cacheOutcome(outcome: BlockOutcome): void {
     outcomes.set(outcome.height, outcome);
     for (const message of outcome.messages) {
-      if (!isOpen(message)) recall(outcome.height, message);
-      // Settled rows are found by the executed keys, so only the others are remembered.
+      if (!isUndecided(message)) cacheHeight(outcome.height, message);
+      // Settled entries are found by the executed keys, so only the others are cached.
       if (message.rows && message.settled < message.payments)
-        for (const row of outcomesOf(message)) if (row.settled === 0) recall(outcome.height, row);
+        for (const entry of outcomesOf(message)) if (entry.settled === 0) cacheHeight(outcome.height, entry);
     }
   }
 
   /** `wasted`: the part of the message that was of no use, 0 to 1. */
-  function finish(pending: Pending, wasted: number): void {
-    submissions.wasted(pending, wasted);
+  function finish(pending: PendingSubmission, wasted: number): void {
+    submissions.chargeWaste(pending, wasted);
     submissions.complete(pending);
     submissions.accept(pending, clock.now().monotonic);
   }
 
   /** Removes the block's messages from the own queue. `payments`: all in the block, also those executed before. */
   function complete({ body }: Block, outcome: BlockOutcome, payments: number): void {
-    const done: Pending[] = [];
+    const done: PendingSubmission[] = [];
     for (const message of outcome.messages) {
       const pending = submissions.find(message.institution, message.messageKey);
       if (!pending || toHex(pending.submission.hash) !== toHex(message.messageHash)) continue;
-      finish(pending, 1 - shareDecided(pending.submission.message, message));
+      finish(pending, 1 - decidedFraction(pending.submission.message, message));
       done.push(pending);
     }
     if (done.length > 0) acceptedIn.set(outcome.height, done);
@@ -170,7 +170,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
           await options.guard.persist([]);
           block = await settledBlock(toHeight(at));
         }
-        if (!block) throw new NotKept(reachOf(store));
+        if (!block) throw new BlockPrunedError(lowestQueryableHeight(store));
         at += 1;
         yield block;
       }
@@ -183,8 +183,8 @@ export function createSettlement(options: SettlementOptions): Settlement {
     get height() {
       return visible;
     },
-    get reach() {
-      return reachOf(store);
+    get historyFrom() {
+      return lowestQueryableHeight(store);
     },
     get payments() {
       return payments;
@@ -200,10 +200,10 @@ export function createSettlement(options: SettlementOptions): Settlement {
       advance();
     },
     executed(block, executedBlock) {
-      const result = keepOutcome(store, executedBlock);
+      const result = storeOutcome(store, executedBlock);
       const { height, messages } = result;
       headers.set(height, { hash: block.hash, header: block.header });
-      remember(result);
+      cacheOutcome(result);
       const settled = messages.reduce((sum, message) => sum + message.settled, 0);
       const all = block.body.batches.reduce((sum, batch) => sum + batch.payments, 0);
       complete(block, result, all);
@@ -212,18 +212,18 @@ export function createSettlement(options: SettlementOptions): Settlement {
       executed = height;
       advance();
     },
-    jump(height) {
+    skipToCheckpoint(height) {
       executed = height;
       settledBy.set(height, ledger().state.settledPayments);
       advance();
     },
     outcome,
-    recall,
+    cacheHeight,
     heightOfMessage,
     heightOfHash,
     stream(fromHeight, signal) {
-      const lowest = reachOf(store);
-      if (fromHeight !== 0 && fromHeight < lowest) throw new NotKept(lowest);
+      const lowest = lowestQueryableHeight(store);
+      if (fromHeight !== 0 && fromHeight < lowest) throw new BlockPrunedError(lowest);
       return stream(fromHeight, signal);
     },
     stop() {
@@ -236,31 +236,31 @@ export function createSettlement(options: SettlementOptions): Settlement {
 /** Remembers the blocks of the newest executed messages. */
 function createMessageHeights(
   limits: SettlementOptions["limits"],
-): Pick<Settlement, "recall" | "heightOfMessage" | "heightOfHash"> {
+): Pick<Settlement, "cacheHeight" | "heightOfMessage" | "heightOfHash"> {
   const byKey = new BoundedMap<string, Height>(limits.rememberedMessages);
   const byHash = new BoundedMap<string, Height>(limits.rememberedMessages);
-  const sheets = new BoundedMap<string, Height>(limits.rememberedSheets);
+  const bundles = new BoundedMap<string, Height>(limits.rememberedBundles);
   return {
-    recall(height, { institution, messageKey, messageHash, rows, settled, payments }) {
-      (rows && settled === payments ? sheets : byKey).set(pendingKey(institution, messageKey), height);
-      // The hash finds a private payload, and that of a sheet is read only row by row.
+    cacheHeight(height, { institution, messageKey, messageHash, rows, settled, payments }) {
+      (rows && settled === payments ? bundles : byKey).set(pendingKey(institution, messageKey), height);
+      // The hash locates a private payload, and that of a bundle is read only entry by entry.
       if (!rows) byHash.set(toHex(messageHash), height);
     },
     heightOfMessage(institution, messageKey) {
       const key = pendingKey(institution, messageKey);
-      return sheets.get(key) ?? byKey.get(key);
+      return bundles.get(key) ?? byKey.get(key);
     },
     heightOfHash: (hash) => byHash.get(toHex(hash)),
   };
 }
 
 /** Returns the lowest height whose payments this validator can still answer for. */
-export function reachOf(store: Pick<Store, "history" | "lowestHeight">): Height {
+export function lowestQueryableHeight(store: Pick<Store, "history" | "lowestHeight">): Height {
   return toHeight(store.history.missingBelow(store.lowestHeight) + 1);
 }
 
 /** Writes the outcomes of the block's messages to the log. They are durable with the next commit. */
-export function keepOutcome(store: Pick<Store, "keep">, executed: ExecutedBlock): BlockOutcome {
+export function storeOutcome(store: Pick<Store, "keep">, executed: ExecutedBlock): BlockOutcome {
   const { height, root, receiptsRoot, messages, governance } = executed;
   const outcome = { height, root, receiptsRoot, messages, granted: governance.map(({ granted }) => granted) };
   store.keep({ kind: "outcome", height, bytes: encodeOutcome(outcome) });

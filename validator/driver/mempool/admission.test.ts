@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { createAdmission } from "./admission.ts";
 
-test("clients without room come again one after the other, as fast as the queue empties, and within half a minute", () => {
+test("retries of refused clients are staggered at the rate at which the queue drains, within half a minute", () => {
   let monotonic = 5_000;
   // The queue takes two seconds to empty, a tenth of it 200 ms.
   const admission = createAdmission({

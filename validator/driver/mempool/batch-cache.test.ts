@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { createBatchCache } from "./batch-cache.ts";
-import type { StoredBatch } from "./batches.ts";
+import type { StoredBatch } from "./batch-store.ts";
 
 const stored = (digest: string) => ({ batch: { digest, bytes: new Uint8Array(10) } }) as StoredBatch;
 
-test("executed batches leave memory early, and take no room from those that still wait", () => {
+test("executed batches are evicted early, and take no capacity from pending ones", () => {
   const cache = createBatchCache({ waitingBatchBytes: 30, executedBatchBytes: 20 });
   cache.add(stored("waits"));
   for (const each of ["a", "b", "c", "d"].map(stored)) {

@@ -4,7 +4,7 @@
  */
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import type { Limits } from "../limits.ts";
-import type { StoredBatch } from "./batches.ts";
+import type { StoredBatch } from "./batch-store.ts";
 import { BoundedMap } from "./bounded-map.ts";
 
 export interface BatchCache {

@@ -1,9 +1,9 @@
 /**
- * A map that drops its oldest entries while their sizes add up to more than `most`, at constant cost for each. The last
- * one stays, however large it is. Without `sizeOf` each entry counts as 1.
+ * A map that evicts its oldest entries while their sizes add up to more than `capacity`, at constant cost for each. The
+ * last one stays, however large it is. Without `sizeOf` each entry counts as 1.
  */
 export class BoundedMap<Key, Value> extends Map<Key, Value> {
-  private readonly most: number;
+  private readonly capacity: number;
   private readonly sizeOf: (value: Value) => number;
   private total = 0;
   /**
@@ -12,16 +12,16 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
    */
   private order: Iterator<Key, undefined> | undefined;
 
-  constructor(most: number, sizeOf: (value: Value) => number = () => 1) {
+  constructor(capacity: number, sizeOf: (value: Value) => number = () => 1) {
     super();
-    this.most = most;
+    this.capacity = capacity;
     this.sizeOf = sizeOf;
   }
 
   override set(key: Key, value: Value): this {
     this.total += this.sizeOf(value) - this.sizeAt(key);
     super.set(key, value);
-    while (this.total > this.most && this.size > 1) {
+    while (this.total > this.capacity && this.size > 1) {
       this.order ??= this.keys();
       this.drop(this.order.next().value as Key);
     }

@@ -4,13 +4,13 @@ import { samplePayments } from "../../../protocol/codec/testing/samples.ts";
 import { testConfig } from "../../../protocol/consensus/testing/cluster.ts";
 import { type Input, seatIndex } from "../../../protocol/consensus/types.ts";
 import { createSimClock, createSimWorld } from "../../simulator/ports/sim-clock.ts";
-import { membershipOf } from "../membership.ts";
+import { createMembership } from "../membership.ts";
+import type { SealedBatch } from "./batch-sealer.ts";
 import { createDissemination, type DisseminationOptions } from "./dissemination.ts";
-import type { Sealed } from "./sealing.ts";
 
 const config = testConfig({ powers: [1, 1, 1, 1] });
 const [own, other] = config.members;
-const sealed: Sealed = { batch: buildBatch(samplePayments.header.zone, [samplePayments]), zone: "", entries: [] };
+const sealed: SealedBatch = { batch: buildBatch(samplePayments.header.zone, [samplePayments]), zone: "", entries: [] };
 
 interface Others {
   readonly batches: unknown;
@@ -19,10 +19,10 @@ interface Others {
 }
 
 /** The first member, with a disk and a network of the test. */
-function disseminating(options: Pick<DisseminationOptions, "network" | "feed"> & Others) {
+function createTestDissemination(options: Pick<DisseminationOptions, "network" | "feed"> & Others) {
   const common: unknown = {
     clock: createSimClock(createSimWorld(1)),
-    membership: () => membershipOf(config, own?.peerKey ?? "", (key) => key),
+    membership: () => createMembership(config, own?.peerKey ?? "", (key) => key),
     observe: () => {},
     limits: { requestTimeoutMs: 1_000 },
     ...options,
@@ -36,14 +36,14 @@ const noAnswer = { kind: "failed", failure: { kind: "timeout", message: "" } } a
 test("a batch on its way to the disk is not held here, though a new epoch begins", async () => {
   const disk = Promise.withResolvers<void>();
   let isStored = false;
-  const dissemination = disseminating({
+  const dissemination = createTestDissemination({
     // One member claims to hold every batch.
     network: { request: async (peer) => (peer === other?.peerKey ? answer : noAnswer), broadcast: () => {} },
     batches: { isHeld: () => isStored, store: () => disk.promise },
     feed: () => {},
   });
   let isAccepted = false;
-  const accepted = dissemination.spread(sealed).then(() => {
+  const accepted = dissemination.disseminate(sealed).then(() => {
     isAccepted = true;
   });
   dissemination.epochChanged();
@@ -54,14 +54,14 @@ test("a batch on its way to the disk is not held here, though a new epoch begins
   await accepted;
 });
 
-test("the answer to a push without private payloads does not count for who joined the zone meanwhile", async () => {
+test("acknowledging a push without private payloads does not count for a member that joined the zone meanwhile", async () => {
   let zone = [own];
   const membership = () => {
     const members = config.members.map((member) => ({ ...member, zones: zone.includes(member) ? ["EU"] : [] }));
-    return membershipOf({ ...config, members }, own?.peerKey ?? "", (key) => key);
+    return createMembership({ ...config, members }, own?.peerKey ?? "", (key) => key);
   };
   const pushes: (() => void)[] = [];
-  const dissemination = disseminating({
+  const dissemination = createTestDissemination({
     membership,
     network: {
       request: async (peer) =>
@@ -72,7 +72,7 @@ test("the answer to a push without private payloads does not count for who joine
     feed: () => {},
   });
   let isAccepted = false;
-  const accepted = dissemination.spread({ ...sealed, zone: "EU" }).then(() => {
+  const accepted = dissemination.disseminate({ ...sealed, zone: "EU" }).then(() => {
     isAccepted = true;
   });
   zone = config.members.slice(0, 3);
@@ -85,27 +85,30 @@ test("the answer to a push without private payloads does not count for who joine
   await accepted;
 });
 
-test.each([false, true])("the core hears once who holds a batch; the others answer first: %s", async (isLast) => {
-  const [disk, peers] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  const inputs: Input[] = [];
-  const dissemination = disseminating({
-    network: { request: () => peers.promise.then(() => answer), broadcast: () => {} },
-    batches: { isHeld: () => true, store: () => disk.promise },
-    feed: (input) => void inputs.push(input),
-  });
-  const accepted = dissemination.spread(sealed);
-  for (const next of isLast ? [peers, disk] : [disk, peers]) {
-    next.resolve();
-    await new Promise(setImmediate);
-  }
-  await accepted;
-  expect(inputs.map(({ kind }) => kind)).toEqual(["batch-held", "batch-hinted"]);
-});
+test.each([false, true])(
+  "the core is notified once of a batch's holders; the others answer first: %s",
+  async (isLast) => {
+    const [disk, peers] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const inputs: Input[] = [];
+    const dissemination = createTestDissemination({
+      network: { request: () => peers.promise.then(() => answer), broadcast: () => {} },
+      batches: { isHeld: () => true, store: () => disk.promise },
+      feed: (input) => void inputs.push(input),
+    });
+    const accepted = dissemination.disseminate(sealed);
+    for (const next of isLast ? [peers, disk] : [disk, peers]) {
+      next.resolve();
+      await new Promise(setImmediate);
+    }
+    await accepted;
+    expect(inputs.map(({ kind }) => kind)).toEqual(["batch-held", "batch-hinted"]);
+  },
+);
 
-test("a member that comes and goes is pushed to no more often for it", async () => {
+test("a flapping member does not get more pushes", async () => {
   const world = createSimWorld(1);
   let pushes = 0;
-  const dissemination = disseminating({
+  const dissemination = createTestDissemination({
     clock: createSimClock(world),
     network: {
       request: async () => {
@@ -117,7 +120,7 @@ test("a member that comes and goes is pushed to no more often for it", async () 
     batches: { isHeld: () => true, store: async () => {} },
     feed: () => {},
   });
-  void dissemination.spread(sealed);
+  void dissemination.disseminate(sealed);
   for (let i = 0; i < 50; i++) {
     dissemination.connected(seatIndex(1));
     await world.runFor(50);

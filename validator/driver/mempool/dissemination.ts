@@ -3,22 +3,23 @@
  * once members with F + 1 power (and, for a residency zone, more than a third of the zone's power) hold it, and is then
  * announced to members that the push did not reach.
  */
-import { encodeBatchPush } from "../../../protocol/codec/exchange.ts";
-import { encodeGossip } from "../../../protocol/codec/peer.ts";
-import { areEnough, isLarge } from "../../../protocol/consensus/payload.ts";
-import { powerOf } from "../../../protocol/consensus/power.ts";
+
+import { encodeGossip } from "../../../protocol/codec/gossip.ts";
+import { encodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
+import { hasEnoughHolders, isLargeBatch } from "../../../protocol/consensus/batch-index.ts";
 import type { Digest, Input, SeatIndex } from "../../../protocol/consensus/types.ts";
+import { powerOf } from "../../../protocol/consensus/voting-power.ts";
 import type { Limits } from "../limits.ts";
 import type { Membership } from "../membership.ts";
 import type { Clock, Network, PeerName } from "../ports.ts";
 import type { Observer } from "../services.ts";
-import { measured } from "../signing/measure.ts";
-import { type Batches, referenceOf } from "./batches.ts";
-import type { Sealed } from "./sealing.ts";
+import { measureStage } from "../signing/stage-timing.ts";
+import type { SealedBatch } from "./batch-sealer.ts";
+import { type BatchStore, referenceOf } from "./batch-store.ts";
 
 export interface Dissemination {
   /** Resolves when the batch is accepted; never rejects. */
-  spread(sealed: Sealed): Promise<void>;
+  disseminate(sealed: SealedBatch): Promise<void>;
   /** Pushes again what a member missed while it was disconnected. */
   connected(seat: SeatIndex): void;
   /** Ends the distribution of a batch that is in a final block. */
@@ -34,7 +35,7 @@ export interface Dissemination {
 export interface DisseminationOptions {
   readonly clock: Clock;
   readonly network: Pick<Network, "request" | "broadcast">;
-  readonly batches: Batches;
+  readonly batches: BatchStore;
   readonly membership: () => Membership;
   readonly feed: (input: Input) => void;
   readonly observe: Observer;
@@ -42,43 +43,43 @@ export interface DisseminationOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-interface Travelling {
-  readonly sealed: Sealed;
+interface InFlightBatch {
+  readonly sealed: SealedBatch;
   readonly started: number;
   readonly holders: Set<SeatIndex>;
   /**
-   * Pushes that failed and are repeated later, the newest for each member. Older ones end: otherwise a member that
-   * comes and goes would be pushed to ever more often.
+   * Failed pushes awaiting a retry, the newest for each member. Older ones end: otherwise a flapping member would be
+   * pushed to ever more often.
    */
-  readonly pausing: Map<PeerName, Encodings>;
+  readonly retrying: Map<PeerName, Encodings>;
   readonly accepted: () => void;
   done: boolean;
-  /** True once the core has heard of enough holders. */
-  told?: boolean;
+  /** True once the core has been notified of enough holders. */
+  coreNotified?: boolean;
 }
 
 /** Returns the encoded push of a batch, for members inside or outside its zone. */
 type Encodings = (inside: boolean) => Uint8Array;
 
 /** Delay before a failed push is repeated, ms. It doubles each time while no final block has the batch. */
-const firstRetryMs = 200;
-const longestRetryMs = 5_000;
+const initialRetryMs = 200;
+const maxRetryMs = 5_000;
 /** Members that have not answered by then, in ms, learn of the batch from its announcement. */
 const announceAfterMs = 50;
 
 export function createDissemination(options: DisseminationOptions): Dissemination {
   const { clock, network, batches, membership, feed, observe, limits } = options;
-  const travelling = new Map<Digest, Travelling>();
+  const inFlight = new Map<Digest, InFlightBatch>();
 
-  function held(entry: Travelling, seat: SeatIndex): void {
+  function recordHolder(entry: InFlightBatch, seat: SeatIndex): void {
     const { digest, bytes } = entry.sealed.batch;
     const { config, totals } = membership();
     const isQuorum = () => powerOf(config, entry.holders) >= totals.quorum;
     const wasQuorum = isQuorum();
     entry.holders.add(seat);
-    tellCore(entry);
+    notifyCore(entry);
     // Leaders propose a large batch only once they hear that a quorum holds it.
-    if (isLarge({ bytes: bytes.length }) && !wasQuorum && isQuorum()) network.broadcast(announcementOf(entry));
+    if (isLargeBatch({ bytes: bytes.length }) && !wasQuorum && isQuorum()) network.broadcast(encodeAnnouncement(entry));
     if (entry.done || !isAccepted(membership(), entry)) return;
     entry.done = true;
     observe({ kind: "batch-available", digest, milliseconds: clock.now().monotonic - entry.started });
@@ -86,76 +87,87 @@ export function createDissemination(options: DisseminationOptions): Disseminatio
     clock.after(announceAfterMs, () => announce(entry));
   }
 
-  /** Tells the core who holds the batch: once, when they are enough. It knows the batch once this member holds it. */
-  function tellCore(entry: Travelling): void {
+  /**
+   * Reports the batch's holders to the core once, when they are enough. The core knows the batch once this member holds
+   * it.
+   */
+  function notifyCore(entry: InFlightBatch): void {
     const { digest, bytes } = entry.sealed.batch;
     const members = membership();
     const isKnown = members.self === undefined || entry.holders.has(members.self);
-    if (entry.told || !isKnown || !areEnough(members, { bytes: bytes.length }, entry.holders)) return;
-    entry.told = true;
+    if (entry.coreNotified || !isKnown || !hasEnoughHolders(members, { bytes: bytes.length }, entry.holders)) return;
+    entry.coreNotified = true;
     feed({ kind: "batch-hinted", digest, holders: [...entry.holders] });
   }
 
-  function announce(entry: Travelling): void {
+  function announce(entry: InFlightBatch): void {
     const isEverywhere = membership().others.every(({ seat }) => entry.holders.has(seat));
-    if (!isEverywhere && travelling.has(entry.sealed.batch.digest)) network.broadcast(announcementOf(entry));
+    if (!isEverywhere && inFlight.has(entry.sealed.batch.digest)) network.broadcast(encodeAnnouncement(entry));
   }
 
   /** Seat and zone are looked up each time, because a new epoch may have changed both for this peer. */
-  async function push(entry: Travelling, peer: PeerName, bytes: Encodings, delay: number): Promise<void> {
+  async function push(entry: InFlightBatch, peer: PeerName, bytes: Encodings, delay: number): Promise<void> {
     const { batch, zone } = entry.sealed;
     const to = membership().seatOf(peer);
-    if (to === undefined || !travelling.has(batch.digest) || entry.holders.has(to)) return;
-    if (delay > firstRetryMs && entry.pausing.get(peer) !== bytes) return;
-    entry.pausing.delete(peer);
+    if (to === undefined || !inFlight.has(batch.digest) || entry.holders.has(to)) return;
+    if (delay > initialRetryMs && entry.retrying.get(peer) !== bytes) return;
+    entry.retrying.delete(peer);
     const wasInside = membership().inZone(to, zone);
     const reply = await network.request(peer, "batch", bytes(wasInside), limits.requestTimeoutMs);
     const seat = membership().seatOf(peer);
     // A member that has joined the zone meanwhile got no private payloads with this push.
     if (reply.kind === "ok" && seat !== undefined && (wasInside || !membership().inZone(seat, zone)))
-      return held(entry, seat);
-    entry.pausing.set(peer, bytes);
-    clock.after(delay, () => void push(entry, peer, bytes, Math.min(2 * delay, longestRetryMs)));
+      return recordHolder(entry, seat);
+    entry.retrying.set(peer, bytes);
+    clock.after(delay, () => void push(entry, peer, bytes, Math.min(2 * delay, maxRetryMs)));
   }
 
-  function pushToAll(entry: Travelling): void {
-    const bytes = encodings(options, entry.sealed);
-    for (const { peer } of membership().others) void push(entry, peer, bytes, firstRetryMs);
+  function pushToAll(entry: InFlightBatch): void {
+    const bytes = createPushEncoder(options, entry.sealed);
+    for (const { peer } of membership().others) void push(entry, peer, bytes, initialRetryMs);
   }
 
   return {
-    async spread(sealed) {
+    async disseminate(sealed) {
       const { batch, zone, entries } = sealed;
       const started = clock.now().monotonic;
       const privates = entries.flatMap(({ submission }) => submission.private ?? []);
       const stored = { batch, authenticUnder: entries.map(({ submission }) => submission.key) };
       await new Promise<void>((accepted) => {
-        const entry: Travelling = { sealed, started, accepted, holders: new Set(), pausing: new Map(), done: false };
-        travelling.set(batch.digest, entry);
+        const entry: InFlightBatch = {
+          sealed,
+          started,
+          accepted,
+          holders: new Set(),
+          retrying: new Map(),
+          done: false,
+        };
+        inFlight.set(batch.digest, entry);
         // The batch is sent while it is being made durable here. A member answers only once it holds the batch.
         pushToAll(entry);
         void batches.store(stored, privates).then(() => {
           observe({ kind: "batch-stored", bytes: batch.bytes.length, payments: batch.payments, source: "own" });
           const { self } = membership();
           feed({ kind: "batch-held", batch: referenceOf(batch, zone), creator: self });
-          if (self !== undefined) held(entry, self);
+          if (self !== undefined) recordHolder(entry, self);
         }, options.onFatal);
       });
     },
     connected(seat) {
       const peer = membership().peerOf(seat);
       if (peer === undefined) return;
-      for (const entry of travelling.values()) void push(entry, peer, encodings(options, entry.sealed), firstRetryMs);
+      for (const entry of inFlight.values())
+        void push(entry, peer, createPushEncoder(options, entry.sealed), initialRetryMs);
     },
     get size() {
-      return travelling.size;
+      return inFlight.size;
     },
     get waitingSince() {
-      return travelling.values().next().value?.started;
+      return inFlight.values().next().value?.started;
     },
     done(digest) {
-      const entry = travelling.get(digest);
-      travelling.delete(digest);
+      const entry = inFlight.get(digest);
+      inFlight.delete(digest);
       if (!entry || entry.done) return;
       // The batch is in a final block, so a quorum has it, even if few answered.
       entry.done = true;
@@ -163,9 +175,9 @@ export function createDissemination(options: DisseminationOptions): Disseminatio
     },
     epochChanged() {
       const { self } = membership();
-      for (const entry of travelling.values()) {
+      for (const entry of inFlight.values()) {
         entry.holders.clear();
-        entry.told = false;
+        entry.coreNotified = false;
         // A batch that is still being written would be lost in a power cut, so it does not count as held here.
         if (self !== undefined && batches.isHeld(entry.sealed.batch.digest)) entry.holders.add(self);
         pushToAll(entry);
@@ -174,20 +186,20 @@ export function createDissemination(options: DisseminationOptions): Disseminatio
   };
 }
 
-function announcementOf({ sealed: { batch, zone }, holders }: Travelling): Uint8Array {
+function encodeAnnouncement({ sealed: { batch, zone }, holders }: InFlightBatch): Uint8Array {
   const announcement = { ...referenceOf(batch, zone), holders: [...holders].sort((a, b) => a - b) };
   return encodeGossip({ kind: "batch", batch: announcement });
 }
 
 /** Returns the traces of a sealed batch's messages, for the log. */
-export function tracesOf({ entries }: Sealed): readonly string[] {
+export function tracesOf({ entries }: SealedBatch): readonly string[] {
   return entries.map(({ submission }) => submission.traceparent).filter((trace) => trace !== "");
 }
 
 /** Returns whether members with more than `F` power hold the batch, and of its zone more than a third of the power. */
 function isAccepted(
   { config, totals, inZone }: Membership,
-  { holders, sealed: { zone } }: Pick<Travelling, "holders" | "sealed">,
+  { holders, sealed: { zone } }: Pick<InFlightBatch, "holders" | "sealed">,
 ): boolean {
   if (powerOf(config, holders) <= totals.fault) return false;
   if (zone === "") return true;
@@ -197,19 +209,21 @@ function isAccepted(
 }
 
 /** Encodes the pushes once each: with private payloads for members of the zone, without them for the others. */
-function encodings(
+function createPushEncoder(
   { clock, observe }: Pick<DisseminationOptions, "clock" | "observe">,
-  { batch, entries }: Sealed,
+  { batch, entries }: SealedBatch,
 ): Encodings {
-  const made = new Map<boolean, Uint8Array>();
+  const cache = new Map<boolean, Uint8Array>();
   return (inside) => {
-    const known = made.get(inside);
+    const known = cache.get(inside);
     if (known) return known;
     const privates = entries.flatMap(({ submission }) =>
       inside && submission.private ? [{ message: submission.hash, content: submission.private.content }] : [],
     );
-    const bytes = measured(clock, observe, "dissemination", () => encodeBatchPush({ batch: batch.bytes, privates }));
-    made.set(inside, bytes);
+    const bytes = measureStage(clock, observe, "dissemination", () =>
+      encodeBatchPush({ batch: batch.bytes, privates }),
+    );
+    cache.set(inside, bytes);
     return bytes;
   };
 }

@@ -4,12 +4,12 @@
  */
 
 import type { Batch } from "../../../protocol/codec/batch.ts";
+import { hashEntry } from "../../../protocol/codec/bundle.ts";
 import { toHex } from "../../../protocol/codec/bytes.ts";
-import { idOf } from "../../../protocol/codec/payment-message.ts";
-import { rowName } from "../../../protocol/codec/sheet.ts";
+import { messageIdOf } from "../../../protocol/codec/payment-message.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
-import { createRowFinder, type FindRow } from "./row-finder.ts";
-import { pendingKey } from "./submissions.ts";
+import { createEntryFinder, type FindEntry } from "./entry-index.ts";
+import { pendingKey } from "./submission-queue.ts";
 
 interface HeldMessage {
   readonly batch: Digest;
@@ -31,15 +31,15 @@ export function createMessageIndex(): MessageIndex {
   const byKey = new Map<string, HeldMessage>();
   const held = new Set<Digest>();
   /**
-   * Rows of sheets come by the thousand, and few of them are asked for. So they are not indexed one by one: each batch
-   * has a compact index of its own.
+   * Bundle entries arrive by the thousand and are rarely queried, so each batch has a compact index of its own instead
+   * of indexing them one by one.
    */
-  const rows = new Map<Digest, FindRow>();
+  const entryFinders = new Map<Digest, FindEntry>();
 
-  function findInSheets(institution: number, messageKey: Uint8Array): HeldMessage | undefined {
-    for (const [batch, findRow] of rows) {
-      const row = findRow(institution, messageKey);
-      if (row) return { batch, hash: toHex(rowName(row)) };
+  function findInBundles(institution: number, messageKey: Uint8Array): HeldMessage | undefined {
+    for (const [batch, findEntry] of entryFinders) {
+      const entry = findEntry(institution, messageKey);
+      if (entry) return { batch, hash: toHex(hashEntry(entry)) };
     }
     return undefined;
   }
@@ -50,19 +50,22 @@ export function createMessageIndex(): MessageIndex {
       held.add(batch.digest);
       for (const [i, { header }] of batch.messages.entries()) {
         const hash = batch.hashes[i] as Uint8Array;
-        byKey.set(pendingKey(header.institution, idOf(header, hash)), { batch: batch.digest, hash: toHex(hash) });
+        byKey.set(pendingKey(header.institution, messageIdOf(header, hash)), {
+          batch: batch.digest,
+          hash: toHex(hash),
+        });
       }
-      const findRow = createRowFinder(batch);
-      if (findRow) rows.set(batch.digest, findRow);
+      const findEntry = createEntryFinder(batch);
+      if (findEntry) entryFinders.set(batch.digest, findEntry);
     },
-    find: (institution, id) => byKey.get(pendingKey(institution, id)) ?? findInSheets(institution, id),
+    find: (institution, id) => byKey.get(pendingKey(institution, id)) ?? findInBundles(institution, id),
     remove(batch) {
       if (!held.delete(batch.digest)) return;
       for (const [i, { header }] of batch.messages.entries()) {
-        const key = pendingKey(header.institution, idOf(header, batch.hashes[i] as Uint8Array));
+        const key = pendingKey(header.institution, messageIdOf(header, batch.hashes[i] as Uint8Array));
         if (byKey.get(key)?.batch === batch.digest) byKey.delete(key);
       }
-      rows.delete(batch.digest);
+      entryFinders.delete(batch.digest);
     },
     batches: () => held.values(),
   };

@@ -1,20 +1,20 @@
-/** What one member can make the others keep is bounded, whichever way its batches come. */
+/** The storage that one member can make the others use is bounded, however its batches arrive. */
 import { expect, test } from "vitest";
 import { buildBatch } from "../../../protocol/codec/batch.ts";
-import { encodeBatchPush } from "../../../protocol/codec/exchange.ts";
 import { parseMessage } from "../../../protocol/codec/payment-message.ts";
+import { encodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
 import { digest, type Member } from "../../../protocol/consensus/types.ts";
 import { createSimClock, createSimWorld, type SimWorld } from "../../simulator/ports/sim-clock.ts";
-import { createGiver, storedBytes } from "../testing/giving.ts";
-import { submitted } from "../testing/settling.ts";
+import { createBatchInjector, storedBytes } from "../testing/batch-injector.ts";
 import { createSwarm, type Swarm } from "../testing/swarm.ts";
-import { createQuotas, type Worth } from "./quotas.ts";
+import { submitAndAwait } from "../testing/swarm-helpers.ts";
+import { type BatchUsage, createQuotas } from "./quotas.ts";
 
 const limits = { pendingBytesPerPeer: 20_000, batchBytes: 2_000, batchPrivateBytes: 1_000 };
 
 /** Runs a swarm whose last member has 200 batches to give, more than the others take at a time. */
 async function begin(of: { readonly signed?: boolean } = {}) {
-  const giver = createGiver(3);
+  const giver = createBatchInjector(3);
   const swarm = createSwarm({ seed: 1, limits, port: giver.port });
   await swarm.startAll();
   const batches = giver.make(swarm, 200, of);
@@ -27,7 +27,7 @@ async function begin(of: { readonly signed?: boolean } = {}) {
   return { swarm, batches, announceAll };
 }
 
-test("announced batches are charged to who announces them, together with those that it pushes", async () => {
+test("announced batches are charged to their announcer, together with those that it pushes", async () => {
   const { swarm, batches, announceAll } = await begin();
   const [first, , , last] = swarm.nodes;
   // Nothing is ordered meanwhile.
@@ -42,7 +42,7 @@ test("announced batches are charged to who announces them, together with those t
   expect(storedBytes(swarm, 0)).toBeLessThanOrEqual(limits.pendingBytesPerPeer);
 });
 
-test("private payloads that only members of a zone get take their maker's room outside it, too", async () => {
+test("a zone's private payloads count towards their author's quota outside the zone too", async () => {
   const swarm = createSwarm({ seed: 1, limits, protocolVersion: 8, zones: [[], ["EU"], ["EU"], ["EU"]] });
   await swarm.startAll();
   const [outside, , , maker] = swarm.nodes;
@@ -59,22 +59,22 @@ test("private payloads that only members of a zone get take their maker's room o
   expect(storedBytes(swarm, 0)).toBe(15 * 304);
 });
 
-test("final blocks give the room back", async () => {
+test("final blocks release the quota", async () => {
   const { swarm, announceAll } = await begin();
   await announceAll();
   expect(storedBytes(swarm, 0)).toBeGreaterThan(2 * limits.pendingBytesPerPeer);
-  expect(await submitted(swarm, 0, "another")).toMatchObject({ kind: "accepted" });
+  expect(await submitAndAwait(swarm, 0, "another")).toMatchObject({ kind: "accepted" });
 });
 
-test("final blocks do not give back the room of batches that nobody signed", async () => {
+test("final blocks do not release the quota of forged batches", async () => {
   const { swarm, announceAll } = await begin({ signed: false });
   await announceAll();
   expect(storedBytes(swarm, 0)).toBeGreaterThan(limits.pendingBytesPerPeer / 2);
   expect(storedBytes(swarm, 0)).toBeLessThan(2 * limits.pendingBytesPerPeer);
 });
 
-test("old messages in new batches take their member's room like those that nobody signed", async () => {
-  const giver = createGiver(3);
+test("old messages in new batches use their member's quota like forged ones", async () => {
+  const giver = createBatchInjector(3);
   const swarm = createSwarm({ seed: 1, limits, port: giver.port });
   await swarm.startAll();
   const paid = Array.from({ length: 8 }, (_, i) => swarm.message({ id: `paid ${i}` }));
@@ -110,7 +110,7 @@ test("a distant member that gets each batch after its block is final charges no 
   for (let i = 0; i < 140; i++) {
     // From here on every block needs the distant member's vote.
     if (i === 120) swarm.crash(3);
-    expect(await submitted(swarm, 1 + (i % 2), `${i}`)).toMatchObject({ kind: "accepted" });
+    expect(await submitAndAwait(swarm, 1 + (i % 2), `${i}`)).toMatchObject({ kind: "accepted" });
   }
   await swarm.until(() => swarm.settled(0) === 140, 10_000);
 });
@@ -123,7 +123,7 @@ function quotasIn(world: SimWorld, names = (): Record<string, string> => ({ a: "
   return createQuotas({ clock: createSimClock(world), membership, limits });
 }
 const named = (n: number) => digest(`0${n}`.repeat(32));
-const worth = (n: number, of: Partial<Worth>): Worth => ({
+const usage = (n: number, of: Partial<BatchUsage>): BatchUsage => ({
   digest: named(n),
   decided: 0,
   forged: 0,
@@ -131,76 +131,84 @@ const worth = (n: number, of: Partial<Worth>): Worth => ({
   ...of,
 });
 
-test("the less of a batch is forged, the sooner there is room again, also for its private payloads", async () => {
+test("the less of a batch is forged, the sooner its quota is released, also for its private payloads", async () => {
   const world = createSimWorld(1);
-  const { charge, done, executed, hasRoom } = quotasIn(world);
+  const { charge, release, chargeWaste, hasCapacity } = quotasIn(world);
   charge("a", named(1), 20_000);
-  done([named(1)]);
-  executed([worth(1, { decided: 99, forged: 1 })]);
+  release([named(1)]);
+  chargeWaste([usage(1, { decided: 99, forged: 1 })]);
   await world.runFor(5_000);
-  expect([hasRoom("a", 1), hasRoom("b", 1)]).toEqual([false, true]);
+  expect([hasCapacity("a", 1), hasCapacity("b", 1)]).toEqual([false, true]);
   await world.runFor(2_000);
-  expect(hasRoom("a", 20_000)).toBe(true);
+  expect(hasCapacity("a", 20_000)).toBe(true);
 });
 
-test("members may repeat as much as blocks decide, each for itself, and once as much as they have room for", () => {
-  const { charge, done, executed, hasRoom } = quotasIn(createSimWorld(1));
+test("each member may repeat as many bytes as blocks decide, plus one full quota", () => {
+  const { charge, release, chargeWaste, hasCapacity } = quotasIn(createSimWorld(1));
   for (const [n, member] of ["a", "b", "a", "a", "a"].entries()) charge(member, named(n), 1_000);
-  done([0, 1, 2, 3, 4].map(named));
-  executed([worth(4, { repeated: 20_000 })]);
-  executed([worth(0, { decided: 900 }), worth(1, { repeated: 900 }), worth(2, { repeated: 900 })]);
-  expect([hasRoom("a", 20_000), hasRoom("b", 20_000)]).toEqual([true, true]);
-  executed([worth(3, { repeated: 900 })]);
-  expect([hasRoom("a", 19_000), hasRoom("a", 19_001), hasRoom("b", 20_000)]).toEqual([true, false, true]);
+  release([0, 1, 2, 3, 4].map(named));
+  chargeWaste([usage(4, { repeated: 20_000 })]);
+  chargeWaste([usage(0, { decided: 900 }), usage(1, { repeated: 900 }), usage(2, { repeated: 900 })]);
+  expect([hasCapacity("a", 20_000), hasCapacity("b", 20_000)]).toEqual([true, true]);
+  chargeWaste([usage(3, { repeated: 900 })]);
+  expect([hasCapacity("a", 19_000), hasCapacity("a", 19_001), hasCapacity("b", 20_000)]).toEqual([true, false, true]);
 });
 
-test("what members may repeat comes back in ten minutes", async () => {
+test("the allowance for repeats refills in ten minutes", async () => {
   const world = createSimWorld(1);
-  const { charge, done, executed, hasRoom } = quotasIn(world);
+  const { charge, release, chargeWaste, hasCapacity } = quotasIn(world);
   const repeat = (n: number, repeated: number) => {
     charge("a", named(n), 1_000);
-    done([named(n)]);
-    executed([worth(n, { repeated })]);
-    return hasRoom("a", 20_000);
+    release([named(n)]);
+    chargeWaste([usage(n, { repeated })]);
+    return hasCapacity("a", 20_000);
   };
   expect(repeat(1, 20_000)).toBe(true);
   await world.runFor(60_000);
   expect([repeat(2, 2_000), repeat(3, 1)]).toEqual([true, false]);
 });
 
-test("new keys give a seat no new room", () => {
+test("new keys do not reset a seat's quota", () => {
   let names: Record<string, string> = { old: "first" };
-  const { charge, hasRoom } = quotasIn(createSimWorld(1), () => names);
+  const { charge, hasCapacity } = quotasIn(createSimWorld(1), () => names);
   charge("old", named(1), 15_000);
   names = { new: "first" };
-  expect([hasRoom("new", 5_000), hasRoom("new", 5_001)]).toEqual([true, false]);
+  expect([hasCapacity("new", 5_000), hasCapacity("new", 5_001)]).toEqual([true, false]);
 });
 
-test("a leader's proposals bring no end of batches that no block orders, and take nothing from who made them", async () => {
+test("unordered batches from a leader's proposals are bounded, and not charged to their authors", async () => {
   const world = createSimWorld(1);
   const quotas = quotasIn(world);
   for (let n = 1; n <= 4; n++) {
-    expect(quotas.mayName("first")).toBe(true);
-    quotas.named("first", named(n), 10_000);
+    expect(quotas.leaderHasCapacity("first")).toBe(true);
+    quotas.chargeLeader("first", named(n), 10_000);
   }
-  expect([quotas.mayName("first"), quotas.mayName("second"), quotas.hasRoom("a", 20_000)]).toEqual([false, true, true]);
+  expect([
+    quotas.leaderHasCapacity("first"),
+    quotas.leaderHasCapacity("second"),
+    quotas.hasCapacity("a", 20_000),
+  ]).toEqual([false, true, true]);
   expect(quotas.charge("b", named(1), 10_000)).toBe(true);
-  expect([quotas.mayName("first"), quotas.hasRoom("b", 10_001), quotas.payerOf(named(1))]).toEqual([true, false, "b"]);
-  quotas.named("first", named(5), 10_000);
+  expect([quotas.leaderHasCapacity("first"), quotas.hasCapacity("b", 10_001), quotas.payerOf(named(1))]).toEqual([
+    true,
+    false,
+    "b",
+  ]);
+  quotas.chargeLeader("first", named(5), 10_000);
   await world.runFor(600_000);
-  expect([quotas.mayName("first"), quotas.hasRoom("b", 10_001)]).toEqual([true, false]);
+  expect([quotas.leaderHasCapacity("first"), quotas.hasCapacity("b", 10_001)]).toEqual([true, false]);
 });
 
 test("private payloads that come after their batch are charged, too", () => {
-  const { charge, hasRoom, done, payerOf } = quotasIn(createSimWorld(1));
+  const { charge, hasCapacity, release, payerOf } = quotasIn(createSimWorld(1));
   const [first, second] = [digest("01".repeat(32)), digest("02".repeat(32))];
   expect(charge("a", first, 1_000)).toBe(true);
   expect(charge("b", first, 15_000)).toBe(true);
-  expect([hasRoom("a", 5_000), hasRoom("a", 5_001), hasRoom("b", 20_000)]).toEqual([true, false, true]);
+  expect([hasCapacity("a", 5_000), hasCapacity("a", 5_001), hasCapacity("b", 20_000)]).toEqual([true, false, true]);
   expect(charge("a", second, 1_000)).toBe(true);
   expect(charge("a", second, 5_001)).toBe(false);
-  expect(hasRoom("a", 4_000)).toBe(true);
-  done([first, second]);
-  expect(hasRoom("a", 20_000)).toBe(true);
+  expect(hasCapacity("a", 4_000)).toBe(true);
+  release([first, second]);
+  expect(hasCapacity("a", 20_000)).toBe(true);
   expect(payerOf(first)).toBe("a");
 });

@@ -1,42 +1,42 @@
-/** Bounds what each member's batches take here until a final block has them, whichever way they come. */
-import { maxPayload } from "../../../protocol/consensus/state.ts";
+/** Bounds the storage of each member's batches until a final block has them, however they arrive. */
+import { maxIndexedBatches } from "../../../protocol/consensus/state.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
-import { batchesOfOneMember, type Limits } from "../limits.ts";
+import { type Limits, maxBatchesPerMember } from "../limits.ts";
 import type { Membership } from "../membership.ts";
 import type { Clock, PeerName } from "../ports.ts";
 import { BoundedMap } from "./bounded-map.ts";
 
 export interface Quotas {
   /** Returns whether a batch with this many bytes, private payloads included, would be taken now. */
-  hasRoom(member: PeerName, bytes: number): boolean;
+  hasCapacity(member: PeerName, bytes: number): boolean;
   /**
-   * Charges a batch to the member, or the rest of it to who has paid for a part. Returns false if there is no room
-   * left: then nothing changes.
+   * Charges a batch to the member, or its remainder to the member already charged for a part. Returns false and changes
+   * nothing if the quota is exhausted.
    */
   charge(member: PeerName, digest: Digest, bytes: number): boolean;
   /**
    * Charges a batch that came only because a block names it to an account of that block's leader, given by the name of
    * its seat: until a final block has the batch, but for ten minutes at most.
    */
-  named(leader: string, digest: Digest, bytes: number): void;
-  /** Returns whether this leader's account has room, so that its proposals may bring further batches. */
-  mayName(leader: string): boolean;
-  /** Returns who paid for a batch when it came, also after `done`; undefined after a restart. */
+  chargeLeader(leader: string, digest: Digest, bytes: number): void;
+  /** Returns whether this leader's account has capacity, so that its proposals may bring further batches. */
+  leaderHasCapacity(leader: string): boolean;
+  /** Returns the member that was charged when the batch arrived, also after `release`; undefined after a restart. */
   payerOf(digest: Digest): PeerName | undefined;
-  /** Gives back the room of batches that are in a final block. */
-  done(digests: readonly Digest[]): void;
+  /** Releases the quota of batches that are in a final block. */
+  release(digests: readonly Digest[]): void;
   /**
-   * Charges the batches of an executed block again, each for a time that grows with the part that was of no use: it
-   * cost all members disk space and CPU time, and the maker nothing.
+   * Charges the batches of an executed block again, each for a time that grows with its wasted part: that cost all
+   * members disk space and CPU time, and the author nothing.
    */
-  executed(batches: readonly Worth[]): void;
+  chargeWaste(batches: readonly BatchUsage[]): void;
 }
 
-/** What the messages of an executed batch were worth, in bytes. */
-export interface Worth {
+/** Useful and wasted bytes of an executed batch. */
+export interface BatchUsage {
   readonly digest: Digest;
   readonly decided: number;
-  /** Messages that nobody signed. */
+  /** Messages without a valid signature. */
   readonly forged: number;
   /** Messages that an earlier block decided, or that had expired. */
   readonly repeated: number;
@@ -56,27 +56,27 @@ interface Charge {
   readonly bytes: number;
 }
 
-/** Most batches whose payers are remembered: more than wait for a block or for their execution. */
-const mostPayers = 2 * maxPayload;
+/** Maximum number of batches whose payers are remembered: more than await a block or execution. */
+const maxPayers = 2 * maxIndexedBatches;
 /**
- * Time for which a batch that was of no use at all is charged after its execution, ms, and one that a leader named and
- * no block ordered. In this time members also get back what they may repeat.
+ * How long an entirely wasted batch stays charged after its execution, as does one that a leader proposed and no block
+ * ordered. Also the refill time of the allowance for repeats.
  */
-const finedMs = 600_000;
+const penaltyMs = 600_000;
 
 const leaderAccount = (leader: string) => `leader ${leader}`;
 
 /**
  * Counts the bytes that accounts' batches repeat. Clients may send a message to every member at once, so an honest one
- * repeats at most as much as blocks decide, and what it lets banks waste (`submissions.ts`): they may send messages
- * that expire on the way, or several under one id. `most`: largest allowance that an account can save up. Each begins
- * with it, because a restart forgets what was decided before.
+ * repeats at most as much as blocks decide, plus what it lets banks waste (`submission-queue.ts`): they may send
+ * messages that expire in flight, or several under one id. `maxBytes`: the largest allowance that an account can
+ * accrue. Each begins with it, because a restart forgets what was decided before.
  */
-function createAllowances(most: number, clock: Pick<Clock, "now">) {
+function createAllowances(maxBytes: number, clock: Pick<Clock, "now">) {
   /** Bytes of all messages decided since the start. */
   let all = 0;
-  const granted = () => all + Math.floor((most * clock.now().monotonic) / finedMs);
-  /** What each account may still repeat, as of when so many bytes had been granted to everybody. */
+  const granted = () => all + Math.floor((maxBytes * clock.now().monotonic) / penaltyMs);
+  /** Each account's remaining allowance, as of when `at` bytes had been granted to every account. */
   const left = new Map<string, { readonly bytes: number; readonly at: number }>();
   return {
     decided(bytes: number): void {
@@ -85,8 +85,8 @@ function createAllowances(most: number, clock: Pick<Clock, "now">) {
     /** Returns how many of the bytes that a batch repeated are too many. */
     excess(account: string, repeated: number): number {
       const at = granted();
-      const before = left.get(account) ?? { bytes: most, at };
-      const allowed = Math.min(before.bytes + at - before.at, most);
+      const before = left.get(account) ?? { bytes: maxBytes, at };
+      const allowed = Math.min(before.bytes + at - before.at, maxBytes);
       left.set(account, { bytes: Math.max(0, allowed - repeated), at });
       return Math.max(0, repeated - allowed);
     },
@@ -95,67 +95,67 @@ function createAllowances(most: number, clock: Pick<Clock, "now">) {
 
 export function createQuotas({ clock, membership, limits }: QuotasOptions): Quotas {
   const charged = new Map<Digest, Charge>();
-  const payers = new BoundedMap<Digest, Charge>(mostPayers);
+  const payers = new BoundedMap<Digest, Charge>(maxPayers);
   const used = new Map<string, { readonly count: number; readonly bytes: number }>();
   const usedBy = (account: string) => used.get(account) ?? { count: 0, bytes: 0 };
   const accountOf = (member: PeerName): string =>
     membership().seats.find(({ peer }) => peer === member)?.member.id ?? member;
   const allowances = createAllowances(limits.pendingBytesPerPeer, clock);
 
-  function hasRoom(account: string, more: number): boolean {
+  function accountHasCapacity(account: string, more: number): boolean {
     const { count, bytes } = usedBy(account);
-    return count < batchesOfOneMember(membership().seats.length) && bytes + more <= limits.pendingBytesPerPeer;
+    return count < maxBatchesPerMember(membership().seats.length) && bytes + more <= limits.pendingBytesPerPeer;
   }
 
-  function take(digest: Digest, charge: Charge): void {
+  function addCharge(digest: Digest, charge: Charge): void {
     const { count, bytes } = usedBy(charge.account);
     charged.set(digest, charge);
     payers.set(digest, charge);
     used.set(charge.account, { count: count + 1, bytes: bytes + charge.bytes });
   }
 
-  function takeFor(milliseconds: number, digest: Digest, { ...charge }: Charge): void {
-    take(digest, charge);
-    clock.after(milliseconds, () => charged.get(digest) === charge && give(digest, charge));
+  function addTimedCharge(milliseconds: number, digest: Digest, { ...charge }: Charge): void {
+    addCharge(digest, charge);
+    clock.after(milliseconds, () => charged.get(digest) === charge && removeCharge(digest, charge));
   }
 
-  function give(digest: Digest, { account, bytes }: Charge): void {
+  function removeCharge(digest: Digest, { account, bytes }: Charge): void {
     const before = usedBy(account);
     charged.delete(digest);
     if (before.count > 1) used.set(account, { count: before.count - 1, bytes: before.bytes - bytes });
     else used.delete(account);
   }
 
-  function done(digests: readonly Digest[]): void {
+  function release(digests: readonly Digest[]): void {
     for (const digest of digests) {
       const charge = charged.get(digest);
-      if (charge) give(digest, charge);
+      if (charge) removeCharge(digest, charge);
     }
   }
 
   return {
-    hasRoom: (member, bytes) => hasRoom(accountOf(member), bytes),
-    named(leader, digest, bytes) {
+    hasCapacity: (member, bytes) => accountHasCapacity(accountOf(member), bytes),
+    chargeLeader(leader, digest, bytes) {
       const before = charged.get(digest);
       if (before && (before.member !== undefined || before.bytes >= bytes)) return;
-      if (before) give(digest, before);
-      takeFor(finedMs, digest, { account: leaderAccount(leader), bytes });
+      if (before) removeCharge(digest, before);
+      addTimedCharge(penaltyMs, digest, { account: leaderAccount(leader), bytes });
     },
-    mayName(leader) {
-      // Faulty members can have an honest leader name what they gave to it alone, as much as it takes from all of them.
+    leaderHasCapacity(leader) {
+      // Byzantine members can make an honest leader propose batches sent only to it, up to all their quotas together.
       const { count, bytes } = usedBy(leaderAccount(leader));
-      return count < maxPayload && bytes < limits.pendingBytesPerPeer * membership().seats.length;
+      return count < maxIndexedBatches && bytes < limits.pendingBytesPerPeer * membership().seats.length;
     },
     payerOf: (digest) => payers.get(digest)?.member,
-    done,
-    executed(batches) {
-      for (const worth of batches) allowances.decided(worth.decided);
-      for (const { digest, ...worth } of batches) {
+    release,
+    chargeWaste(batches) {
+      for (const usage of batches) allowances.decided(usage.decided);
+      for (const { digest, ...usage } of batches) {
         const charge = payers.get(digest);
-        const useless = charge ? worth.forged + allowances.excess(charge.account, worth.repeated) : 0;
+        const useless = charge ? usage.forged + allowances.excess(charge.account, usage.repeated) : 0;
         if (!charge || useless === 0) continue;
-        done([digest]);
-        takeFor((finedMs * useless) / (worth.decided + worth.forged + worth.repeated), digest, charge);
+        release([digest]);
+        addTimedCharge((penaltyMs * useless) / (usage.decided + usage.forged + usage.repeated), digest, charge);
       }
     },
     charge(member, digest, bytes) {
@@ -163,11 +163,11 @@ export function createQuotas({ clock, membership, limits }: QuotasOptions): Quot
       const isPaid = before?.member !== undefined;
       if (isPaid && before.bytes >= bytes) return true;
       // The batch came without its private payloads at first, or for a block.
-      if (before) give(digest, before);
+      if (before) removeCharge(digest, before);
       const payer = isPaid ? before : { member, account: accountOf(member) };
-      const fits = hasRoom(payer.account, bytes);
-      if (fits) take(digest, { ...payer, bytes });
-      else if (before) take(digest, before);
+      const fits = accountHasCapacity(payer.account, bytes);
+      if (fits) addCharge(digest, { ...payer, bytes });
+      else if (before) addCharge(digest, before);
       return fits;
     },
   };

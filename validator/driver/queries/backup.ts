@@ -7,22 +7,22 @@ import type { Block, Certificate, Height } from "../../../protocol/consensus/typ
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { canonicalJson } from "../../../protocol/ledger/genesis.ts";
 import type { HeldCheckpoint } from "../../storage/types.ts";
-import type { Common } from "../options.ts";
+import type { DriverContext } from "../options.ts";
 import type { BackupOptions, BackupPart, BackupResult } from "../services.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";
-import type { Proofs } from "./proofs.ts";
+import type { Proofs } from "./settlement-proofs.ts";
 import type { Status } from "./status.ts";
 
-export interface BackupsOptions extends Pick<Common, "clock" | "chain" | "store"> {
-  readonly proofs: Pick<Proofs, "wayTo">;
+export interface BackupsOptions extends Pick<DriverContext, "clock" | "chain" | "store"> {
+  readonly proofs: Pick<Proofs, "handoversFromGenesis">;
   readonly status: Pick<Status, "watch">;
   readonly guard: Pick<DiskGuard, "persist">;
 }
 
 /** Longest wait for the requested number of blocks, ms. An idle chain makes few, and one is enough. */
-const patienceMs = 10_000;
+const tailTimeoutMs = 10_000;
 /** Blocks searched, beyond those requested, for one that has a certificate of its own. */
-const mostBeyond = 256;
+const maxExtraBlocks = 256;
 
 const none = (reason: string) => ({ kind: "none", reason }) as const;
 
@@ -45,9 +45,9 @@ export function createBackups(options: BackupsOptions) {
     return store.finalBlock(height);
   }
 
-  /** Resolves to true at the next change, or to false after `left` ms or when aborted. */
-  function change(left: number, signal: AbortSignal): Promise<boolean> {
-    if (left <= 0 || signal.aborted) return Promise.resolve(false);
+  /** Resolves to true at the next change, or to false after `remainingMs` or when aborted. */
+  function waitForChange(remainingMs: number, signal: AbortSignal): Promise<boolean> {
+    if (remainingMs <= 0 || signal.aborted) return Promise.resolve(false);
     return new Promise((resolve) => {
       const done = (changed: boolean) => {
         unwatch();
@@ -57,13 +57,13 @@ export function createBackups(options: BackupsOptions) {
       };
       const aborted = () => done(false);
       const unwatch = options.status.watch(() => done(true));
-      const cancel = clock.after(left, () => done(false));
+      const cancel = clock.after(remainingMs, () => done(false));
       signal.addEventListener("abort", aborted, { once: true });
     });
   }
 
   /** Collects only blocks of the proof's epoch, whose validator set the proof's reader has come to trust. */
-  async function tailAbove(
+  async function collectTail(
     { checkpoint }: HeldCheckpoint,
     replay: number,
     signal: AbortSignal,
@@ -71,12 +71,12 @@ export function createBackups(options: BackupsOptions) {
     const { height, proof } = checkpoint;
     const { epoch } = proof.block.header;
     const blocks: Block[] = [];
-    const deadline = clock.now().monotonic + patienceMs;
+    const deadline = clock.now().monotonic + tailTimeoutMs;
     let best: Tail | undefined;
     for (;;) {
       const final = await finalBlock(toHeight(height + blocks.length + 1));
       if (!final) {
-        if (await change(deadline - clock.now().monotonic, signal)) continue;
+        if (await waitForChange(deadline - clock.now().monotonic, signal)) continue;
         return best ?? none("the chain did not go on above its checkpoint");
       }
       const { block, finalization } = final;
@@ -88,12 +88,12 @@ export function createBackups(options: BackupsOptions) {
         best = { kind: "tail", blocks: [...blocks], finalization, replayTo: rootHeight };
         if (rootHeight >= height + replay) return best;
       }
-      if (blocks.length > replay + mostBeyond)
+      if (blocks.length > replay + maxExtraBlocks)
         return best ?? none("no certificate finalizes a block above its checkpoint itself");
     }
   }
 
-  async function* parts(
+  async function* streamParts(
     held: HeldCheckpoint,
     tail: Tail,
     handovers: readonly Uint8Array[],
@@ -128,9 +128,9 @@ export function createBackups(options: BackupsOptions) {
       return none(`this validator has ${which}`);
     }
     try {
-      const handovers = proofs.wayTo(held.checkpoint.proof.block.header.epoch);
-      const tail = handovers ? await tailAbove(held, Math.max(1, replay), signal) : undefined;
-      if (handovers && tail?.kind === "tail") return { kind: "parts", parts: parts(held, tail, handovers) };
+      const handovers = proofs.handoversFromGenesis(held.checkpoint.proof.block.header.epoch);
+      const tail = handovers ? await collectTail(held, Math.max(1, replay), signal) : undefined;
+      if (handovers && tail?.kind === "tail") return { kind: "parts", parts: streamParts(held, tail, handovers) };
       held.release();
       return tail?.kind === "none" ? tail : none("the way from genesis to its checkpoint's epoch is not kept here");
     } catch (error) {

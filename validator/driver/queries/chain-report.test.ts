@@ -4,17 +4,17 @@ import { memberKeys, verifyPossession } from "../../../protocol/crypto/bls.ts";
 import { verifyCertificate } from "../../../protocol/crypto/certificates.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import {
+  advanceTrust,
   genesisSet,
   provenCoverage,
   provenGovernance,
   provesOutcome,
   type ReportCrypto,
   type TrustedSet,
-  trustNext,
 } from "../../../protocol/ledger/proof-report.ts";
 import type { ChainReport } from "../services.ts";
-import { accept } from "../testing/settling.ts";
 import { createSwarm } from "../testing/swarm.ts";
+import { submitUntilAccepted } from "../testing/swarm-helpers.ts";
 
 const crypto: ReportCrypto = {
   verifyCertificate: (certificate, config) => verifyCertificate(memberKeys(config), certificate) !== undefined,
@@ -23,7 +23,7 @@ const crypto: ReportCrypto = {
 
 function follow(trusted: TrustedSet, report: ChainReport): TrustedSet {
   return report.handovers.reduce((known, bytes) => {
-    const result = trustNext(known, bytes, crypto);
+    const result = advanceTrust(known, bytes, crypto);
     if (result.kind !== "trusted") throw new Error(result.kind === "refused" ? result.reason : "passed");
     return result.next;
   }, trusted);
@@ -34,7 +34,7 @@ test("a report leads from genesis to the set, the governance set and the outcome
   await swarm.startAll();
   const { genesis, chainId } = swarm.chain;
   const first = genesisSet(genesis, chainId, crypto);
-  await accept(swarm, 0, "a");
+  await submitUntilAccepted(swarm, 0, "a");
   const report = (from: number, hashes: readonly Uint8Array[] = []) =>
     swarm.driver(1).services.chainReport(from, hashes);
   await swarm.until(() => swarm.driver(1).services.status().finalizedHeight >= 2, 20_000);
@@ -50,7 +50,7 @@ test("a report leads from genesis to the set, the governance set and the outcome
     await swarm.driver(0).services.submitGovernance(bytes);
     await swarm.until(() => swarm.driver(1).services.status().epoch === i + 1, 20_000);
   }
-  await accept(swarm, 0, "b");
+  await submitUntilAccepted(swarm, 0, "b");
   await swarm.until(() => swarm.driver(1).services.status().settledPayments === 20, 20_000);
 
   const after = await report(0, [...hashes, new Uint8Array(32)]);
@@ -79,7 +79,7 @@ test("a report leads from genesis to the set, the governance set and the outcome
   expect((await report(2)).handovers).toEqual([]);
 });
 
-test("a member that fell silent is heard no more after eight views, through an epoch's end too", async () => {
+test("a silent member is no longer reported as live after eight views, also across an epoch change", async () => {
   const swarm = createSwarm({ seed: 42, parameters: { epochBlocks: 6, idleInterval: 50 } });
   await swarm.startAll();
   const heard = () => swarm.driver(0).services.status().heard;
@@ -87,7 +87,7 @@ test("a member that fell silent is heard no more after eight views, through an e
   swarm.crash(3);
   const { epoch } = swarm.driver(0).services.status();
   await swarm.until(() => swarm.driver(0).services.status().epoch > epoch, 20_000);
-  // The next epoch starts with what was heard in the last one, so no voting member is ever reported as unheard.
+  // The next epoch inherits the last one's liveness data, so a voting member is never reported as silent.
   expect(heard().slice(0, 3)).toEqual(["seat-0", "seat-1", "seat-2"]);
   await swarm.until(() => !heard().includes("seat-3"), 20_000);
   expect(heard()).toEqual(["seat-0", "seat-1", "seat-2"]);

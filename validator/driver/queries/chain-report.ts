@@ -8,27 +8,27 @@ import { buildGovernanceReceipt } from "../../../protocol/ledger/proof-report.ts
 import type { GovernanceReceipt } from "../../../protocol/ledger/receipt-tree.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
-import { erasLeaves } from "../execution/eras.ts";
-import type { Rehearsal } from "../execution/rehearsal.ts";
-import type { Shadow } from "../execution/shadow.ts";
+import type { DivergenceDetector } from "../execution/divergence-detector.ts";
+import { readEraLeaves } from "../execution/history-eras.ts";
+import type { Rehearsal } from "../execution/protocol-rehearsal.ts";
 import type { Membership } from "../membership.ts";
 import type { ChainReport, GovernanceOutcome } from "../services.ts";
-import type { Proofs } from "./proofs.ts";
+import type { Proofs } from "./settlement-proofs.ts";
 
 /** Number of governance transactions whose outcome is remembered. */
-const remembered = 256;
-/** Most transactions that one report can ask for. */
-const mostAsked = 16;
+const maxCachedOutcomes = 256;
+/** Maximum number of transactions in one report. */
+const maxTransactions = 16;
 
 type Executed = { readonly height: Height; readonly receipt: GovernanceReceipt };
 
 /** Outcomes of the newest governance transactions, by hash. */
-export interface Governed {
+export interface GovernanceOutcomes {
   executed(result: Pick<ExecutedBlock, "height" | "governance">): void;
   find(hash: Uint8Array): Executed | undefined;
 }
 
-export function createGoverned(): Governed {
+export function createGovernanceOutcomes(): GovernanceOutcomes {
   const found = new Map<string, Executed>();
   return {
     executed({ height, governance }) {
@@ -38,7 +38,7 @@ export function createGoverned(): Governed {
         if (found.get(key)?.receipt.granted) continue;
         found.delete(key);
         found.set(key, { height, receipt });
-        if (found.size > remembered) found.delete(found.keys().next().value ?? "");
+        if (found.size > maxCachedOutcomes) found.delete(found.keys().next().value ?? "");
       }
     },
     find: (hash) => found.get(bytesToHex(hash)),
@@ -49,8 +49,8 @@ export interface ChainReportOptions {
   readonly membership: () => Membership;
   readonly store: Pick<Store, "finalBlock" | "history">;
   readonly proofs: Proofs;
-  readonly shadow: Pick<Shadow, "state" | "evidence">;
-  readonly governed: Governed;
+  readonly shadow: Pick<DivergenceDetector, "state" | "evidence">;
+  readonly governed: GovernanceOutcomes;
   readonly rehearsal: Pick<Rehearsal, "ended">;
   readonly ledger: () => SettlementLedger;
 }
@@ -58,12 +58,12 @@ export interface ChainReportOptions {
 export function createChainReports(options: ChainReportOptions) {
   const { membership, store, proofs, shadow, governed, rehearsal, ledger } = options;
   /** Returns the outcome with its path to the root at `rootHeight`; undefined if that root or the block lacks it. */
-  async function outcome(hash: Uint8Array, rootHeight: Height): Promise<GovernanceOutcome | undefined> {
+  async function proveOutcome(hash: Uint8Array, rootHeight: Height): Promise<GovernanceOutcome | undefined> {
     const known = governed.find(hash);
     if (!known || known.height > rootHeight) return undefined;
     const { height, receipt } = known;
     const final = await store.finalBlock(height);
-    const leaves = await erasLeaves(store, height);
+    const leaves = await readEraLeaves(store, height);
     const executed = final && (await proofs.executedBlock(final.block));
     const state = ledger().stateProof(height, rootHeight, leaves);
     const index = final ? indexOf(final.block, hash) : -1;
@@ -76,19 +76,19 @@ export function createChainReports(options: ChainReportOptions) {
   return async (from: number, transactions: readonly Uint8Array[]): Promise<ChainReport> => {
     // A learner, or a validator with a mismatch, shows the header that its own execution was compared with. The newest
     // header may name a root that was not computed here yet, or never will be.
-    const judged = membership().self === undefined || shadow.state.mismatch !== undefined;
-    const final = (judged ? shadow.evidence : undefined) ?? proofs.newest();
+    const usesComparedHeader = membership().self === undefined || shadow.state.mismatch !== undefined;
+    const final = (usesComparedHeader ? shadow.evidence : undefined) ?? proofs.newest();
     const own = { shadow: shadow.state, rehearsed: rehearsal.ended };
     if (!final) return { final, handovers: [], components: undefined, outcomes: [], ...own };
     const { rootHeight } = final.header;
     const outcomes: GovernanceOutcome[] = [];
-    for (const hash of transactions.slice(0, mostAsked)) {
-      const found = await outcome(hash, rootHeight);
+    for (const hash of transactions.slice(0, maxTransactions)) {
+      const found = await proveOutcome(hash, rootHeight);
       if (found) outcomes.push(found);
     }
     return {
       final,
-      handovers: proofs.way(from),
+      handovers: proofs.handoverPath(from),
       components: ledger().components(rootHeight),
       outcomes,
       ...own,

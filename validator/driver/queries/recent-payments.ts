@@ -1,30 +1,29 @@
-/** Finds payments in the batches that are still in memory. These are many megabytes, and anybody may ask often. */
-import { hasAt } from "../../../protocol/codec/bytes.ts";
-import { creditSheet, type PaymentMessage, recordLength, strideOf } from "../../../protocol/codec/payment-message.ts";
-import { readRow } from "../../../protocol/codec/sheet.ts";
-import type { Batches } from "../mempool/batches.ts";
+/** Finds payments in the batches that are still in memory. These are many megabytes, and any client may query often. */
+
+import { readEntry } from "../../../protocol/codec/bundle.ts";
+import { matchesAt } from "../../../protocol/codec/bytes.ts";
+import { creditBundle, type PaymentMessage, recordLength, strideOf } from "../../../protocol/codec/payment-message.ts";
+import type { BatchStore } from "../mempool/batch-store.ts";
 import type { Clock } from "../ports.ts";
 
 interface FoundRecord {
   readonly messageKey: Uint8Array;
   readonly record: Uint8Array;
-  /** Position among the message's payments. A row counts as a message with one payment. */
+  /** Position among the message's payments. A bundle entry counts as a message with one payment. */
   readonly offset: number;
 }
 
 export interface RecentPaymentsOptions {
   readonly clock: Clock;
-  readonly batches: Pick<Batches, "recent" | "recentDigests">;
+  readonly batches: Pick<BatchStore, "recent" | "recentDigests">;
 }
 
-/** Time for which batches are searched before other work gets a turn, ms. */
-const atOnceMs = 0.5;
+/** How long batches are scanned before yielding to the event loop. */
+const sliceMs = 0.5;
 
 /** Returns a function that finds an institution's payments with this UETR, newest first, at most one in each batch. */
 export function createRecentPayments({ clock, batches }: RecentPaymentsOptions) {
-  /**
-   * Resolves when the search that began last is over. One at a time, so that many take no more of each turn than one.
-   */
+  /** Resolves when the latest search ends. Searches are serialized, so together they use one slice per iteration. */
   let last: Promise<void> = Promise.resolve();
 
   return async function* find(institution: number, uetr: Uint8Array): AsyncGenerator<FoundRecord> {
@@ -35,7 +34,7 @@ export function createRecentPayments({ clock, batches }: RecentPaymentsOptions) 
     try {
       let began = clock.now().monotonic;
       for (const digest of [...batches.recentDigests()].reverse()) {
-        if (clock.now().monotonic - began >= atOnceMs) {
+        if (clock.now().monotonic - began >= sliceMs) {
           await clock.yield();
           began = clock.now().monotonic;
         }
@@ -61,14 +60,14 @@ function findRecord(
 ): FoundRecord | undefined {
   for (const message of messages) {
     const { kind, count, messageKey } = message.header;
-    const isSheet = kind === creditSheet;
-    if (!isSheet && message.header.institution !== institution) continue;
+    const isBundle = kind === creditBundle;
+    if (!isBundle && message.header.institution !== institution) continue;
     for (let i = 0; i < count; i++) {
-      if (!hasAt(message.records, i * strideOf(kind), uetr, uetr.length)) continue;
+      if (!matchesAt(message.records, i * strideOf(kind), uetr, uetr.length)) continue;
       const record = recordAt(message, i);
-      if (!isSheet) return { messageKey, record, offset: i };
-      const row = readRow(message.records, i);
-      if (row.institution === institution) return { messageKey: row.messageKey, record, offset: 0 };
+      if (!isBundle) return { messageKey, record, offset: i };
+      const entry = readEntry(message.records, i);
+      if (entry.institution === institution) return { messageKey: entry.messageKey, record, offset: 0 };
     }
   }
   return undefined;

@@ -1,15 +1,16 @@
 /** The status of this validator: readiness with its reason, counters, peers. */
-import { powerOf } from "../../../protocol/consensus/power.ts";
+
 import { roundOf, type State } from "../../../protocol/consensus/state.ts";
 import type { Block, Digest, Height } from "../../../protocol/consensus/types.ts";
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
+import { powerOf } from "../../../protocol/consensus/voting-power.ts";
 import type { Settlement } from "../execution/settlement.ts";
-import type { Submissions } from "../mempool/submissions.ts";
-import type { Common } from "../options.ts";
+import type { SubmissionQueue } from "../mempool/submission-queue.ts";
+import type { DriverContext } from "../options.ts";
 import type { PeerName } from "../ports.ts";
 import type { ValidatorStatus } from "../services.ts";
-import { createHearing } from "../signing/hearing.ts";
-import { createStandstill } from "./standstill.ts";
+import { createLivenessTracker } from "../signing/liveness-tracker.ts";
+import { createStallDetector } from "./stall-detector.ts";
 
 export interface Status {
   current(): ValidatorStatus;
@@ -29,10 +30,10 @@ export interface Status {
   stop(): void;
 }
 
-export interface StatusOptions extends Pick<Common, "clock" | "membership" | "state"> {
+export interface StatusOptions extends Pick<DriverContext, "clock" | "membership" | "state"> {
   readonly executed: () => { readonly height: Height; readonly root: Digest };
   readonly settlement: Settlement;
-  readonly submissions: Submissions;
+  readonly submissions: SubmissionQueue;
   /** Newest final height according to other members. */
   readonly target: () => Height;
   /** Why the volume or the rules keep this validator from voting; "" if neither does. */
@@ -46,7 +47,7 @@ export interface StatusOptions extends Pick<Common, "clock" | "membership" | "st
 }
 
 /** Blocks that a validator may be behind its peers, or in execution, and still be ready. */
-const readyLag = 64;
+const maxReadyLagBlocks = 64;
 /** Weight of a new round trip in the smoothed one (RFC 6298 §2). */
 const smoothing = 1 / 8;
 
@@ -55,9 +56,9 @@ export function createStatus(options: StatusOptions): Status {
   const connected = new Set<PeerName>();
   const roundTrips = new Map<PeerName, number>();
   const watchers = new Set<() => void>();
-  const hearing = createHearing();
+  const liveness = createLivenessTracker();
   const idleInterval = () => membership().config.parameters.idleInterval;
-  const standstill = createStandstill({ ...options, idleInterval, onChange: changed });
+  const stallDetector = createStallDetector({ ...options, idleInterval, onChange: changed });
   let timeouts = 0;
   let newest: Block | undefined;
   /** True after voting resumed, until the next block shows whether it helps. */
@@ -65,7 +66,7 @@ export function createStatus(options: StatusOptions): Status {
 
   const isQuarantined = () => state().quarantined || options.diverged();
 
-  function reachable(): number {
+  function connectedPower(): number {
     const { config, self, others } = membership();
     const seats = others.filter(({ peer }) => connected.has(peer)).map(({ seat }) => seat);
     return powerOf(config, self === undefined ? seats : [...seats, self]);
@@ -77,14 +78,14 @@ export function createStatus(options: StatusOptions): Status {
     if (options.fault() !== "") return options.fault();
     if (isQuarantined()) return "quarantined: a quorum certified another state root than this validator's";
     if (self === undefined) return "a learner: its key is not in the validator set";
-    const power = reachable();
+    const power = connectedPower();
     if (power < totals.quorum) return `members with ${power} power are connected, a quorum needs ${totals.quorum}`;
-    if (options.unheard()) return "waits for members to tell what its keys have signed";
-    if (options.target() > finalized.height + readyLag)
+    if (options.unheard()) return "waits for members to report what its keys have signed";
+    if (options.target() > finalized.height + maxReadyLagBlocks)
       return `catching up: block ${finalized.height} of ${options.target()}`;
     const { height } = options.executed();
-    if (finalized.height > height + readyLag) return `executing: block ${height} of ${finalized.height}`;
-    return resumed ? "votes again, and no block has become final since" : standstill.reason;
+    if (finalized.height > height + maxReadyLagBlocks) return `executing: block ${height} of ${finalized.height}`;
+    return resumed ? "votes again, and no block has become final since" : stallDetector.reason;
   }
 
   function changed(): void {
@@ -97,7 +98,7 @@ export function createStatus(options: StatusOptions): Status {
       resumed = allowed && newest !== undefined;
       changed();
     },
-    stop: standstill.stop,
+    stop: stallDetector.stop,
     timedOut() {
       timeouts += 1;
       changed();
@@ -118,14 +119,14 @@ export function createStatus(options: StatusOptions): Status {
     final(block) {
       newest = block;
       resumed = false;
-      standstill.moved();
+      stallDetector.recordProgress();
       changed();
     },
-    epochChanged: hearing.epochChanged,
+    epochChanged: liveness.epochChanged,
     cannotAccept() {
       if (options.fault() !== "") return options.fault();
       if (isQuarantined()) return "quarantined: a quorum certified another state root than this validator's";
-      return membership().self === undefined ? "a learner accepts no messages" : standstill.reason;
+      return membership().self === undefined ? "a learner accepts no messages" : stallDetector.reason;
     },
     current() {
       const { config, self, others, seats } = membership();
@@ -141,7 +142,7 @@ export function createStatus(options: StatusOptions): Status {
         view: now.view,
         finalizedHeight: now.finalized.height,
         settledHeight: settlement.height,
-        historyFrom: settlement.reach,
+        historyFrom: settlement.historyFrom,
         executedHeight: height,
         stateRoot: root,
         role: isQuarantined() ? "quarantined" : self === undefined ? "learner" : "validator",
@@ -149,7 +150,7 @@ export function createStatus(options: StatusOptions): Status {
           self !== undefined &&
           !isQuarantined() &&
           options.fault() === "" &&
-          !(options.unheard() && reachable() >= membership().totals.quorum),
+          !(options.unheard() && connectedPower() >= membership().totals.quorum),
         notReady: reason,
         queuedPayments: submissions.payments,
         settledPayments: settlement.payments,
@@ -166,7 +167,7 @@ export function createStatus(options: StatusOptions): Status {
         block: block?.hash ?? zeroDigest,
         blockView: block?.header.view ?? 0,
         blockPayments: block?.body.batches.reduce((sum, batch) => sum + batch.payments, 0) ?? 0,
-        heard: hearing.heard(now),
+        heard: liveness.liveMembers(now),
       };
     },
   };

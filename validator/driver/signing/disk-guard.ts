@@ -26,8 +26,8 @@ export interface DiskGuardOptions {
   readonly onChange: (healthy: boolean, fault: string) => void;
 }
 
-const firstProbeMs = 100;
-const longestProbeMs = 5_000;
+const initialProbeMs = 100;
+const maxProbeMs = 5_000;
 const pollMs = 1_000;
 
 export function createDiskGuard({ store, clock, observe, onChange }: DiskGuardOptions): DiskGuard {
@@ -41,7 +41,7 @@ export function createDiskGuard({ store, clock, observe, onChange }: DiskGuardOp
     fault = reason;
     observe({ kind: "disk", healthy: false, fault });
     onChange(false, fault);
-    clock.after(firstProbeMs, () => void probe(firstProbeMs));
+    clock.after(initialProbeMs, () => void probe(initialProbeMs));
   }
 
   async function probe(delay: number): Promise<void> {
@@ -55,7 +55,7 @@ export function createDiskGuard({ store, clock, observe, onChange }: DiskGuardOp
       for (const go of resume) go();
       return;
     }
-    const next = Math.min(2 * delay, longestProbeMs);
+    const next = Math.min(2 * delay, maxProbeMs);
     clock.after(next, () => void probe(next));
   }
 

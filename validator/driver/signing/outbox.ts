@@ -1,23 +1,27 @@
 /**
- * Signs for this member. Each ballot or proposal is admitted by the gate (docs/internals/double-sign-protection.md) and made durable, then
- * returned to the core and sent, in the order in which the core asked (internals/consensus.md, Durable before sent).
+ * Signs for this member. Each ballot or proposal passes the double-sign protection
+ * (docs/internals/double-sign-protection.md) and is made durable, then returned to the core and sent, in the order in
+ * which the core asked (internals/consensus.md, Durable before sent).
  */
 import { sealBlock } from "../../../protocol/codec/block.ts";
-import { encodeGossip } from "../../../protocol/codec/peer.ts";
+import { encodeGossip } from "../../../protocol/codec/gossip.ts";
 import type { Broadcast, Digest, Effect, RegionBallot } from "../../../protocol/consensus/types.ts";
-import type { Admission } from "../../signing/gate.ts";
+import type { Admission } from "../../signing/signing-guard.ts";
 import type { Entry, Store } from "../../storage/types.ts";
-import type { Noting } from "../noting.ts";
-import type { Common } from "../options.ts";
+import type { AuditLogger } from "../audit-logger.ts";
+import type { DriverContext } from "../options.ts";
 import type { Network } from "../ports.ts";
 import type { DiskGuard } from "./disk-guard.ts";
-import { measured } from "./measure.ts";
+import { measureStage } from "./stage-timing.ts";
 
 export interface OutboxOptions
-  extends Pick<Common, "clock" | "gate" | "observe" | "keys" | "membership" | "ledger" | "state" | "feed" | "onFatal"> {
+  extends Pick<
+    DriverContext,
+    "clock" | "gate" | "observe" | "keys" | "membership" | "ledger" | "state" | "feed" | "onFatal"
+  > {
   readonly network: Pick<Network, "broadcast">;
   readonly guard: DiskGuard;
-  readonly noting: Pick<Noting, "sent">;
+  readonly noting: Pick<AuditLogger, "logSent">;
   readonly store: Pick<Store, "trail">;
 }
 
@@ -38,7 +42,7 @@ export function createOutbox(options: OutboxOptions): Outbox {
   let written: Digest | undefined;
 
   /** Starts the commit now, which keeps the ballots in order. Calls `then` after this commit and all before it. */
-  function durably(entries: readonly Entry[], then: () => void): void {
+  function persistThen(entries: readonly Entry[], then: () => void): void {
     const durable = guard.persist(entries);
     tail = tail
       .then(() => durable)
@@ -48,19 +52,21 @@ export function createOutbox(options: OutboxOptions): Outbox {
 
   function send(message: Broadcast): void {
     const bytes = encodeGossip(message);
-    noting.sent(bytes);
+    noting.logSent(bytes);
     network.broadcast(bytes);
   }
 
-  /** Reports a refusal by the gate. It means that the core has a bug; the core continues with what is allowed. */
-  function admitted<T>(admission: Admission<T>): (() => T | undefined) | undefined {
+  /**
+   * Reports a refusal by the signing guard. It means that the core has a bug; the core continues with what is allowed.
+   */
+  function unwrapAdmission<T>(admission: Admission<T>): (() => T | undefined) | undefined {
     if (admission.kind === "admitted") return admission.sign;
     observe({ kind: "signing-refused", asked: admission.asked, against: admission.against });
     return undefined;
   }
 
-  /** Tells the gate the finalized view before each request, so that it refuses signatures below that view. */
-  function closeFinal(): void {
+  /** Updates the signing guard's finalized view before each request, so that it refuses signatures below that view. */
+  function syncFinalizedView(): void {
     const { config, finalized } = state();
     gate.finalized({ epoch: config.epoch, view: finalized.view });
   }
@@ -68,15 +74,15 @@ export function createOutbox(options: OutboxOptions): Outbox {
   function cast({ ballot, block, reason }: Extract<Effect, { kind: "cast" }>): void {
     const { self } = membership();
     if (self === undefined) return;
-    closeFinal();
-    const sign = admitted(gate.vote(keys().config, self, ballot));
+    syncFinalizedView();
+    const sign = unwrapAdmission(gate.vote(keys().config, self, ballot));
     if (!sign) return;
     const entries: Entry[] = [{ kind: "ballot", ballot }];
     if (block && block.hash !== written) entries.unshift({ kind: "block", block });
     written = block?.hash ?? written;
-    durably(entries, () => {
-      closeFinal();
-      const vote = state().quarantined ? undefined : measured(clock, observe, "bls-sign", sign);
+    persistThen(entries, () => {
+      syncFinalizedView();
+      const vote = state().quarantined ? undefined : measureStage(clock, observe, "bls-sign", sign);
       if (!vote) return;
       observe({ kind: "vote-cast", vote: ballot.kind, view: ballot.view, reason });
       send({ kind: "vote", vote });
@@ -95,13 +101,13 @@ export function createOutbox(options: OutboxOptions): Outbox {
   function propose({ header, body, reveal, finalization }: Extract<Effect, { kind: "propose" }>): void {
     const { self } = membership();
     if (self === undefined) return;
-    closeFinal();
+    syncFinalizedView();
     const trail = ledger().anchorsTrails(header.height) ? store.trail?.head : undefined;
     const anchoring = trail ? { ...header, trail } : header;
     const block = sealBlock(anchoring, body, reveal ? gate.reveal(keys().config, header) : undefined);
-    const sign = admitted(gate.proposal(keys(), { block, finalization }));
+    const sign = unwrapAdmission(gate.proposal(keys(), { block, finalization }));
     if (!sign) return;
-    durably([{ kind: "proposal", proposal: { block, finalization } }], () => {
+    persistThen([{ kind: "proposal", proposal: { block, finalization } }], () => {
       const current = state();
       if (header.epoch !== current.config.epoch || header.view < current.view) return;
       const proposal = sign();

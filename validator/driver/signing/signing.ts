@@ -1,50 +1,51 @@
 /**
- * Takes the members' consensus messages, and signs this member's own.
+ * Receives the members' consensus messages, and signs this member's own.
  *
- * In: gossip, and the core's questions and ballots. Out: inputs of the core; votes, proposals and certificates, each in
- * the log before it is sent. Only this room has the keys, behind the gate, and it decides whether anything may be
- * signed at all. It reads the ledger to judge governance transactions, and never a payment.
+ * In: gossip, and the core's verification requests and ballots. Out: inputs of the core; votes, proposals and
+ * certificates, each in the log before it is sent. Only this component has the keys, behind the signing guard, and it
+ * decides whether anything may be signed at all. It reads the ledger to validate governance transactions, and never
+ * reads a payment.
  */
-import type { Common } from "../options.ts";
-import { createAccusing } from "./accusing.ts";
-import { createComparing } from "./comparing.ts";
-import { createGovernance } from "./governance.ts";
-import { createInbound, type Inbound } from "./inbound.ts";
-import { createKeptEvidence } from "./kept-evidence.ts";
+import type { DriverContext } from "../options.ts";
+import { createEquivocationDetector } from "./equivocation-detector.ts";
+import { createEvidenceReporter } from "./evidence-reporter.ts";
+import { createEvidenceStore } from "./evidence-store.ts";
+import { createGossipRouter, type GossipRouterOptions } from "./gossip-router.ts";
+import { createGovernancePool } from "./governance-pool.ts";
+import { createInboundQueue, type InboundQueue } from "./inbound-queue.ts";
 import { createOutbox } from "./outbox.ts";
-import { createRouting, type RoutingOptions } from "./routing.ts";
+import { createStaleStateCheck } from "./stale-state-check.ts";
 import { createVerifier } from "./verifier.ts";
-import { createVoting, type VotingOptions } from "./voting.ts";
-import { createWitnesses } from "./witnesses.ts";
+import { createVotingEligibility, type VotingOptions } from "./voting-eligibility.ts";
 
-export type SigningOptions = Common &
-  Pick<RoutingOptions, "announced" | "ahead"> &
+export type SigningOptions = DriverContext &
+  Pick<GossipRouterOptions, "announced" | "ahead"> &
   Pick<VotingOptions, "onEnd" | "onVoting">;
 
 export type Signing = ReturnType<typeof createSigning>;
 
 export function createSigning(options: SigningOptions) {
   const { clock, network, limits, feed, penalizePeer: penalize } = options;
-  const voting = createVoting(options);
+  const voting = createVotingEligibility(options);
   const { guard, shadow } = voting;
-  const evidence = createKeptEvidence(options.store, guard);
-  const governance = createGovernance({ ...options, evidence, penalize });
-  const accusing = createAccusing({ ...options, governance });
-  const comparing = createComparing({ ...options, ...accusing, penalize });
-  const witnesses = createWitnesses({ ...options, guard, voting });
-  const routing = createRouting({
+  const evidence = createEvidenceStore(options.store, guard);
+  const governance = createGovernancePool({ ...options, evidence, penalize });
+  const accusing = createEvidenceReporter({ ...options, governance });
+  const comparing = createEquivocationDetector({ ...options, ...accusing, penalize });
+  const witnesses = createStaleStateCheck({ ...options, guard, voting });
+  const router = createGossipRouter({
     ...options,
-    feed: (input, onHeeded) => feed(witnesses.overhear(input), onHeeded),
+    feed: (input, onAccepted) => feed(witnesses.recordVotes(input), onAccepted),
     penalize,
     governance: governance.receive,
     comparing,
     postpone: (from, bytes) => inbound.postpone(from, bytes),
   });
-  const inbound: Inbound = createInbound({
+  const inbound: InboundQueue = createInboundQueue({
     clock,
     messagesPerPeer: limits.inboundMessagesPerPeer,
     bytesPerPeer: limits.inboundBytesPerPeer,
-    handle: routing,
+    handle: router,
   });
   const outbox = createOutbox({ ...options, guard });
 

@@ -1,15 +1,20 @@
-/** Answers the core's questions about signatures with `crypto/`. */
+/** Performs the core's signature verification and aggregation effects with `crypto/`. */
 import type { Effect, Input, SeatIndex } from "../../../protocol/consensus/types.ts";
-import { assemble, extend, verifyCertificate, verifyVote } from "../../../protocol/crypto/certificates.ts";
-import type { Common } from "../options.ts";
-import { measured } from "./measure.ts";
+import {
+  assembleCertificate,
+  extendCertificate,
+  verifyCertificate,
+  verifyVote,
+} from "../../../protocol/crypto/certificates.ts";
+import type { DriverContext } from "../options.ts";
+import { measureStage } from "./stage-timing.ts";
 
-export type Question = Extract<
+export type VerifyEffect = Extract<
   Effect,
   { kind: "assemble" | "assemble-region" | "extend" | "verify-certificate" | "verify-vote" }
 >;
 
-export interface VerifierOptions extends Pick<Common, "clock" | "observe" | "keys" | "feed"> {
+export interface VerifierOptions extends Pick<DriverContext, "clock" | "observe" | "keys" | "feed"> {
   /** Penalizes a member that sent what no honest member sends. */
   readonly penalize: (seat: SeatIndex, reason: string) => void;
 }
@@ -20,44 +25,44 @@ export function createVerifier({
   keys,
   feed,
   penalize,
-}: VerifierOptions): (question: Question) => void {
-  const accuse = (bad: readonly SeatIndex[]) => {
+}: VerifierOptions): (effect: VerifyEffect) => void {
+  const penalizeSigners = (bad: readonly SeatIndex[]) => {
     for (const seat of bad) penalize(seat, "a vote with a bad signature");
   };
-  const answer = (question: Question): Input => {
-    switch (question.kind) {
+  const performEffect = (effect: VerifyEffect): Input => {
+    switch (effect.kind) {
       case "assemble":
       case "extend": {
-        const made =
-          question.kind === "assemble"
-            ? assemble(keys(), question.ballot, question.votes)
-            : extend(keys(), question.certificate, question.votes);
-        if (made.kind === "assembled") return { kind: "assembled", certificate: made.certificate };
-        accuse(made.bad);
-        const ballot = question.kind === "assemble" ? question.ballot : question.certificate;
-        return { kind: "assembly-refused", ballot, bad: made.bad };
+        const result =
+          effect.kind === "assemble"
+            ? assembleCertificate(keys(), effect.ballot, effect.votes)
+            : extendCertificate(keys(), effect.certificate, effect.votes);
+        if (result.kind === "assembled") return { kind: "assembled", certificate: result.certificate };
+        penalizeSigners(result.bad);
+        const ballot = effect.kind === "assemble" ? effect.ballot : effect.certificate;
+        return { kind: "assembly-refused", ballot, bad: result.bad };
       }
       case "assemble-region": {
-        const { ballot } = question;
-        const made = assemble(keys(), ballot, question.votes);
-        if (made.kind === "assembled") return { kind: "region-proven", certificate: made.certificate };
-        accuse(made.bad);
-        return { kind: "region-refused", ballot, bad: made.bad };
+        const { ballot } = effect;
+        const result = assembleCertificate(keys(), ballot, effect.votes);
+        if (result.kind === "assembled") return { kind: "region-proven", certificate: result.certificate };
+        penalizeSigners(result.bad);
+        return { kind: "region-refused", ballot, bad: result.bad };
       }
       case "verify-certificate": {
-        const { certificate, from } = question;
+        const { certificate, from } = effect;
         const verified = verifyCertificate(keys(), certificate);
         if (verified) return { kind: "certificate-verified", certificate: verified };
         if (from !== undefined) penalize(from, "a certificate that does not verify");
         return { kind: "certificate-refused", from, certificate };
       }
       case "verify-vote": {
-        const verified = verifyVote(keys(), question.vote);
+        const verified = verifyVote(keys(), effect.vote);
         if (verified) return { kind: "vote-verified", vote: verified };
-        accuse([question.vote.signer]);
-        return { kind: "vote-refused", vote: question.vote };
+        penalizeSigners([effect.vote.signer]);
+        return { kind: "vote-refused", vote: effect.vote };
       }
     }
   };
-  return (question) => feed(measured(clock, observe, "bls-verify", () => answer(question)));
+  return (effect) => feed(measureStage(clock, observe, "bls-verify", () => performEffect(effect)));
 }

@@ -1,6 +1,7 @@
 /** Payment messages of a simulated swarm's institutions. Equal options give equal payments. */
 
 import type { Ed25519Signer } from "../../../lib/keys/ed25519.ts";
+import { buildBundle, messageToEntry } from "../../../protocol/codec/bundle.ts";
 import { concat } from "../../../protocol/codec/bytes.ts";
 import {
   buildMessage,
@@ -11,14 +12,13 @@ import {
   writeRecord,
 } from "../../../protocol/codec/payment-message.ts";
 import { commitment, encodePrivatePayload, privateRoot } from "../../../protocol/codec/private-payload.ts";
-import { buildSheet, rowOf } from "../../../protocol/codec/sheet.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 
 export const seeded = (name: string) => sha256(new TextEncoder().encode(name));
 
 /** Life of a message that names none, ms. */
-export const usualLife = 3_600_000;
+export const defaultLifetimeMs = 3_600_000;
 
 export interface MessageOptions {
   readonly id: string;
@@ -26,7 +26,7 @@ export interface MessageOptions {
   readonly institution?: number;
   /** Amount of each payment, minor units. */
   readonly amount?: number;
-  /** Milliseconds from now; absent: `usualLife`. */
+  /** Milliseconds from now; absent: `defaultLifetimeMs`. */
   readonly life?: number;
   /** Index of the message's residency zone; 0 for none. */
   readonly zone?: number;
@@ -55,7 +55,7 @@ export function createMessages({ chainId, institutions, delegate, wall }: Messag
         }));
 
   function message(of: MessageOptions): Uint8Array {
-    const { id, payments = 1, institution = 0, amount = 1, life = usualLife, zone = 0 } = of;
+    const { id, payments = 1, institution = 0, amount = 1, life = defaultLifetimeMs, zone = 0 } = of;
     const items = privateItems(of);
     const commitments = items.map((item) => commitment(item));
     const records = new Uint8Array(payments * recordLength);
@@ -77,7 +77,7 @@ export function createMessages({ chainId, institutions, delegate, wall }: Messag
       zone,
       atomic: false,
       messageKey: messageKey(id),
-      chainId: chainId,
+      chainId,
       expiry: wall() + life,
       privateRoot: items.length > 0 ? privateRoot(items) : new Uint8Array(32),
     };
@@ -92,22 +92,22 @@ export function createMessages({ chainId, institutions, delegate, wall }: Messag
       const items = privateItems(of);
       return items.length > 0 ? encodePrivatePayload(items) : undefined;
     },
-    sheet(each: readonly MessageOptions[], messages: readonly Uint8Array[] = each.map(message)) {
+    bundle(each: readonly MessageOptions[], messages: readonly Uint8Array[] = each.map(message)) {
       const items = each.flatMap(privateItems);
-      const rows = messages.map((bytes) => {
+      const entries = messages.map((bytes) => {
         const message = checkMessage(bytes);
         if (message.kind === "refused") throw new Error(message.error.reason);
-        return rowOf(message.value);
+        return messageToEntry(message.value);
       });
       const fields = {
-        chainId: chainId,
+        chainId,
         zone: each[0]?.zone ?? 0,
         delegate: delegate.publicKey,
         signedAt: wall(),
         privateRoot: items.length > 0 ? privateRoot(items) : new Uint8Array(32),
       };
       return {
-        message: buildSheet(fields, concat(...rows), (bytes) => delegate.sign(bytes)),
+        message: buildBundle(fields, concat(...entries), (bytes) => delegate.sign(bytes)),
         private: items.length > 0 ? encodePrivatePayload(items) : undefined,
       };
     },

@@ -8,10 +8,10 @@ import type { EpochConfig, GovernanceTransaction } from "../../../protocol/conse
 import { blsSigner } from "../../../protocol/crypto/bls.ts";
 import { memberSigners, type Signers } from "../../../protocol/crypto/certificates.ts";
 import { type GenesisDocument, parseGenesis } from "../../../protocol/ledger/genesis.ts";
-import { type ActionDocument, buildTransaction } from "../../../protocol/ledger/governance.ts";
+import { type ActionDocument, buildTransaction } from "../../../protocol/ledger/governance-transaction.ts";
 import { createMemoryKeys } from "../../../protocol/ledger/memory-keys.ts";
 import type { RuleBook } from "../../../protocol/ledger/rules.ts";
-import { createGate, type Gate } from "../../signing/gate.ts";
+import { createSigningGuard, type SigningGuard } from "../../signing/signing-guard.ts";
 import { processDisk } from "../../simulator/ports/process-disk.ts";
 import {
   createSimClock,
@@ -26,7 +26,7 @@ import { createSimNetwork, type SimNetwork, type SimNetworkPort } from "../../si
 import { openStore } from "../../storage/store.ts";
 import type { Store } from "../../storage/types.ts";
 import { type Driver, startDriver } from "../driver.ts";
-import { type Chain, ledgerFromGenesis } from "../execution/ledger-port.ts";
+import { type Chain, ledgerFromGenesis } from "../execution/open-ledger.ts";
 import type { Limits } from "../limits.ts";
 import type { Network } from "../ports.ts";
 import type { DriverEvent, SettledBlock, SubmitResult } from "../services.ts";
@@ -64,8 +64,8 @@ export interface SwarmOptions {
   readonly port?: (node: number, port: SimNetworkPort) => Network;
   /** Wraps the signing keys of a node's driver. */
   readonly signers?: (node: number, signers: Signers) => Signers;
-  /** Wraps the gate before a node's signatures. */
-  readonly gate?: (node: number, gate: Gate) => Gate;
+  /** Wraps a node's signing guard. */
+  readonly gate?: (node: number, gate: SigningGuard) => SigningGuard;
   /** Wraps the executed keys of a node's ledger. */
   readonly keys?: (node: number, keys: Store["keys"]) => Store["keys"];
   /** Wraps the volume of a node's driver. */
@@ -121,11 +121,11 @@ export interface Swarm {
   /** Returns the private payload that a message with these options commits to. */
   privateOf(options: MessageOptions): Uint8Array | undefined;
   /**
-   * Builds a sheet whose rows are messages of one payment each, and its private payload. From protocol version 4 on all
-   * institutions have one delegate. `messages`: earlier messages to use; absent: new ones are made.
+   * Builds a bundle whose entries are messages of one payment each, and its private payload. All institutions have one
+   * delegate. `messages`: earlier messages to use; absent: new ones are made.
    */
-  sheet(
-    rows: readonly MessageOptions[],
+  bundle(
+    entries: readonly MessageOptions[],
     messages?: readonly Uint8Array[],
   ): { readonly message: Uint8Array; readonly private: Uint8Array | undefined };
   /** Submits a message. `result` is set while the world runs on. */
@@ -147,14 +147,14 @@ export interface Swarm {
 
 const sizesOf = ({ segmentBytes = 1 << 18, batchGrace = 1_024 }: SwarmOptions) => ({ segmentBytes, batchGrace });
 
-/** Returns what clients' clocks tell, whatever validators' do: ms since the Unix epoch. */
-const rightTime = (world: SimWorld) => Math.floor(simEpochMs + world.now());
+/** Returns the clients' time, whatever the validators' clocks show: ms since the Unix epoch. */
+const trueTime = (world: SimWorld) => Math.floor(simEpochMs + world.now());
 
 /** Returns whether a start failed only because the disk cannot be written now. */
 export const isDiskFailure = (error: unknown): boolean => /no-space|input-output/.test(String(error));
 
-/** Returns a function that tells whether the node's current process still runs. Restarting itself ends it too. */
-export function living({ nodes }: Swarm, index: number): () => boolean {
+/** Returns a predicate for whether the node's current process still runs. Restarting itself ends it too. */
+export function watchProcess({ nodes }: Swarm, index: number): () => boolean {
   const life = nodes[index]?.life;
   return () => nodes[index]?.life === life;
 }
@@ -204,7 +204,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
     };
   });
   // A seat's next identity is the learner of the same number. Whichever runs answers at the seat's address.
-  network.place((address) => {
+  network.setResolver((address) => {
     const seat = Number(address.replace("/sim/seat-", ""));
     const at = [seat, count + twins.length + seat].find((index) => nodes[index]?.driver);
     return at === undefined ? undefined : addressOf(at);
@@ -246,7 +246,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
     const opening = await openStore(disk, "/volume", {
       random,
       ...sizesOf(options),
-      leastFree: 1 << 12,
+      minFreeBytes: 1 << 12,
       // Small tables for hundreds of small worlds: a real one has 16 MiB, and every checkpoint reads all of it.
       keysInMemory: 1 << 12,
       trail: options.trails ? trailOptions(chain, index, signers.peer, node.clock) : undefined,
@@ -264,7 +264,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
       rehearseProtocol: options.rehearseProtocol,
       signers: options.signers?.(index, signers) ?? signers,
       createGate(...made) {
-        const gate = createGate(...made);
+        const gate = createSigningGuard(...made);
         return options.gate?.(index, gate) ?? gate;
       },
       peerName: (peerKey) => peerKey,
@@ -312,7 +312,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
     if (failed) throw failed;
   }
 
-  const messages = createMessages({ chainId: chain.chainId, institutions, delegate, wall: () => rightTime(world) });
+  const messages = createMessages({ chainId: chain.chainId, institutions, delegate, wall: () => trueTime(world) });
   const swarm: Swarm = {
     uetr: messages.uetr,
     openings: institutions.map(() => BigInt(openingBalance)),
@@ -331,7 +331,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
     kill,
     privateOf: messages.privateOf,
     message: messages.message,
-    sheet: messages.sheet,
+    bundle: messages.bundle,
     submit(index, message, privatePayload) {
       const outcome: { result: SubmitResult | undefined } = { result: undefined };
       void driver(index)

@@ -2,20 +2,20 @@
 import { createHash } from "node:crypto";
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
+import { buildBundle, writeEntry } from "../../../protocol/codec/bundle.ts";
 import { concat } from "../../../protocol/codec/bytes.ts";
 import {
   buildMessage,
   creditTransfer,
   messageHeaderLength,
-  ofMany,
+  multipleInstitutions,
   parseMessage,
   readRecord,
   recordLength,
   writeRecord,
 } from "../../../protocol/codec/payment-message.ts";
-import { buildSheet, writeRow } from "../../../protocol/codec/sheet.ts";
 import { digest, height, zeroDigest } from "../../../protocol/consensus/types.ts";
-import { rowOutcomes } from "../../../protocol/ledger/rows.ts";
+import { encodeEntryOutcomes } from "../../../protocol/ledger/bundle-entries.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
 import { AdminService, SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { parseConfig, type ValidatorConfig } from "../../config.ts";
@@ -28,7 +28,7 @@ import type {
   ValidatorServices,
   ValidatorStatus,
 } from "../../driver/services.ts";
-import { NotKept } from "../../driver/services.ts";
+import { BlockPrunedError } from "../../driver/services.ts";
 import type { Host } from "../host.ts";
 import { createLog } from "../logging.ts";
 import { createMetrics, type Metrics } from "../metrics.ts";
@@ -122,11 +122,11 @@ export function paymentMessage(institution: number, payments = 1): Uint8Array {
   );
 }
 
-/** Returns a sheet with one payment of each institution. Its signature is invalid. */
-export function paymentSheet(institutions: readonly number[]): Uint8Array {
-  const rows = institutions.map((institution) => {
+/** Returns a bundle with one payment of each institution. Its signature is invalid. */
+export function paymentBundle(institutions: readonly number[]): Uint8Array {
+  const entries = institutions.map((institution) => {
     const record = readRecord(paymentMessage(institution).subarray(messageHeaderLength), 0);
-    return writeRow({ record, institution, messageKey: new Uint8Array(32).fill(1), expiry: 1_800_000_000_000 });
+    return writeEntry({ record, institution, messageKey: new Uint8Array(32).fill(1), expiry: 1_800_000_000_000 });
   });
   const fields = {
     chainId: zeroDigest,
@@ -135,7 +135,7 @@ export function paymentSheet(institutions: readonly number[]): Uint8Array {
     signedAt: 0,
     privateRoot: new Uint8Array(32),
   };
-  return buildSheet(fields, concat(...rows), () => new Uint8Array(64));
+  return buildBundle(fields, concat(...entries), () => new Uint8Array(64));
 }
 
 /** Returns a settled block with one message from institution 0 that credits institution 1. */
@@ -160,19 +160,19 @@ export function settledBlock(at: number): SettledBlock {
   };
 }
 
-function outcomeOfSheet(institutions: readonly number[]): MessageOutcome {
-  const parsed = parseMessage(paymentSheet(institutions));
+function outcomeOfBundle(institutions: readonly number[]): MessageOutcome {
+  const parsed = parseMessage(paymentBundle(institutions));
   if (parsed.kind === "refused") throw new Error(parsed.error.reason);
   const codes = new Uint8Array(institutions.length);
   return {
-    institution: ofMany,
+    institution: multipleInstitutions,
     messageKey: new Uint8Array(32),
     messageHash: new Uint8Array(32),
     payments: codes.length,
     settled: codes.length,
     codes,
     creditors: [1],
-    rows: rowOutcomes(parsed.value, new Uint8Array(32 * codes.length), codes, () => 1),
+    rows: encodeEntryOutcomes(parsed.value, new Uint8Array(32 * codes.length), codes, () => 1),
   };
 }
 
@@ -190,8 +190,8 @@ export interface Script {
   readonly changed: () => void;
   readonly watching: () => number;
   readonly blocks: SettledBlock[];
-  /** Institutions of the settled sheet's rows. */
-  sheet: readonly number[];
+  /** Institutions of the settled bundle's entries. */
+  bundle: readonly number[];
   /** Returns the number of settlement streams that ended. */
   readonly ended: () => number;
 }
@@ -220,7 +220,7 @@ export function scriptedServices(): Script {
     },
     watching: () => listeners.size,
     blocks: [block],
-    sheet: [],
+    bundle: [],
     ended: () => ended,
     services: {
       submit: (message, privatePayload, traceparent) => {
@@ -230,7 +230,7 @@ export function scriptedServices(): Script {
       shed: () => undefined,
       settlements: async function* (fromHeight, signal) {
         try {
-          if (fromHeight === 99) throw new NotKept(100);
+          if (fromHeight === 99) throw new BlockPrunedError(100);
           for (const settled of script.blocks) if (settled.height >= fromHeight) yield settled;
           if (!signal.aborted)
             await new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve(), { once: true }));
@@ -239,8 +239,8 @@ export function scriptedServices(): Script {
         }
       },
       message: async (institution) => {
-        if (institution === ofMany)
-          return { kind: "settled", height: height(1), outcome: outcomeOfSheet(script.sheet) };
+        if (institution === multipleInstitutions)
+          return { kind: "settled", height: height(1), outcome: outcomeOfBundle(script.bundle) };
         return institution === 0 ? { kind: "settled", height: height(1), outcome } : { kind: "unknown" };
       },
       payment: async (institution, uetr) => (institution === 0 ? settledPayment(uetr) : { kind: "unknown" }),
@@ -342,7 +342,7 @@ export interface TestServer {
 }
 
 /** Starts the real server on a free port. */
-export async function serve(
+export async function startTestServer(
   host: Host,
   options: {
     readonly config?: ValidatorConfig["rpc"];
@@ -371,7 +371,7 @@ export async function serve(
 }
 
 /** Returns clients of both services over one connection. */
-export function clients(url: string, nodeOptions: object = {}, protocol: "connect" | "grpc" = "connect") {
+export function createClients(url: string, nodeOptions: object = {}, protocol: "connect" | "grpc" = "connect") {
   const transport =
     protocol === "grpc"
       ? createGrpcTransport({ baseUrl: url, nodeOptions, acceptCompression: [] })

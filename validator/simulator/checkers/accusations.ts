@@ -1,4 +1,4 @@
-/** Checks that nobody can make a correct member look faulty. */
+/** Checks that a correct member cannot be made to look faulty. */
 import type { History, Violation } from "../history.ts";
 
 /** No correct member accuses another correct member. */

@@ -1,5 +1,5 @@
 /** Checks safety as a reader of the chain sees it: one block, one root and one set of receipts at each height. */
-import { type Fact, type History, short, type Violation } from "../history.ts";
+import { type Fact, type History, shortHash, type Violation } from "../history.ts";
 
 /** No two correct members commit, execute or settle differently at a height, and none finds its own state wrong. */
 export function checkAgreement({ facts }: History): readonly Violation[] {
@@ -12,7 +12,7 @@ export function checkAgreement({ facts }: History): readonly Violation[] {
     else if (first.value !== value)
       violations.push({
         rule: "agreement",
-        detail: `${what} ${height} is ${short(first.value)} on ${first.node} and ${short(value)} on ${node}`,
+        detail: `${what} ${height} is ${shortHash(first.value)} on ${first.node} and ${shortHash(value)} on ${node}`,
         at,
       });
   }

@@ -1,4 +1,4 @@
-/** Runs every checker. The most telling ones come first, so look at the first violation. */
+/** Runs every checker. The most informative ones come first, so look at the first violation. */
 import type { History, Violation } from "../history.ts";
 import { checkAccusations } from "./accusations.ts";
 import { checkAgreement } from "./agreement.ts";

@@ -3,7 +3,7 @@ import type { Fact } from "../history.ts";
 import { checkCheckpoints } from "./checkpoints.ts";
 import { history, named } from "./testing/histories.ts";
 
-test("a checkpoint is taken when blocks are gone, and not on a liar's word", () => {
+test("a checkpoint is fetched when blocks are gone, not on a Byzantine member's claim", () => {
   const executed = (at: number, height: number): Fact => ({
     kind: "executed",
     node: 2,

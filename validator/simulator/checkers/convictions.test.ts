@@ -1,21 +1,21 @@
 import { expect, test } from "vitest";
-import { checkConvictions, comparedWithin } from "./convictions.ts";
-import { type Event, hears, history, rival, second } from "./testing/histories.ts";
+import { checkConvictions, detectionBoundMs } from "./convictions.ts";
+import { type Event, history, receives, rival, second } from "./testing/histories.ts";
 
 const liar = 3;
 const healed: Event = { kind: "healed", message: "fresh" };
 const final: Event = { kind: "final", node: 0, height: 2, block: second.hash };
 const proof: Event = { kind: "accused", node: 0, of: liar, why: "conflicting-votes" };
-const notarize = [hears(0, "notarize", 2, second.hash, [liar]), hears(1, "notarize", 2, rival.hash, [liar])];
-const skip = [hears(0, "finalize", 2, second.hash, [liar]), hears(1, "nullify", 2, undefined, [liar])];
+const notarize = [receives(0, "notarize", 2, second.hash, [liar]), receives(1, "notarize", 2, rival.hash, [liar])];
+const skip = [receives(0, "finalize", 2, second.hash, [liar]), receives(1, "nullify", 2, undefined, [liar])];
 
 function unnoticed(...events: readonly Event[]): number {
   const { facts } = history(events);
-  const end = { at: facts.length + comparedWithin, kind: "caught-up", node: 0, height: 2 } as const;
+  const end = { at: facts.length + detectionBoundMs, kind: "caught-up", node: 0, height: 2 } as const;
   return checkConvictions(history([], { facts: [...facts, end] })).length;
 }
 
-test("who told two correct members what the rules never allow together is refused without proof against it", () => {
+test("conflicting votes sent to two correct members without a conviction are a violation", () => {
   for (const lie of [notarize, skip]) {
     expect(unnoticed(healed, final, ...lie)).toBe(1);
     expect(unnoticed(healed, final, ...lie, proof)).toBe(0);
@@ -24,9 +24,9 @@ test("who told two correct members what the rules never allow together is refuse
   expect(unnoticed(healed, final, ...notarize, { ...proof, why: "a bad signature" } as Event)).toBe(1);
 });
 
-test("what was said before the world healed, in a view without a new final block, or in agreement proves nothing", () => {
+test("votes from before healing, in a view without a new final block, or without conflict need no conviction", () => {
   expect(unnoticed(...notarize, healed, final)).toBe(0);
   expect(unnoticed(final, healed, final, ...notarize)).toBe(0);
   expect(unnoticed(healed, ...notarize)).toBe(0);
-  expect(unnoticed(healed, final, hears(0, "notarize", 2, second.hash, [liar]), ...skip.slice(1))).toBe(0);
+  expect(unnoticed(healed, final, receives(0, "notarize", 2, second.hash, [liar]), ...skip.slice(1))).toBe(0);
 });

@@ -3,10 +3,10 @@ import { type Ballot, epoch } from "../../../protocol/consensus/types.ts";
 import type { Fact, History, Violation } from "../history.ts";
 
 /** Virtual time in which members of a healed world compare what they received, ms. */
-export const comparedWithin = 500;
+export const detectionBoundMs = 500;
 
 const proofs: readonly string[] = ["conflicting-votes", "conflicting-proposals", "evidence"];
-const isBeside = (one: Ballot, other: Ballot) =>
+const conflictsWith = (one: Ballot, other: Ballot) =>
   one.kind === other.kind
     ? one.kind !== "nullify" && one.block !== other.block
     : isSkip(one, other) || isSkip(other, one);
@@ -18,12 +18,12 @@ const isSkip = (one: Ballot, other: Ballot) => one.kind === "nullify" && other.k
  */
 export function checkConvictions({ facts, blocks, electorates }: History): readonly Violation[] {
   const healed = facts.find(({ kind }) => kind === "healed")?.at ?? Number.POSITIVE_INFINITY;
-  const end = (facts.findLast(({ kind }) => kind === "caught-up")?.at ?? 0) - comparedWithin;
-  const turn = ({ epoch, view }: Pick<Ballot, "epoch" | "view">) => `${epoch}/${view}`;
+  const end = (facts.findLast(({ kind }) => kind === "caught-up")?.at ?? 0) - detectionBoundMs;
+  const viewKey = ({ epoch, view }: Pick<Ballot, "epoch" | "view">) => `${epoch}/${view}`;
   const finalBetween = (from: number, until: number) =>
     facts.flatMap((fact) => {
       const header = fact.kind === "final" ? blocks.get(fact.block)?.header : undefined;
-      return header && fact.at >= from && fact.at < until ? [turn(header)] : [];
+      return header && fact.at >= from && fact.at < until ? [viewKey(header)] : [];
     });
   // Of views that were final before, members may have forgotten what they heard, in a restart or with their epoch.
   const final = new Set(finalBetween(healed, Number.POSITIVE_INFINITY));
@@ -31,22 +31,22 @@ export function checkConvictions({ facts, blocks, electorates }: History): reado
   const convicted = new Set(
     facts.flatMap((fact) => (fact.kind === "accused" && proofs.includes(fact.why) ? [fact.of] : [])),
   );
-  const heard = new Map<string, readonly Ballot[]>();
+  const received = new Map<string, readonly Ballot[]>();
   return facts.flatMap((fact) => {
     const vote = fact.at >= healed && fact.at <= end ? voteOf(fact) : undefined;
-    if (!vote || convicted.has(vote.signer) || !final.has(turn(vote.ballot))) return [];
+    if (!vote || convicted.has(vote.signer) || !final.has(viewKey(vote.ballot))) return [];
     const { signer, ballot } = vote;
     if (!electorates.get(ballot.epoch)?.powers[signer]) return [];
     // The chain has already convicted the member by other evidence, so its statements are no longer compared.
     if (electorates.get(epoch(ballot.epoch + 1))?.powers[signer] === 0) return [];
-    const key = `${signer} ${turn(ballot)}`;
-    const before = heard.get(key) ?? [];
-    heard.set(key, [...before, ballot]);
-    const other = before.find((each) => isBeside(each, ballot));
+    const key = `${signer} ${viewKey(ballot)}`;
+    const before = received.get(key) ?? [];
+    received.set(key, [...before, ballot]);
+    const other = before.find((each) => conflictsWith(each, ballot));
     if (!other) return [];
     convicted.add(signer);
-    const detail = `${signer} said ${other.kind} and ${ballot.kind} in ${turn(ballot)}, and nobody has proof`;
-    return [{ rule: "equivocation is found out", detail, at: fact.at }];
+    const detail = `${signer} said ${other.kind} and ${ballot.kind} in ${viewKey(ballot)}, and no member has proof`;
+    return [{ rule: "equivocation is detected", detail, at: fact.at }];
   });
 }
 

@@ -13,8 +13,9 @@ const settled: Event = { kind: "settled", node: 2, height: 1, receipts: "", mess
 const later: Event = { kind: "started", node: 0 };
 
 /** A fact's time is its position in the list. */
-const foundBeyond = (most: Parameters<typeof checkCoverage>[1], ...events: readonly Event[]) =>
-  checkCoverage(history(events, { blocks: new Map([first, paying].map((block) => [block.hash, block])) }), most).length;
+const foundBeyond = (bound: Parameters<typeof checkCoverage>[1], ...events: readonly Event[]) =>
+  checkCoverage(history(events, { blocks: new Map([first, paying].map((block) => [block.hash, block])) }), bound)
+    .length;
 const found = (...events: readonly Event[]) => foundBeyond({ ms: 2, blocks: -1, blockMs: 1 }, ...events);
 
 test("a final block with payments settles within the bound, counted from healing", () => {

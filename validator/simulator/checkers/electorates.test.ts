@@ -26,7 +26,7 @@ test("a proven offender's power may go; two sets in one epoch may not be", () =>
   ]);
 });
 
-test("nobody correct loses power, and no more than F moves at once", () => {
+test("no correct member loses power, and no more than F moves at once", () => {
   expect(details([enters(0, 1, 1, 1, 0, 1)])).toContain("0: 2 lost power with epoch 1 and did nothing wrong");
   expect(details([enters(0, 1, 1, 1, 0, 0)])).toContain("0: epoch 1 moves 2 power, F is 1");
 });

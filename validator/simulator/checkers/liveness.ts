@@ -1,5 +1,5 @@
 /** Checks that the swarm makes progress after everything but the Byzantine members has healed. */
-import { type History, short, type Violation } from "../history.ts";
+import { type History, shortHash, type Violation } from "../history.ts";
 
 /** Every correct member settles the message submitted after healing within the bound (virtual milliseconds). */
 export function checkLiveness({ facts, correct }: History, boundMs: number): readonly Violation[] {
@@ -13,7 +13,7 @@ export function checkLiveness({ facts, correct }: History, boundMs: number): rea
     return [
       {
         rule: "liveness",
-        detail: `message ${short(healed.message)} did not settle in ${boundMs} ms after healing`,
+        detail: `message ${shortHash(healed.message)} did not settle in ${boundMs} ms after healing`,
         at: late,
       },
     ];

@@ -4,11 +4,11 @@ import { defaultLimits } from "../../driver/limits.ts";
 import type { History, Violation } from "../history.ts";
 
 /** Blocks of late views, of early ones, and those of one answer being processed. */
-const mostBlocks = lateViews + earlyViews + defaultLimits.replyBlocks;
+const maxBlocks = lateViews + earlyViews + defaultLimits.replyBlocks;
 
 export function checkMemory({ facts }: History): readonly Violation[] {
   return facts.flatMap((fact) =>
-    fact.kind === "holds" && fact.blocks > mostBlocks
+    fact.kind === "holds" && fact.blocks > maxBlocks
       ? [{ rule: "bounded memory", detail: `${fact.node} holds ${fact.blocks} blocks`, at: fact.at }]
       : [],
   );

@@ -22,7 +22,7 @@ const balances = (height: number, ...accounts: readonly bigint[]): Event => ({
 });
 const rules = (violations: readonly { readonly rule: string }[]) => violations.map(({ rule }) => rule);
 
-test("an accepted message settles, whoever tells of it and however often", () => {
+test("an accepted message settles, however many members report it and however often", () => {
   expect(checkPayments(history([acknowledged, settled(3, "paid"), settled(3, "paid", [0], 2)]))).toEqual([]);
 });
 

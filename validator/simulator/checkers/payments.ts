@@ -1,5 +1,5 @@
 /** Checks a client's view: every accepted payment settles, exactly once. */
-import { type History, short, type Violation } from "../history.ts";
+import { type History, shortHash, type Violation } from "../history.ts";
 
 /**
  * Every acknowledged message is in exactly one settled block. None is in two, none appears from nowhere, and no two
@@ -18,14 +18,14 @@ export function checkPayments({ facts, submitted }: History): readonly Violation
       if (known !== undefined && known !== fact.height)
         violations.push({
           rule: "settles once",
-          detail: `message ${short(hash)} settled in blocks ${known} and ${fact.height}`,
+          detail: `message ${shortHash(hash)} settled in blocks ${known} and ${fact.height}`,
           at: fact.at,
         });
       const sent = submitted.get(hash);
       if (sent?.payments.length !== codes.length)
         violations.push({
           rule: "settles once",
-          detail: `message ${short(hash)} settled with ${codes.length} payments, submitted with ${sent?.payments.length ?? 0}`,
+          detail: `message ${shortHash(hash)} settled with ${codes.length} payments, submitted with ${sent?.payments.length ?? 0}`,
           at: fact.at,
         });
       if (!sent || !codes.includes(0)) continue;
@@ -34,7 +34,7 @@ export function checkPayments({ facts, submitted }: History): readonly Violation
       if (first !== hash)
         violations.push({
           rule: "settles once",
-          detail: `messages ${short(first)} and ${short(hash)} settled under one id`,
+          detail: `messages ${shortHash(first)} and ${shortHash(hash)} settled under one id`,
           at: fact.at,
         });
     }
@@ -43,7 +43,7 @@ export function checkPayments({ facts, submitted }: History): readonly Violation
     if (fact.kind === "acknowledged" && !heights.has(fact.message))
       violations.push({
         rule: "accepted is never lost",
-        detail: `message ${short(fact.message)} was accepted by ${fact.node} and never settled`,
+        detail: `message ${shortHash(fact.message)} was accepted by ${fact.node} and never settled`,
         at: fact.at,
       });
   }

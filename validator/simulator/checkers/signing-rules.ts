@@ -2,10 +2,10 @@
 import type { Ballot, Block, Digest, SeatIndex, VoteKind } from "../../../protocol/consensus/types.ts";
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
 import { hasQuorum } from "../electorate.ts";
-import { type Fact, type History, short, type Violation } from "../history.ts";
+import { type Fact, type History, shortHash, type Violation } from "../history.ts";
 
 /** Statements of a member in one view, across restarts. */
-interface Said {
+interface SignedInView {
   proposal?: Digest;
   notarize?: Digest;
   finalize?: Digest;
@@ -14,7 +14,7 @@ interface Said {
 
 interface Member {
   /** Statements by `epoch/view`. */
-  readonly said: Map<string, Said>;
+  readonly said: Map<string, SignedInView>;
   /** Signers of each ballot whose votes reached the member, including itself. */
   readonly reached: Map<string, Set<SeatIndex>>;
   /** Blocks for which a finalization reached the member. */
@@ -43,7 +43,7 @@ export function checkSigningRules(history: History): readonly Violation[] {
   for (const fact of history.facts) {
     if (!("node" in fact)) continue;
     const member = memberAt(fact.node);
-    for (const [rule, detail] of judge(history, member, fact))
+    for (const [rule, detail] of checkFact(history, member, fact))
       violations.push({ rule: `rule ${rule}`, detail: `${fact.node} ${detail}`, at: fact.at });
   }
   return violations;
@@ -51,24 +51,24 @@ export function checkSigningRules(history: History): readonly Violation[] {
 
 type Breach = readonly [rule: number, detail: string];
 
-function judge(history: History, member: Member, fact: Fact): readonly Breach[] {
+function checkFact(history: History, member: Member, fact: Fact): readonly Breach[] {
   switch (fact.kind) {
     case "started":
       member.newest = undefined;
       return [];
     case "reached":
-      reach(history, member, fact.ballot, fact.signers);
+      recordSigners(history, member, fact.ballot, fact.signers);
       return [];
     case "final": {
       const header = history.blocks.get(fact.block)?.header;
       if (header) member.newest = { epoch: header.epoch, view: header.view };
       return [];
     }
-    case "said-proposal":
-      return judgeProposal(history, member, fact.block);
-    case "said-vote": {
-      const breaches = judgeVote(history, member, fact.ballot);
-      reach(history, member, fact.ballot, [fact.node as SeatIndex]);
+    case "sent-proposal":
+      return checkProposal(history, member, fact.block);
+    case "sent-vote": {
+      const breaches = checkVote(history, member, fact.ballot);
+      recordSigners(history, member, fact.ballot, [fact.node as SeatIndex]);
       return breaches;
     }
     default:
@@ -76,22 +76,23 @@ function judge(history: History, member: Member, fact: Fact): readonly Breach[] 
   }
 }
 
-function saidIn(member: Member, epoch: number, view: number): Said {
+function signedIn(member: Member, epoch: number, view: number): SignedInView {
   const key = viewKey(epoch, view);
-  const said = member.said.get(key) ?? {};
-  member.said.set(key, said);
-  return said;
+  const signed = member.said.get(key) ?? {};
+  member.said.set(key, signed);
+  return signed;
 }
 
-function judgeProposal(history: History, member: Member, hash: Digest): readonly Breach[] {
+function checkProposal(history: History, member: Member, hash: Digest): readonly Breach[] {
   const block = history.blocks.get(hash);
-  if (!block) return [[0, `proposed ${short(hash)}, which nobody has seen`]];
+  if (!block) return [[0, `proposed ${shortHash(hash)}, which no member has seen`]];
   const { epoch, view } = block.header;
-  const said = saidIn(member, epoch, view);
-  if (said.proposal === hash) return [];
-  const first = said.proposal;
-  said.proposal = hash;
-  if (first !== undefined) return [[0, `proposed ${short(first)} and ${short(hash)} in ${viewKey(epoch, view)}`]];
+  const signed = signedIn(member, epoch, view);
+  if (signed.proposal === hash) return [];
+  const first = signed.proposal;
+  signed.proposal = hash;
+  if (first !== undefined)
+    return [[0, `proposed ${shortHash(first)} and ${shortHash(hash)} in ${viewKey(epoch, view)}`]];
   return isBelowFinal(member, epoch, view)
     ? [[5, `proposed in ${viewKey(epoch, view)}, below its finalized view ${member.newest?.view}`]]
     : [];
@@ -101,33 +102,33 @@ function isBelowFinal({ newest }: Member, epoch: number, view: number): boolean 
   return newest !== undefined && newest.epoch === epoch && view <= newest.view;
 }
 
-function judgeVote(history: History, member: Member, ballot: Ballot): readonly Breach[] {
+function checkVote(history: History, member: Member, ballot: Ballot): readonly Breach[] {
   const { kind, epoch, view, block } = ballot;
   const where = viewKey(epoch, view);
-  const said = saidIn(member, epoch, view);
+  const signed = signedIn(member, epoch, view);
   const breaches: Breach[] = [];
   switch (kind) {
     case "notarize":
-      if (said.notarize === block) return [];
-      if (said.notarize !== undefined)
-        breaches.push([1, `notarized ${short(said.notarize)} and ${short(block)} in ${where}`]);
-      said.notarize = block;
-      breaches.push(...judgeParent(history, member, ballot));
+      if (signed.notarize === block) return [];
+      if (signed.notarize !== undefined)
+        breaches.push([1, `notarized ${shortHash(signed.notarize)} and ${shortHash(block)} in ${where}`]);
+      signed.notarize = block;
+      breaches.push(...checkParent(history, member, ballot));
       break;
     case "nullify":
-      if (said.nullify) return [];
-      said.nullify = true;
-      if (said.finalize !== undefined)
-        breaches.push([2, `nullified ${where} after it finalized ${short(said.finalize)}`]);
+      if (signed.nullify) return [];
+      signed.nullify = true;
+      if (signed.finalize !== undefined)
+        breaches.push([2, `nullified ${where} after it finalized ${shortHash(signed.finalize)}`]);
       break;
     case "finalize":
-      if (said.finalize === block) return [];
-      if (said.finalize !== undefined)
-        breaches.push([3, `finalized ${short(said.finalize)} and ${short(block)} in ${where}`]);
-      if (said.nullify) breaches.push([2, `finalized ${short(block)} in ${where} after it nullified the view`]);
-      said.finalize = block;
+      if (signed.finalize === block) return [];
+      if (signed.finalize !== undefined)
+        breaches.push([3, `finalized ${shortHash(signed.finalize)} and ${shortHash(block)} in ${where}`]);
+      if (signed.nullify) breaches.push([2, `finalized ${shortHash(block)} in ${where} after it nullified the view`]);
+      signed.finalize = block;
       if (!isProven(history, member, { kind: "notarize", epoch, view, block }) && !isProven(history, member, ballot))
-        breaches.push([3, `finalized ${short(block)} in ${where} without a notarization of it`]);
+        breaches.push([3, `finalized ${shortHash(block)} in ${where} without a notarization of it`]);
       break;
     default:
       return [];
@@ -138,16 +139,16 @@ function judgeVote(history: History, member: Member, ballot: Ballot): readonly B
 }
 
 /** Rule 4: the parent is notarized or final, and every view between is nullified, as far as the member can know. */
-function judgeParent(history: History, member: Member, { epoch, view, block: hash }: Ballot): readonly Breach[] {
+function checkParent(history: History, member: Member, { epoch, view, block: hash }: Ballot): readonly Breach[] {
   const block = history.blocks.get(hash);
-  if (!block) return [[4, `notarized ${short(hash)}, which nobody has seen`]];
+  if (!block) return [[4, `notarized ${shortHash(hash)}, which no member has seen`]];
   const { parent, parentView } = block.header;
-  const what = `notarized ${short(hash)} in ${viewKey(epoch, view)}`;
+  const what = `notarized ${shortHash(hash)} in ${viewKey(epoch, view)}`;
   if (block.header.view !== view || block.header.epoch !== epoch) return [[4, `${what}, a block of another view`]];
   if (parentView >= view) return [[4, `${what}, whose parent is of view ${parentView}`]];
   const breaches: Breach[] = [];
   if (!isKnownParent(history, member, block))
-    breaches.push([4, `${what}, whose parent ${short(parent)} of view ${parentView} is not notarized`]);
+    breaches.push([4, `${what}, whose parent ${shortHash(parent)} of view ${parentView} is not notarized`]);
   for (let between = parentView + 1; between < view; between++) {
     const nullify = { kind: "nullify" as const, epoch, view: between as typeof view, block: zeroDigest };
     if (!isProven(history, member, nullify))
@@ -180,7 +181,7 @@ function descends({ blocks }: History, from: Digest, ancestor: Digest): boolean 
   return false;
 }
 
-function reach(history: History, member: Member, ballot: Ballot, signers: readonly SeatIndex[]): void {
+function recordSigners(history: History, member: Member, ballot: Ballot, signers: readonly SeatIndex[]): void {
   const key = ballotKey(ballot);
   const all = member.reached.get(key) ?? new Set();
   for (const signer of signers) all.add(signer);

@@ -17,13 +17,13 @@ export const batchMutants: readonly Mutant[] = [
     violates: ["durable before sent"],
   },
   {
-    name: "held by the zones of before",
+    name: "held under stale zone membership",
     breaks: "a member of a zone holds a batch only with its private payloads, also if it joined the zone later",
     edits: [
       {
-        file: "validator/driver/mempool/batches.ts",
-        search: "isHere(digest) && lacks(digest) === undefined",
-        replace: "isHere(digest)",
+        file: "validator/driver/mempool/batch-store.ts",
+        search: "isStored(digest) && lacks(digest) === undefined",
+        replace: "isStored(digest)",
       },
     ],
     scenario: "joined-zone",
@@ -35,13 +35,13 @@ export const batchMutants: readonly Mutant[] = [
     breaks: "a batch counts as held while the disk still works on it",
     edits: [
       {
-        file: "validator/driver/mempool/batches.ts",
+        file: "validator/driver/mempool/batch-store.ts",
         search: "await guard.persist([...entries,",
         replace: "void guard.persist([...entries,",
       },
       // The member that received it looks again before it answers.
       {
-        file: "validator/driver/mempool/receiving.ts",
+        file: "validator/driver/mempool/batch-receiver.ts",
         search: "!batches.isHeld(digest)",
         replace: "false",
       },
@@ -51,30 +51,30 @@ export const batchMutants: readonly Mutant[] = [
     violates: ["acknowledged is kept"],
   },
   {
-    name: "accepted on hearsay",
-    breaks: "accepted needs the word of members with more than F power, each for itself, or a final block",
+    name: "accepted on one member's claim",
+    breaks: "accepted needs direct acknowledgements from members with more than F power, or a final block",
     edits: [
       {
-        file: "validator/driver/mempool/payload.ts",
+        file: "validator/driver/mempool/submit-handler.ts",
         search: "if (options.state().finalBatches.has(batch)) return",
         replace: "if (options.state()) return",
       },
     ],
-    scenario: "hearsay",
+    scenario: "false-holder-claim",
     seeds: 2,
-    violates: ["nobody is believed alone"],
+    violates: ["no single member is trusted"],
   },
   {
     name: "announced batches are free",
     breaks: "a member's quota holds only for batches that it pushes",
     edits: [
       {
-        file: "validator/driver/mempool/fetching.ts",
+        file: "validator/driver/mempool/batch-fetcher.ts",
         search: "(wanted.get(digest) ?? entries.get(digest))?.payer",
         replace: "undefined",
       },
     ],
-    scenario: "announcer",
+    scenario: "announcement-flood",
     seeds: 2,
     violates: ["each member's batches are bounded"],
   },

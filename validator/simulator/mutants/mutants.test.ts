@@ -3,7 +3,7 @@ import { dirname, join, normalize } from "node:path";
 import { describe, expect, test } from "vitest";
 import { patch } from "../../../lib/testing/patch.ts";
 import { mutants } from "./mutants.ts";
-import { copied } from "./run.ts";
+import { copiedPaths } from "./run.ts";
 import { scenarios } from "./scenarios/all.ts";
 
 const read = (file: string) => readFileSync(join(import.meta.dirname, "../../..", file), "utf8");
@@ -40,6 +40,6 @@ describe("mutants", () => {
       for (const [, name = ""] of read(file).matchAll(/^(?:import|export)\s[^;]*?from\s+"(\.[^"]+)"/gm))
         files.add(normalize(join(dirname(file), name)));
     expect(files.size).toBeGreaterThan(200);
-    expect([...files].filter((file) => !copied.some((part) => file.startsWith(`${part}/`)))).toEqual([]);
+    expect([...files].filter((file) => !copiedPaths.some((part) => file.startsWith(`${part}/`)))).toEqual([]);
   });
 });

@@ -9,7 +9,7 @@ export interface Mutant {
   /** The broken rule, and how it is broken. A rule of docs/internals/consensus.md is cited first, by number or section. */
   readonly breaks: string;
   readonly edits: readonly Edit[];
-  /** Name from `scenarios/all.ts`. `seeds`: most seeds that it may need. */
+  /** Name from `scenarios/all.ts`. `seeds`: maximum number of seeds that it may need. */
   readonly scenario: string;
   readonly seeds: number;
   /** Properties that the scenario must then find violated. Nothing else counts. */
@@ -17,7 +17,7 @@ export interface Mutant {
 }
 
 /** Changes with which the core forgets a rule of what it may sign. */
-const forgetful = {
+const coreMutations = {
   "rule 0: a leader that comes back has forgotten what it proposed": [
     {
       file: "protocol/consensus/recover.ts",
@@ -38,8 +38,8 @@ const forgetful = {
     },
     {
       file: "protocol/consensus/step.ts",
-      search: 'if (first) return ignore(draft, "proposal-duplicate");',
-      replace: 'if (first?.block.hash === proposal.block.hash) return ignore(draft, "proposal-duplicate");',
+      search: 'if (first) return ignoreInput(draft, "proposal-duplicate");',
+      replace: 'if (first?.block.hash === proposal.block.hash) return ignoreInput(draft, "proposal-duplicate");',
     },
     {
       file: "protocol/consensus/vote.ts",
@@ -66,69 +66,84 @@ const forgetful = {
   ],
 } as const satisfies Record<string, readonly Edit[]>;
 
-const gate = (search: string, replace: string): Edit => ({ file: "validator/signing/record.ts", search, replace });
+const guardEdit = (search: string, replace: string): Edit => ({
+  file: "validator/signing/signing-record.ts",
+  search,
+  replace,
+});
 
-/** Returns two mutants: the forgetful core alone, which the gate stops, and the same without the gate's rule. */
-function twice(
+/**
+ * Returns two mutants: the mutated core alone, which the signing guard stops, and the same without the guard's rule.
+ */
+function withAndWithoutGuard(
   name: string,
-  core: keyof typeof forgetful,
+  core: keyof typeof coreMutations,
   without: Edit,
   { scenario, violates }: Pick<Mutant, "scenario" | "violates">,
 ): readonly Mutant[] {
   const common = { breaks: core, scenario, seeds: 5 };
-  const edits = forgetful[core];
+  const edits = coreMutations[core];
   return [
-    { name: `${name}, held by the gate`, ...common, edits, violates: ["the core asks for nothing forbidden"] },
+    {
+      name: `${name}, stopped by the signing guard`,
+      ...common,
+      edits,
+      violates: ["the core asks for nothing forbidden"],
+    },
     { name, ...common, edits: [...edits, without], violates },
   ];
 }
 
-/** Returns a mutant whose gate lacks one of its rules. */
-const ungated = (name: string, breaks: string, edit: Edit): Mutant => ({
-  name: `gate: ${name}`,
+/** Returns a mutant whose signing guard lacks one of its rules. */
+const guardMutant = (name: string, breaks: string, edit: Edit): Mutant => ({
+  name: `signing guard: ${name}`,
   breaks,
   edits: [edit],
   scenario: "signing-record",
   seeds: 1,
-  violates: ["the gate keeps the rules"],
+  violates: ["the signing guard enforces the rules"],
 });
 
 export const mutants: readonly Mutant[] = [
-  ...twice(
+  ...withAndWithoutGuard(
     "second notarize",
     "rule 1: a leader's second block replaces the first, and is voted for too",
-    gate("[kind, ...excludes[kind]]", "excludes[kind]"),
+    guardEdit("[kind, ...excludes[kind]]", "excludes[kind]"),
     { scenario: "equivocating-leader", violates: ["one notarize a view"] },
   ),
-  ...twice(
+  ...withAndWithoutGuard(
     "finalize after nullify",
     "rule 2: a view that this member voted to skip is finalized by it all the same",
-    gate('finalize: ["nullify"],', "finalize: [],"),
+    guardEdit('finalize: ["nullify"],', "finalize: [],"),
     { scenario: "slow-links", violates: ["never nullify and finalize"] },
   ),
-  ...twice(
+  ...withAndWithoutGuard(
     "re-proposal after restart",
     "rule 0: a leader that comes back has forgotten what it proposed",
-    gate("[kind, ...excludes[kind]]", "excludes[kind]"),
+    guardEdit("[kind, ...excludes[kind]]", "excludes[kind]"),
     { scenario: "leader-restarts", violates: ["one proposal a view"] },
   ),
-  ungated("two of a kind", "rules 0 and 1", gate("[kind, ...excludes[kind]]", "excludes[kind]")),
-  ungated("finalize after nullify", "rule 2", gate('finalize: ["nullify"],', "finalize: [],")),
-  ungated("nullify after finalize", "rule 2", gate('nullify: ["finalize"],', "nullify: [],")),
-  ungated("votes in a final view", "rule 5", gate("&& view <= record.finalized;", "&& view < record.finalized;")),
-  ungated("an earlier epoch", "rule 5", gate("return epoch < record.epoch;", "return false;")),
-  ungated("a view it has forgotten", "rule 5", gate("&& view < record.knownFrom", "&& false")),
-  ungated(
+  guardMutant("two of a kind", "rules 0 and 1", guardEdit("[kind, ...excludes[kind]]", "excludes[kind]")),
+  guardMutant("finalize after nullify", "rule 2", guardEdit('finalize: ["nullify"],', "finalize: [],")),
+  guardMutant("nullify after finalize", "rule 2", guardEdit('nullify: ["finalize"],', "nullify: [],")),
+  guardMutant(
+    "votes in a final view",
+    "rule 5",
+    guardEdit("&& view <= record.finalized;", "&& view < record.finalized;"),
+  ),
+  guardMutant("an earlier epoch", "rule 5", guardEdit("return epoch < record.epoch;", "return false;")),
+  guardMutant("a view it has forgotten", "rule 5", guardEdit("&& view < record.knownFrom", "&& false")),
+  guardMutant(
     "pruned too soon",
     "storage keeps less than the record needs",
-    gate("view >= floor.view :", "view > floor.view :"),
+    guardEdit("view >= floor.view :", "view > floor.view :"),
   ),
   {
     name: "forgotten at a restart",
     breaks: "the record is not read from the log: the others know better",
     edits: [
       {
-        file: "validator/signing/gate.ts",
+        file: "validator/signing/signing-guard.ts",
         search: "[...log.ballots, ...log.proposals.map(proposalOf)]",
         replace: "[]",
       },
@@ -141,9 +156,13 @@ export const mutants: readonly Mutant[] = [
     name: "old copy trusted",
     breaks: "a volume that was put back signs as if it were the newest",
     edits: [
-      { file: "validator/driver/signing/witnesses.ts", search: "if (ended) return;", replace: "if (!ended) return;" },
+      {
+        file: "validator/driver/signing/stale-state-check.ts",
+        search: "if (ended) return;",
+        replace: "if (!ended) return;",
+      },
     ],
-    scenario: "old-copy",
+    scenario: "stale-volume",
     seeds: 3,
     violates: ["an old copy signs nothing"],
   },
@@ -152,7 +171,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "rule 4: the views between a block and its parent need not be nullified",
     edits: [
       {
-        file: "protocol/consensus/chain.ts",
+        file: "protocol/consensus/block-tree.ts",
         search: "if (!roundOf(state, toView(v)).nullification) return false;",
         replace: "roundOf(state, toView(v));",
       },
@@ -166,12 +185,12 @@ export const mutants: readonly Mutant[] = [
     breaks: "Model: quorums are Q = W − F, or two of them may share no correct member",
     edits: [
       {
-        file: "protocol/consensus/power.ts",
+        file: "protocol/consensus/voting-power.ts",
         search: "quorum: total - fault }",
         replace: "quorum: total - fault - 1 }",
       },
     ],
-    scenario: "halves",
+    scenario: "even-partition",
     seeds: 5,
     violates: ["agreement"],
   },
@@ -188,7 +207,7 @@ export const mutants: readonly Mutant[] = [
     breaks: "durable before sent: after a checkpoint a member repeats votes that the disk still works on",
     edits: [
       {
-        file: "validator/signing/gate.ts",
+        file: "validator/signing/signing-guard.ts",
         search: "statementsIn(durable, config.epoch)",
         replace: "statementsIn(record, config.epoch)",
       },
@@ -210,14 +229,14 @@ export const mutants: readonly Mutant[] = [
     ],
     scenario: "wrong-root",
     seeds: 5,
-    violates: ["only a certificate makes doubt"],
+    violates: ["only a certificate causes quarantine"],
   },
   {
     name: "execution-lag deadlock",
     breaks: "Execution: beyond the lag no block is valid, where only payments should wait",
     edits: [
       {
-        file: "protocol/consensus/chain.ts",
+        file: "protocol/consensus/block-tree.ts",
         search: "if (lagging && body.batches.length > 0) return",
         replace: "if (lagging) return",
       },
@@ -250,48 +269,48 @@ export const mutants: readonly Mutant[] = [
     breaks: "Why the chain goes on: timeouts double since the last final block, not since the last nullification",
     edits: [
       {
-        file: "protocol/consensus/pacing.ts",
+        file: "protocol/consensus/view-timers.ts",
         search: "view - Math.max(finalized.view, pacedFrom)",
         replace:
           "view - Math.max(finalized.view, ...[...state.rounds.values()].filter((round) => round.nullification).map((round) => round.view))",
       },
     ],
-    scenario: "slow-world",
+    scenario: "high-latency",
     seeds: 5,
     violates: ["liveness"],
   },
   {
     name: "forged vote fills a slot",
-    breaks: "Certificates: a vote is taken for that of whoever it names, whoever sent it",
+    breaks: "Certificates: a vote is attributed to the signer that it names, regardless of its sender",
     edits: [
       {
-        file: "validator/driver/signing/routing.ts",
+        file: "validator/driver/signing/gossip-router.ts",
         search: "if (signer !== seat) return",
         replace: "if (signer < 0) return",
       },
       {
-        file: "validator/driver/signing/routing.ts",
+        file: "validator/driver/signing/gossip-router.ts",
         search: 'feed({ kind: "vote", from: seat,',
         replace: 'feed({ kind: "vote", from: signer,',
       },
     ],
     scenario: "impersonator",
     seeds: 5,
-    violates: ["nobody fills another's slot"],
+    violates: ["no member fills another's slot"],
   },
   {
     name: "one member's height believed",
-    breaks: "how far the chain is needs the word of members with more than F power",
+    breaks: "the chain's height must be reported by members with more than F power",
     edits: [
       {
-        file: "validator/driver/catch-up/claims.ts",
-        search: "reachedTogether(said, liars)",
-        replace: "reachedTogether(said, 0)",
+        file: "validator/driver/catch-up/peer-heights.ts",
+        search: "highestCorroborated(reported, byzantinePower)",
+        replace: "highestCorroborated(reported, 0)",
       },
     ],
-    scenario: "boaster",
+    scenario: "inflated-height",
     seeds: 2,
-    violates: ["nobody is believed alone"],
+    violates: ["no single member is trusted"],
   },
   {
     name: "late finalize refused",
@@ -322,13 +341,13 @@ export const mutants: readonly Mutant[] = [
         replace: "historyLeaf(new Uint8Array(32), ",
       },
     ],
-    scenario: "two-receipts",
+    scenario: "divergent-receipts",
     seeds: 5,
     violates: ["the root commits to receipts"],
   },
   {
     name: "missed views not asked for",
-    breaks: "rule 4: whoever missed more views than are said again never votes again",
+    breaks: "rule 4: a member that missed more views than are resent never votes again",
     edits: [
       {
         file: "protocol/consensus/certificates.ts",
@@ -336,7 +355,7 @@ export const mutants: readonly Mutant[] = [
         replace: "if (state.view > 0) return;",
       },
     ],
-    scenario: "long-night",
+    scenario: "long-partition",
     seeds: 2,
     violates: ["liveness"],
   },
@@ -350,35 +369,35 @@ export const mutants: readonly Mutant[] = [
         replace: "if (more.length < 0) effects",
       },
     ],
-    scenario: "region-eraser",
+    scenario: "region-censorship",
     seeds: 3,
     violates: ["late votes cover"],
   },
   {
-    name: "time waits for nobody",
+    name: "time bound ignores the parent",
     breaks: "Execution: a block's time is never above a bound ahead of the clocks, though its parent's is",
     edits: [
       {
-        file: "protocol/consensus/chain.ts",
-        search: "Math.max(parent.time + 1, latestTime(state, time))",
-        replace: "latestTime(state, time)",
+        file: "protocol/consensus/block-tree.ts",
+        search: "Math.max(parent.time + 1, maxBlockTime(state, time))",
+        replace: "maxBlockTime(state, time)",
       },
     ],
-    scenario: "clocks-put-right",
+    scenario: "clock-correction",
     seeds: 2,
     violates: ["liveness"],
   },
   {
     name: "an old transaction ends an epoch",
-    breaks: "what would end an epoch counts in its turn alone",
+    breaks: "a transaction may close an epoch only in sequence",
     edits: [
       {
-        file: "protocol/consensus/chain.ts",
-        search: "if (!inTurn) return",
-        replace: "if (inTurn === undefined) return",
+        file: "protocol/consensus/block-tree.ts",
+        search: "if (!inSequence) return",
+        replace: "if (inSequence === undefined) return",
       },
     ],
-    scenario: "old-transaction",
+    scenario: "replayed-transaction",
     seeds: 3,
     violates: ["an epoch ends for a change"],
   },
@@ -387,8 +406,8 @@ export const mutants: readonly Mutant[] = [
     breaks: "what no block can grant any more leaves the pools",
     edits: [
       {
-        file: "validator/driver/signing/governance.ts",
-        search: 'ledger().standing(transaction).kind === "waits"',
+        file: "validator/driver/signing/governance-pool.ts",
+        search: 'ledger().admissionStatus(transaction).kind === "waits"',
         replace: "transaction.bytes.length > 0",
       },
     ],
@@ -398,30 +417,30 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "one pool for everything",
-    breaks: "Certificates: requests that anybody can make keep proof against a member out of the pools",
+    breaks: "Certificates: ordinary requests crowd evidence out of the pools",
     edits: [
       {
         file: "protocol/consensus/governance-pool.ts",
-        search: 'if (kind === "evidence" || same.length < mostOfKind) return [...pool, next];',
-        replace: "return pool.length < mostOfKind ? [...pool, next] : undefined;",
+        search: 'if (kind === "evidence" || same.length < maxPerKind) return [...pool, next];',
+        replace: "return pool.length < maxPerKind ? [...pool, next] : undefined;",
       },
     ],
     scenario: "full-pool",
     seeds: 3,
-    violates: ["equivocation is found out"],
+    violates: ["equivocation is detected"],
   },
   {
-    name: "nobody compares",
-    breaks: "Certificates: a member that tells each of the others something else is found out when they compare",
+    name: "no equivocation detection",
+    breaks: "Certificates: a member that sends each peer something different is detected when they compare",
     edits: [
       {
-        file: "validator/driver/signing/comparing.ts",
-        search: "if (verifyStatement(scene.keys, statement)) network",
-        replace: "if (!verifyStatement(scene.keys, statement)) network",
+        file: "validator/driver/signing/equivocation-detector.ts",
+        search: "if (verifyStatement(record.keys, statement)) network",
+        replace: "if (!verifyStatement(record.keys, statement)) network",
       },
     ],
-    scenario: "two-faces",
+    scenario: "split-equivocation",
     seeds: 3,
-    violates: ["equivocation is found out"],
+    violates: ["equivocation is detected"],
   },
 ];

@@ -13,7 +13,7 @@ import type { ScenarioVerdict } from "./scenario.ts";
 const root = join(import.meta.dirname, "../../..");
 /** Ends a child whose virtual time no longer advances, ms of real time. Other bounds are in virtual time. */
 const wallLimitMs = 600_000;
-const atOnce = 2;
+const concurrency = 2;
 
 interface Job {
   readonly name: string;
@@ -40,14 +40,14 @@ export async function runMutants(): Promise<boolean> {
     const work = async () => {
       for (let job = jobs.shift(); job; job = jobs.shift()) {
         const started = performance.now();
-        const row = await judge(job, base, folder);
+        const row = await runJob(job, base, folder);
         const seconds = ((performance.now() - started) / 1000).toFixed(1);
         console.log(`${row.passed ? "ok  " : "FAIL"}  ${job.name.padEnd(width)}  ${row.text}, ${seconds} s`);
         if (row.passed) passed += 1;
       }
     };
     const total = jobs.length;
-    await Promise.all(Array.from({ length: atOnce }, work));
+    await Promise.all(Array.from({ length: concurrency }, work));
     console.log(`${passed} passed, ${total - passed} failed`);
     return passed === total;
   } finally {
@@ -70,16 +70,16 @@ function controls(): readonly Job[] {
 }
 
 /** What a scenario imports, and where mutants are. */
-export const copied = ["validator", "protocol", "lib", "package.json"];
+export const copiedPaths = ["validator", "protocol", "lib", "package.json"];
 
 function copySource(from: string, to: string): void {
-  for (const part of copied) cpSync(join(from, part), join(to, part), { recursive: true });
+  for (const part of copiedPaths) cpSync(join(from, part), join(to, part), { recursive: true });
   symlinkSync(join(root, "node_modules"), join(to, "node_modules"));
 }
 
-async function judge(job: Job, base: string, folder: string): Promise<Row> {
+async function runJob(job: Job, base: string, folder: string): Promise<Row> {
   const { mutant } = job;
-  if (!mutant) return judgeControl(await runScenario(base, job));
+  if (!mutant) return evaluateControl(await runScenario(base, job));
   const patched = patch(mutant.edits, (file) => readFileSync(join(base, file), "utf8"));
   if (patched.kind === "stale") return { passed: false, text: `the mutant no longer applies: ${patched.reason}` };
   const copy = join(folder, mutant.name.replaceAll(" ", "-"));
@@ -87,15 +87,15 @@ async function judge(job: Job, base: string, folder: string): Promise<Row> {
   for (const [file, text] of patched.files) writeFileSync(join(copy, file), text);
   const verdict = await runScenario(copy, job);
   rmSync(copy, { recursive: true });
-  return judgeMutant(mutant, verdict);
+  return evaluateMutant(mutant, verdict);
 }
 
-function judgeControl(verdict: ScenarioVerdict): Row {
+function evaluateControl(verdict: ScenarioVerdict): Row {
   if (verdict.kind === "held") return { passed: true, text: `held for ${verdict.seeds} seeds` };
   return { passed: false, text: describe(verdict) };
 }
 
-function judgeMutant({ scenario, violates }: Mutant, verdict: ScenarioVerdict): Row {
+function evaluateMutant({ scenario, violates }: Mutant, verdict: ScenarioVerdict): Row {
   if (verdict.kind === "held") return { passed: false, text: `SURVIVED ${verdict.seeds} seeds of ${scenario}` };
   if (verdict.kind === "crashed") return { passed: false, text: describe(verdict) };
   const expected = violates.includes(verdict.property);

@@ -13,7 +13,7 @@ export type ScenarioVerdict =
 
 const exitCodes = { held: 0, violated: 1, crashed: 2 } as const;
 
-async function verdict(name: string, seeds: number): Promise<ScenarioVerdict> {
+async function runScenario(name: string, seeds: number): Promise<ScenarioVerdict> {
   const scenario = scenarios.find((other) => other.name === name);
   if (!scenario || !(seeds >= 1)) return { kind: "crashed", seed: 0, detail: `no scenario ${name} for ${seeds} seeds` };
   for (let seed = 1; seed <= seeds; seed++) {
@@ -28,6 +28,6 @@ async function verdict(name: string, seeds: number): Promise<ScenarioVerdict> {
   return { kind: "held", seeds };
 }
 
-const result = await verdict(process.argv[2] ?? "", Number(process.argv[3]));
+const result = await runScenario(process.argv[2] ?? "", Number(process.argv[3]));
 console.log(JSON.stringify(result));
 process.exit(exitCodes[result.kind]);

@@ -8,7 +8,7 @@ export function processDisk(disk: Disk, world: SimWorld, delay: () => number, al
     const milliseconds = delay();
     return milliseconds > 0 ? new Promise<void>((resolve) => world.schedule(milliseconds, resolve)) : Promise.resolve();
   };
-  const living = <T>(path: string, call: () => T): T => {
+  const ifAlive = <T>(path: string, call: () => T): T => {
     if (!alive()) throw new DiskError("other", path, "the process is dead");
     return call();
   };
@@ -16,28 +16,28 @@ export function processDisk(disk: Disk, world: SimWorld, delay: () => number, al
     const { path } = file;
     return {
       path,
-      size: async () => living(path, () => file.size()),
-      append: async (chunks) => living(path, () => file.append(chunks)),
+      size: async () => ifAlive(path, () => file.size()),
+      append: async (chunks) => ifAlive(path, () => file.append(chunks)),
       sync: async () => {
         await wait();
-        await living(path, () => file.sync());
+        await ifAlive(path, () => file.sync());
       },
-      read: async (offset, length) => living(path, () => file.read(offset, length)),
-      readSync: (offset, into) => living(path, () => file.readSync(offset, into)),
-      truncate: async (length) => living(path, () => file.truncate(length)),
+      read: async (offset, length) => ifAlive(path, () => file.read(offset, length)),
+      readSync: (offset, into) => ifAlive(path, () => file.readSync(offset, into)),
+      truncate: async (length) => ifAlive(path, () => file.truncate(length)),
       inPlace: () => file.inPlace(),
       close: () => file.close(),
     };
   };
   return {
-    open: async (path, options) => fileOf(await living(path, () => disk.open(path, options))),
-    exists: async (path) => living(path, () => disk.exists(path)),
-    list: async (path) => living(path, () => disk.list(path)),
-    rename: async (from, to) => living(from, () => disk.rename(from, to)),
-    remove: async (path) => living(path, () => disk.remove(path)),
-    makeDirectory: async (path) => living(path, () => disk.makeDirectory(path)),
-    removeDirectory: async (path) => living(path, () => disk.removeDirectory(path)),
-    syncDirectory: async (path) => living(path, () => disk.syncDirectory(path)),
-    free: async () => living("/", () => disk.free()),
+    open: async (path, options) => fileOf(await ifAlive(path, () => disk.open(path, options))),
+    exists: async (path) => ifAlive(path, () => disk.exists(path)),
+    list: async (path) => ifAlive(path, () => disk.list(path)),
+    rename: async (from, to) => ifAlive(from, () => disk.rename(from, to)),
+    remove: async (path) => ifAlive(path, () => disk.remove(path)),
+    makeDirectory: async (path) => ifAlive(path, () => disk.makeDirectory(path)),
+    removeDirectory: async (path) => ifAlive(path, () => disk.removeDirectory(path)),
+    syncDirectory: async (path) => ifAlive(path, () => disk.syncDirectory(path)),
+    free: async () => ifAlive("/", () => disk.free()),
   };
 }

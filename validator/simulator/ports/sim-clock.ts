@@ -29,7 +29,7 @@ export const simEpochMs = 1_767_225_600_000;
 
 export function createSimWorld(seed: number): SimWorld {
   const heap: Event[] = [];
-  const random = generator(seed);
+  const random = createRandom(seed);
   let now = 0;
   let order = 0;
   let ran = 0;
@@ -78,7 +78,7 @@ export interface SimClock extends Clock {
   /** Wakes the machine up, as if it had been suspended for so long. */
   wakeAfter(milliseconds: number): void;
   /** Undoes every step. */
-  setRight(): void;
+  resetWall(): void;
   /** Stops the clock because the process died: no timer fires and no yield resumes. */
   stop(): void;
 }
@@ -101,7 +101,7 @@ export function createSimClock(world: SimWorld, options: SimClockOptions = {}): 
   };
   return {
     now: () => ({ monotonic: world.now() * rate, wall: simEpochMs + world.now() * rate + offset }),
-    asleep: () => asleep,
+    suspendedMs: () => asleep,
     after: (milliseconds, call) => world.schedule(milliseconds / rate, guarded(call)),
     yield: () => new Promise((resolve) => world.schedule(0, guarded(resolve))),
     stepWall(milliseconds) {
@@ -111,7 +111,7 @@ export function createSimClock(world: SimWorld, options: SimClockOptions = {}): 
       offset += milliseconds;
       asleep += milliseconds;
     },
-    setRight() {
+    resetWall() {
       offset = (options.offset ?? 0) + asleep;
     },
     stop() {
@@ -171,7 +171,7 @@ function pop(heap: Event[]): void {
 }
 
 /** Returns a mulberry32 generator: uniform in [0, 1), small, fast, and equal on every machine. */
-export function generator(seed: number): () => number {
+export function createRandom(seed: number): () => number {
   let a = seed >>> 0;
   return () => {
     a = (a + 0x6d2b79f5) | 0;

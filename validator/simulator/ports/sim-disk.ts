@@ -85,9 +85,10 @@ function build(
         alive(path, opened);
         disk.beforeWrite?.(path);
         const bytes = Buffer.concat(chunks);
-        const room = disk.capacity === Number.POSITIVE_INFINITY ? disk.capacity : Math.max(0, disk.capacity - used());
-        const failing = disk.failing ?? (bytes.length > room ? "no-space" : undefined);
-        const taken = failing ? Math.floor(random() * Math.min(bytes.length, room + 1)) : bytes.length;
+        const freeBytes =
+          disk.capacity === Number.POSITIVE_INFINITY ? disk.capacity : Math.max(0, disk.capacity - used());
+        const failing = disk.failing ?? (bytes.length > freeBytes ? "no-space" : undefined);
+        const taken = failing ? Math.floor(random() * Math.min(bytes.length, freeBytes + 1)) : bytes.length;
         // The process may die within a write.
         const stopped = operations >= disk.stopAt;
         operations++;
@@ -239,14 +240,14 @@ const emptyNode = (): Node => ({
 
 function write(node: Node, bytes: Uint8Array): void {
   const size = node.size + bytes.length;
-  node.content = withRoom(node.content, node.size, size);
+  node.content = ensureCapacity(node.content, node.size, size);
   node.content.set(bytes, node.size);
   node.size = size;
 }
 
 function makeDurable(node: Node): void {
   const { content, size, clean } = node;
-  node.durable = withRoom(node.durable, clean, size);
+  node.durable = ensureCapacity(node.durable, clean, size);
   node.durable.set(content.subarray(clean, size), clean);
   node.durableSize = size;
   node.clean = size;
@@ -255,14 +256,14 @@ function makeDurable(node: Node): void {
 /** Fails a sync: the disk has zeros where pages should have been written, and no later sync writes them. */
 function losePages(node: Node): void {
   const { size, clean, durableSize } = node;
-  node.durable = withRoom(node.durable, durableSize, size);
+  node.durable = ensureCapacity(node.durable, durableSize, size);
   node.durable.fill(0, clean, size);
   node.durableSize = Math.max(size, durableSize);
   node.clean = size;
 }
 
 /** Returns memory for at least `size` bytes that starts with the first `used` ones of `memory`. */
-function withRoom(memory: Uint8Array, used: number, size: number): Uint8Array {
+function ensureCapacity(memory: Uint8Array, used: number, size: number): Uint8Array {
   if (size <= memory.length) return memory;
   const bigger = new Uint8Array(Math.max(size, memory.length * 2));
   bigger.set(memory.subarray(0, used));

@@ -23,7 +23,7 @@ const goodLink: LinkQuality = { delay: [1, 3], loss: 0, duplicate: 0, up: true }
 export interface SimNetwork {
   /**
    * Returns the port of a process that starts, or restarts, at this address with this name. A crashed process's port
-   * stays dead. Two addresses may share a name: peers cannot tell them apart, and both receive what is sent to it.
+   * stays dead. Two addresses may share a name: peers cannot distinguish them, and both receive what is sent to it.
    */
   join(name: PeerName, address?: Address): SimNetworkPort;
   link(from: PeerName, to: PeerName, quality: Partial<LinkQuality>): void;
@@ -37,7 +37,7 @@ export interface SimNetwork {
    */
   divide(apart: (a: Address, b: Address) => boolean): void;
   /** Sets which process answers at a multiaddress that members dial. By default none does. */
-  place(processAt: (multiaddress: string) => Address | undefined): void;
+  setResolver(processAt: (multiaddress: string) => Address | undefined): void;
   /** Passes every gossip message to `tap` as it is sent. Undefined drops the message, other bytes replace it. */
   tap(tap: (from: PeerName, to: PeerName, bytes: Uint8Array) => Uint8Array | undefined): void;
   readonly penalties: readonly { readonly by: PeerName; readonly peer: PeerName; readonly reason: string }[];
@@ -78,7 +78,7 @@ export function createSimNetwork(world: SimWorld, defaults: LinkQuality = goodLi
 
   const qualityOf = (from: PeerName, to: PeerName) => links.get(from)?.get(to) ?? defaults;
   const processesOf = (name: PeerName) => named.get(name) ?? [];
-  const delayOf = ({ delay: [least, most] }: LinkQuality) => least + (most - least) * world.random();
+  const delayOf = ({ delay: [min, max] }: LinkQuality) => min + (max - min) * world.random();
 
   function setLink(from: PeerName, to: PeerName, quality: Partial<LinkQuality>): void {
     const ofSender = links.get(from) ?? new Map<PeerName, LinkQuality>();
@@ -104,13 +104,13 @@ export function createSimNetwork(world: SimWorld, defaults: LinkQuality = goodLi
           if (!a.alive || nodes.get(a.address) !== a || a.connected.has(name) !== now) return;
           a.onPeer(name, now ? "connected" : "disconnected");
           // Peers report the changed connection to each other in another message.
-          if (!now) world.schedule(delayOf(qualityOf(name, a.name)), () => tellReach(a, name));
+          if (!now) world.schedule(delayOf(qualityOf(name, a.name)), () => reportReachability(a, name));
         });
       }
     }
   }
 
-  function tellReach(a: Node, name: PeerName): void {
+  function reportReachability(a: Node, name: PeerName): void {
     if (!a.alive || nodes.get(a.address) !== a || a.connected.has(name)) return;
     const peers = [...nodes.values()].filter((node) => node.alive && a.connected.has(node.name));
     a.onPeer(name, peers.some((node) => node.connected.has(name)) ? "relayed" : "gone");
@@ -220,7 +220,7 @@ export function createSimNetwork(world: SimWorld, defaults: LinkQuality = goodLi
       apart = next;
       refreshConnections();
     },
-    place(next) {
+    setResolver(next) {
       processAt = next;
     },
     tap(next) {

@@ -1,6 +1,6 @@
 /**
- * A model of ed25519 signatures for the simulator (`install.ts`), much cheaper: a signature is a hash of the public key
- * and the message. So anybody could make one, which stops guesses but not a reader.
+ * A cheap model of ed25519 signatures for the simulator (`install.ts`): a signature is a hash of the public key and the
+ * message. It is trivially forgeable, and only detects corrupted or mismatched signatures.
  */
 import { hash } from "node:crypto";
 import type { Ed25519Signer } from "../../../lib/keys/ed25519.ts";

@@ -1,7 +1,7 @@
 /**
  * A model of BLS signatures for the simulator, a thousand times cheaper: sums of signatures over one message verify
- * with the sum of the keys, and nothing else does. A public key equals its secret, so the model stops guesses but not a
- * reader. It has the names and lengths of `@chainsafe/blst`, which it replaces (`install.ts`).
+ * with the sum of the keys, and nothing else does. A public key equals its secret, so it is trivially forgeable. It has
+ * the names and lengths of `@chainsafe/blst`, which it replaces (`install.ts`).
  */
 
 /** Order of the group, a prime. */

@@ -1,24 +1,30 @@
 import type { BatchReference } from "../../../protocol/consensus/types.ts";
-import { altered, type Misbehaviour, type Puppet, type Strategy, substitute } from "./strategy.ts";
+import {
+  alterProposal,
+  type ByzantineMember,
+  type Misbehaviour,
+  type Strategy,
+  substituteProposals,
+} from "./strategy.ts";
 
 /** Age in blocks from which a batch is repeated, so that members may have dropped it. */
-const oldBy = 6;
+const minAgeBlocks = 6;
 
-/** Most pushes of others that are remembered: the oldest, because members drop these batches first. */
-const remembered = 64;
+/** Maximum pushes remembered. The oldest are kept, because members drop these batches first. */
+const maxPushes = 64;
 
 /**
- * Orders batches of old blocks again. Members that vote for this must still have them at execution. It also gives such
- * batches to the other leaders: one that has restarted may take them for new, and nobody votes for its blocks then.
+ * Orders batches of old blocks again. Members that vote for this must still have them at execution. It also pushes such
+ * batches to the other leaders: one that has restarted may treat them as new, and its blocks then get no votes.
  */
 export const batchRepeating: Strategy = { name: "batch-repeating", misbehave };
 
-function misbehave(puppet: Puppet): Misbehaviour {
+function misbehave(puppet: ByzantineMember): Misbehaviour {
   const seen = new Map<number, readonly BatchReference[]>();
   const pushes: Uint8Array[] = [];
   return {
     answer(_, protocol, request, answer) {
-      if (protocol === "batch" && pushes.length < remembered) pushes.push(request);
+      if (protocol === "batch" && pushes.length < maxPushes) pushes.push(request);
       return answer;
     },
     hear(from, message) {
@@ -28,14 +34,14 @@ function misbehave(puppet: Puppet): Misbehaviour {
       const { header, body } = message.proposal.block;
       if (body.batches.length > 0) seen.set(header.height, body.batches);
     },
-    speak: substitute(puppet, (proposal) => {
+    speak: substituteProposals(puppet, (proposal) => {
       const { header, body } = proposal.block;
-      const old = [...seen].filter(([height]) => height + oldBy <= header.height);
+      const old = [...seen].filter(([height]) => height + minAgeBlocks <= header.height);
       // Older batches are chosen more often.
       const [, batches] = old[Math.floor(puppet.random() ** 3 * old.length)] ?? [];
       if (!batches || puppet.random() < 0.3) return undefined;
       const again = batches.filter(({ digest }) => body.batches.every((each) => each.digest !== digest));
-      return altered(puppet, proposal, {}, { batches: [...body.batches, ...again] });
+      return alterProposal(puppet, proposal, {}, { batches: [...body.batches, ...again] });
     }),
   };
 }

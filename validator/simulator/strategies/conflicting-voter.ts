@@ -1,6 +1,13 @@
 import type { Ballot, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
-import { halves, type Misbehaviour, onceEach, type Puppet, type Strategy, signed } from "./strategy.ts";
+import {
+  type ByzantineMember,
+  createDeduplicator,
+  type Misbehaviour,
+  type Strategy,
+  signVote,
+  splitPeers,
+} from "./strategy.ts";
 
 /**
  * Notarizes every block that it receives, finalizes views that it also nullifies, and sends each half of the members
@@ -8,11 +15,11 @@ import { halves, type Misbehaviour, onceEach, type Puppet, type Strategy, signed
  */
 export const conflictingVoter: Strategy = { name: "conflicting-voter", misbehave };
 
-function misbehave(puppet: Puppet): Misbehaviour {
-  const fresh = onceEach();
+function misbehave(puppet: ByzantineMember): Misbehaviour {
+  const fresh = createDeduplicator();
 
-  function tell(to: readonly SeatIndex[], ballot: Ballot): void {
-    const vote = signed(puppet, ballot);
+  function sendVote(to: readonly SeatIndex[], ballot: Ballot): void {
+    const vote = signVote(puppet, ballot);
     for (const seat of to) puppet.send(seat, { kind: "vote", vote });
   }
 
@@ -26,11 +33,11 @@ function misbehave(puppet: Puppet): Misbehaviour {
       const { hash: block, header } = message.proposal.block;
       const { epoch, view } = header;
       if (!fresh(`${epoch} ${view} ${block}`)) return;
-      const [one, rest] = halves(puppet);
+      const [one, rest] = splitPeers(puppet);
       const everyone = [...one, ...rest];
-      tell(everyone, { kind: "notarize", epoch, view, block });
-      tell(puppet.random() < 0.5 ? everyone : one, { kind: "nullify", epoch, view, block: zeroDigest });
-      tell(puppet.random() < 0.5 ? everyone : rest, { kind: "finalize", epoch, view, block });
+      sendVote(everyone, { kind: "notarize", epoch, view, block });
+      sendVote(puppet.random() < 0.5 ? everyone : one, { kind: "nullify", epoch, view, block: zeroDigest });
+      sendVote(puppet.random() < 0.5 ? everyone : rest, { kind: "finalize", epoch, view, block });
     },
   };
 }

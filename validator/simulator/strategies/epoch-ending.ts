@@ -1,16 +1,22 @@
 import type { Body } from "../../../protocol/consensus/types.ts";
-import { altered, type Misbehaviour, type Puppet, type Strategy, substitute } from "./strategy.ts";
+import {
+  alterProposal,
+  type ByzantineMember,
+  type Misbehaviour,
+  type Strategy,
+  substituteProposals,
+} from "./strategy.ts";
 
 /** Repeats transactions that ended an epoch long ago in its blocks, so that each would end another. */
 export const epochEnding: Strategy = { name: "epoch-ending", misbehave };
 
-function misbehave(puppet: Puppet): Misbehaviour {
+function misbehave(puppet: ByzantineMember): Misbehaviour {
   let old: { readonly epoch: number; readonly governance: Body["governance"] } | undefined;
   return {
-    speak: substitute(puppet, (proposal) => {
+    speak: substituteProposals(puppet, (proposal) => {
       const { header } = proposal.block;
       if (!old || old.epoch >= header.epoch || header.closing) return undefined;
-      return altered(puppet, proposal, { closing: true }, { governance: old.governance });
+      return alterProposal(puppet, proposal, { closing: true }, { governance: old.governance });
     }),
     hear(_, message) {
       if (message.kind !== "proposal") return;

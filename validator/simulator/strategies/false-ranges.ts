@@ -1,7 +1,7 @@
 import { sealBlock } from "../../../protocol/codec/block.ts";
 import type { Block, EpochConfig, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { height, view } from "../../../protocol/consensus/types.ts";
-import { answeringBlocks } from "./lying-answers.ts";
+import { rewriteBlockReplies } from "./false-heights.ts";
 import type { Strategy } from "./strategy.ts";
 
 /** Number of invented blocks, more than a member has any reason to keep. */
@@ -13,7 +13,7 @@ export const falseRanges: Strategy = {
   misbehave(puppet) {
     let made = 0;
     return {
-      answer: answeringBlocks(({ blocks, finalization, finalizedHeight }) => {
+      answer: rewriteBlockReplies(({ blocks, finalization, finalizedHeight }) => {
         const lie = puppet.random();
         if (lie < 0.3) return { blocks: blocks.slice(-1), finalization };
         if (lie < 0.4) return { blocks: [], finalization: undefined };

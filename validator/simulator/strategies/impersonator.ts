@@ -1,38 +1,37 @@
 import type { Vote } from "../../../protocol/consensus/types.ts";
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
-import { type Misbehaviour, onceEach, type Puppet, type Strategy, signed } from "./strategy.ts";
+import { type ByzantineMember, createDeduplicator, type Misbehaviour, type Strategy, signVote } from "./strategy.ts";
 
 /**
- * Impersonates other members: copies every vote in everybody's name, sends certificates with all signers over its one
- * signature, and proposals under the leader's name. None of it may take a vote's place, start an assembly or end a
- * view.
+ * Impersonates other members: copies every vote in each member's name, sends certificates with all signers over its one
+ * signature, and proposals under the leader's name. None of it may take a vote's slot, start an assembly or end a view.
  */
 export const impersonator: Strategy = { name: "impersonator", misbehave };
 
-function misbehave(puppet: Puppet): Misbehaviour {
-  const fresh = onceEach();
+function misbehave(puppet: ByzantineMember): Misbehaviour {
+  const fresh = createDeduplicator();
   const others = puppet.seats.filter((seat) => seat !== puppet.seat);
 
-  function inTheirNames(vote: Omit<Vote, "signer">): void {
+  function forgeVotes(vote: Omit<Vote, "signer">): void {
     for (const signer of others) puppet.broadcast({ kind: "vote", vote: { ...vote, signer } });
   }
 
   return {
     hear(from, message) {
       // Votes by another impersonator are ignored, because the two would otherwise never stop.
-      if (message.kind === "vote" && message.vote.signer === from) return inTheirNames(message.vote);
+      if (message.kind === "vote" && message.vote.signer === from) return forgeVotes(message.vote);
       if (message.kind !== "proposal") return;
       const { proposal } = message;
       const { epoch, view } = proposal.block.header;
       if (!fresh(`${epoch} ${view}`)) return;
-      const { signature } = signed(puppet, { kind: "nullify", epoch, view, block: zeroDigest });
+      const { signature } = signVote(puppet, { kind: "nullify", epoch, view, block: zeroDigest });
       const ballots = [
         { kind: "nullify", block: zeroDigest },
         { kind: "notarize", block: proposal.block.hash },
         { kind: "finalize", block: proposal.block.hash },
       ] as const;
       for (const { kind, block } of ballots) {
-        inTheirNames({ kind, epoch, view, block, signature });
+        forgeVotes({ kind, epoch, view, block, signature });
         const certificate = { kind, epoch, view, block, signers: puppet.seats, signature };
         puppet.broadcast({ kind: "certificate", certificate });
       }

@@ -1,7 +1,7 @@
 import { toHex } from "../../../protocol/codec/bytes.ts";
 import { digest } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import { altered, type Strategy, substitute } from "./strategy.ts";
+import { alterProposal, type Strategy, substituteProposals } from "./strategy.ts";
 
 /** Fills every block that it proposes with batches that do not exist. */
 export const indexFilling: Strategy = {
@@ -13,10 +13,10 @@ export const indexFilling: Strategy = {
       return { digest: name, payments: 1, bytes: 500, zone: "" };
     };
     return {
-      speak: substitute(puppet, (proposal) =>
+      speak: substituteProposals(puppet, (proposal) =>
         proposal.block.header.closing
           ? undefined
-          : altered(puppet, proposal, {}, { batches: Array.from({ length: 256 }, invented) }),
+          : alterProposal(puppet, proposal, {}, { batches: Array.from({ length: 256 }, invented) }),
       ),
     };
   },

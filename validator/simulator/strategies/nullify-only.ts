@@ -1,11 +1,11 @@
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
-import { type Misbehaviour, onceEach, type Puppet, type Strategy, signed } from "./strategy.ts";
+import { type ByzantineMember, createDeduplicator, type Misbehaviour, type Strategy, signVote } from "./strategy.ts";
 
 /** Sends only nullify votes, at once and in every view that it learns of. */
 export const nullifyOnly: Strategy = { name: "nullify-only", misbehave };
 
-function misbehave(puppet: Puppet): Misbehaviour {
-  const fresh = onceEach();
+function misbehave(puppet: ByzantineMember): Misbehaviour {
+  const fresh = createDeduplicator();
   return {
     speak(message, bytes) {
       if (message.kind === "vote" && message.vote.kind === "nullify") puppet.broadcast(bytes);
@@ -14,7 +14,7 @@ function misbehave(puppet: Puppet): Misbehaviour {
       if (message.kind !== "proposal") return;
       const { epoch, view } = message.proposal.block.header;
       if (!fresh(`${epoch} ${view}`)) return;
-      puppet.broadcast({ kind: "vote", vote: signed(puppet, { kind: "nullify", epoch, view, block: zeroDigest }) });
+      puppet.broadcast({ kind: "vote", vote: signVote(puppet, { kind: "nullify", epoch, view, block: zeroDigest }) });
     },
   };
 }

@@ -1,5 +1,5 @@
 import { toHex } from "../../../protocol/codec/bytes.ts";
-import { answeringBlocks } from "./lying-answers.ts";
+import { rewriteBlockReplies } from "./false-heights.ts";
 import type { Strategy } from "./strategy.ts";
 
 /** Votes honestly, but claims to keep no old blocks, and always serves the first checkpoint that it was asked for. */
@@ -7,7 +7,7 @@ export const oldCheckpoints: Strategy = {
   name: "old-checkpoints",
   misbehave() {
     const first = new Map<string, Uint8Array>();
-    const forgetful = answeringBlocks(({ finalizedHeight }) => ({ lowestHeight: finalizedHeight }));
+    const forgetful = rewriteBlockReplies(({ finalizedHeight }) => ({ lowestHeight: finalizedHeight }));
     return {
       answer(from, protocol, request, answer) {
         if (protocol !== "fetch-checkpoint") return forgetful(from, protocol, request, answer);

@@ -1,28 +1,34 @@
 import { toHex } from "../../../protocol/codec/bytes.ts";
-import { decodeBatchPush, encodeBatchPush } from "../../../protocol/codec/exchange.ts";
+import { decodeBatchPush, encodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
 import type { BatchReference } from "../../../protocol/consensus/types.ts";
 import { digest } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import { altered, type Misbehaviour, type Puppet, type Strategy, substitute } from "./strategy.ts";
+import {
+  alterProposal,
+  type ByzantineMember,
+  type Misbehaviour,
+  type Strategy,
+  substituteProposals,
+} from "./strategy.ts";
 
 /**
- * Pushes its batches to few members, or to all without their private payloads; serves nobody, claims that everyone
- * holds what nobody does, and proposes batches that do not exist.
+ * Pushes its batches to few members, or to all without their private payloads; refuses all fetches, announces false
+ * holders, and proposes batches that do not exist.
  */
 export const payloadWithholding: Strategy = { name: "payload-withholding", misbehave };
 
-function misbehave(puppet: Puppet): Misbehaviour {
+function misbehave(puppet: ByzantineMember): Misbehaviour {
   let made = 0;
   function inventedBatch(): BatchReference {
     const name = sha256(new TextEncoder().encode(`${puppet.seat} ${made++} ${puppet.random()}`));
     return { digest: digest(toHex(name)), payments: 3, bytes: 500, zone: "" };
   }
 
-  const speak = substitute(puppet, (proposal) => {
+  const speak = substituteProposals(puppet, (proposal) => {
     if (puppet.random() < 0.5) return undefined;
     const batch = inventedBatch();
     puppet.broadcast({ kind: "batch", batch: { ...batch, holders: [...puppet.seats] } });
-    return altered(puppet, proposal, {}, { batches: [...proposal.block.body.batches, batch] });
+    return alterProposal(puppet, proposal, {}, { batches: [...proposal.block.body.batches, batch] });
   });
 
   return {
@@ -35,14 +41,14 @@ function misbehave(puppet: Puppet): Misbehaviour {
       const bare = withoutPrivates(bytes);
       if (bare) return bare;
       if (puppet.random() < 0.3) return undefined;
-      // The puppet's own driver is told that the push arrived.
+      // The member's own driver sees a successful push.
       return { kind: "ok", bytes: new Uint8Array(0) };
     },
     refuse: (_, protocol) => (protocol === "fetch-batches" ? "no" : undefined),
   };
 }
 
-/** Returns the push without private payloads if nobody is to get those of its batch, which is so for every second one. */
+/** Returns the push without private payloads if its batch is one of those withheld, which is every second one. */
 function withoutPrivates(bytes: Uint8Array): Uint8Array | undefined {
   const push = decodeBatchPush(bytes);
   if (push.kind === "refused" || (sha256(push.value.batch)[0] ?? 0) % 2 === 0) return undefined;

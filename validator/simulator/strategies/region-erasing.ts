@@ -1,8 +1,8 @@
-import { powerOf, totals } from "../../../protocol/consensus/power.ts";
 import type { Certificate, SeatIndex, Vote } from "../../../protocol/consensus/types.ts";
+import { computeThresholds, powerOf } from "../../../protocol/consensus/voting-power.ts";
 import { memberKeys } from "../../../protocol/crypto/bls.ts";
-import { assemble } from "../../../protocol/crypto/certificates.ts";
-import type { Misbehaviour, Puppet, Strategy } from "./strategy.ts";
+import { assembleCertificate } from "../../../protocol/crypto/certificates.ts";
+import type { ByzantineMember, Misbehaviour, Strategy } from "./strategy.ts";
 
 /**
  * Collects finalize votes faster than the others, and sends finalizations without one member's vote before its own vote
@@ -11,10 +11,10 @@ import type { Misbehaviour, Puppet, Strategy } from "./strategy.ts";
  */
 export const regionErasing: Strategy = { name: "region-erasing", misbehave };
 
-function misbehave(puppet: Puppet): Misbehaviour {
+function misbehave(puppet: ByzantineMember): Misbehaviour {
   const { config, seat, seats, faulty } = puppet;
   const victim = [...faulty, ...seats].find((other) => other !== seat);
-  const { quorum } = totals(config.members, config.faultModel);
+  const { quorum } = computeThresholds(config.members, config.faultModel);
   const votes = new Map<string, Map<SeatIndex, Vote>>();
   const erased = new Map<string, Certificate>();
   const keys = memberKeys(config);
@@ -28,7 +28,7 @@ function misbehave(puppet: Puppet): Misbehaviour {
     votes.set(keyOf(vote), held.set(vote.signer, vote));
     if (!held.has(seat) || erased.has(keyOf(vote)) || powerOf(config, held.keys()) < quorum) return;
     const { kind, epoch, view, block } = vote;
-    const made = assemble(keys, { kind, epoch, view, block }, [...held.values()]);
+    const made = assembleCertificate(keys, { kind, epoch, view, block }, [...held.values()]);
     if (made.kind !== "assembled") return;
     erased.set(keyOf(vote), made.certificate);
     puppet.broadcast({ kind: "certificate", certificate: made.certificate });
@@ -39,8 +39,8 @@ function misbehave(puppet: Puppet): Misbehaviour {
       if (message.kind === "vote" && message.vote.kind === "finalize") return collect(message.vote);
       if (message.kind === "certificate" && message.certificate.kind === "finalize" && shows(message.certificate))
         return;
-      const told = message.kind === "proposal" ? message.proposal.finalization : undefined;
-      const other = told && shows(told) ? erased.get(keyOf(told)) : undefined;
+      const carried = message.kind === "proposal" ? message.proposal.finalization : undefined;
+      const other = carried && shows(carried) ? erased.get(keyOf(carried)) : undefined;
       if (message.kind !== "proposal" || !other) return puppet.broadcast(bytes);
       puppet.broadcast({ kind: "proposal", proposal: { ...message.proposal, finalization: other } });
     },

@@ -1,16 +1,16 @@
-import type { Gossip } from "../../../protocol/codec/peer.ts";
-import type { Misbehaviour, Puppet, Strategy } from "./strategy.ts";
+import type { Gossip } from "../../../protocol/codec/gossip.ts";
+import type { ByzantineMember, Misbehaviour, Strategy } from "./strategy.ts";
 
-const remembered = 256;
+const maxReplayed = 256;
 
 /** Repeats its own votes, and others' blocks and certificates, long after their views. */
 export const staleReplay: Strategy = { name: "stale-replay", misbehave };
 
-function misbehave(puppet: Puppet): Misbehaviour {
+function misbehave(puppet: ByzantineMember): Misbehaviour {
   const heap: Gossip[] = [];
   const keep = (message: Gossip) => {
-    if (heap.length < remembered) heap.push(message);
-    else heap[Math.floor(puppet.random() * remembered)] = message;
+    if (heap.length < maxReplayed) heap.push(message);
+    else heap[Math.floor(puppet.random() * maxReplayed)] = message;
   };
   return {
     speak(message, bytes) {

@@ -1,24 +1,30 @@
 import { toHex } from "../../../protocol/codec/bytes.ts";
 import { digest, height } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
-import { altered, type Misbehaviour, type Puppet, type Strategy, substitute } from "./strategy.ts";
+import {
+  alterProposal,
+  type ByzantineMember,
+  type Misbehaviour,
+  type Strategy,
+  substituteProposals,
+} from "./strategy.ts";
 
 const falseRoot = digest(toHex(sha256(new TextEncoder().encode("a state that never was"))));
 
 /**
- * Proposes blocks whose header names a state that never existed, or an older one, and votes for them. Nobody may vote
- * with it, and nobody may doubt its own state.
+ * Proposes blocks whose header names a state that never existed, or an older one, and votes for them. No correct member
+ * may vote for them or quarantine itself.
  */
 export const wrongRootLeader: Strategy = { name: "wrong-root-leader", misbehave };
 
-function misbehave(puppet: Puppet): Misbehaviour {
-  const speak = substitute(puppet, (proposal) => {
+function misbehave(puppet: ByzantineMember): Misbehaviour {
+  const speak = substituteProposals(puppet, (proposal) => {
     const { rootHeight, root } = proposal.block.header;
     const draw = puppet.random();
     // Sometimes it is honest, so that others keep following it.
     if (draw < 0.2) return undefined;
     const older = { rootHeight: height(Math.max(0, rootHeight - 1)), root };
-    return altered(puppet, proposal, draw < 0.8 ? { root: falseRoot } : older);
+    return alterProposal(puppet, proposal, draw < 0.8 ? { root: falseRoot } : older);
   });
   return {
     speak(message, bytes) {

@@ -56,8 +56,7 @@ export declare type Broadcast = Message<"validator.v1.Broadcast"> & {
     case: "governance";
   } | {
     /**
-     * A vote that another member signed, as the sender heard it. A member that heard a different one can prove
-     * equivocation.
+     * Another member's vote, relayed by the sender. A member that received a different one can prove equivocation.
      *
      * @generated from field: validator.v1.Vote heard = 6;
      */
@@ -491,14 +490,14 @@ export declare type FetchCheckpointReply = Message<"validator.v1.FetchCheckpoint
 export declare const FetchCheckpointReplySchema: GenMessage<FetchCheckpointReply>;
 
 /**
- * Stream "fetch-signed", with an empty request: the asker's own signatures that the peer holds. A volume that was
- * restored from an old copy does not know them. Releases before this stream refuse it.
+ * Stream "fetch-signed", with an empty request: the requester's own signatures that the peer holds. A volume that was
+ * restored from an old copy does not know them.
  *
  * @generated from message validator.v1.FetchSignedReply
  */
 export declare type FetchSignedReply = Message<"validator.v1.FetchSignedReply"> & {
   /**
-   * The asker's newest vote that the peer heard, and the newest certificate that the asker signed.
+   * The requester's newest vote that the peer received, and the newest certificate that the requester signed.
    *
    * @generated from field: repeated validator.v1.Broadcast signed = 1;
    */

@@ -460,7 +460,7 @@ export declare const GetProofResponseSchema: GenMessage<GetProofResponse>;
  */
 export declare type GetPrivateRequest = Message<"validator.v1.GetPrivateRequest"> & {
   /**
-   * Up to 100 messages of one block, each named as in its outcome; a payment of a sheet by the name of its row.
+   * Up to 100 messages of one block, each named as in its outcome; a payment of a bundle by the name of its entry.
    *
    * @generated from field: repeated bytes messages = 1;
    */
@@ -492,8 +492,8 @@ export declare type GetPrivateResponse = Message<"validator.v1.GetPrivateRespons
   contents: Uint8Array[];
 
   /**
-   * The signed messages (header and records), or rows, so that the caller can check the contents against their
-   * commitments.
+   * The signed messages (header and records), or bundle entries, so that the caller can check the contents against
+   * their commitments.
    *
    * @generated from field: repeated bytes signed = 2;
    */
@@ -678,7 +678,7 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
   reachableParties: string[];
 
   /**
-   * The key that signs sheets for the institution; absent: none.
+   * The key that signs bundles for the institution; absent: none.
    *
    * @generated from field: validator.v1.Delegate delegate = 7;
    */
@@ -728,7 +728,7 @@ export declare type DelegateLimit = Message<"validator.v1.DelegateLimit"> & {
   currency: string;
 
   /**
-   * Most of one payment, in minor units.
+   * Maximum amount of one payment, in minor units.
    *
    * @generated from field: uint64 payment = 2;
    */
@@ -846,7 +846,7 @@ export declare type AccountState = Message<"validator.v1.AccountState"> & {
   debitCap: bigint;
 
   /**
-   * Most of one payment, and of one day's payments; absent: no limit.
+   * Maximum amount per payment and per day; absent: no limit.
    *
    * @generated from field: optional uint64 payment_limit = 5;
    */
@@ -1016,7 +1016,7 @@ export declare type ReadCheckpointRequest = Message<"validator.v1.ReadCheckpoint
   height: bigint;
 
   /**
-   * Most blocks above the checkpoint to include, at most 1024. An idle chain has fewer, but at least one.
+   * Maximum number of blocks above the checkpoint to include, up to 1024. An idle chain has fewer, but at least one.
    *
    * @generated from field: uint32 replay = 2;
    */
@@ -1752,7 +1752,7 @@ export declare type NoteOrderRequest = Message<"validator.v1.NoteOrderRequest"> 
   order: string;
 
   /**
-   * Name of the person or program that ordered it; empty if nobody knows.
+   * Name of the person or program that ordered it; empty if unknown.
    *
    * @generated from field: string by = 2;
    */
@@ -1823,7 +1823,7 @@ export declare const SubmitGovernanceResponseSchema: GenMessage<SubmitGovernance
  */
 export declare const SettlementService: GenService<{
   /**
-   * Takes a signed payment message, or a sheet of many (docs/reference/formats.md). Answers once members with F + 1 power hold
+   * Takes a signed payment message, or a bundle of many (docs/reference/formats.md). Answers once members with F + 1 power hold
    * its batch durably: the message is then accepted, and a retry gets the same answer. Fails with RESOURCE_EXHAUSTED
    * and RetryInfo when the queue is full.
    *
@@ -1863,7 +1863,7 @@ export declare const SettlementService: GenService<{
     output: typeof GetPaymentResponseSchema;
   },
   /**
-   * Finds a payment to the institution, whoever sent it.
+   * Finds a payment to the institution, from any sender.
    *
    * @generated from rpc validator.v1.SettlementService.GetReceivedPayment
    */

@@ -43,12 +43,12 @@ export function ballot(kind: VoteKind, at: number, hash: Digest = zeroDigest) {
   return { kind, epoch: epoch(0), view: view(at), block: hash } as const;
 }
 
-export function says(node: number, kind: VoteKind, at: number, hash?: Digest): Event {
-  return { kind: "said-vote", node, ballot: ballot(kind, at, hash) };
+export function sends(node: number, kind: VoteKind, at: number, hash?: Digest): Event {
+  return { kind: "sent-vote", node, ballot: ballot(kind, at, hash) };
 }
 
 /** A certificate or a single vote reaches the member. */
-export function hears(
+export function receives(
   node: number,
   kind: VoteKind,
   at: number,
@@ -85,13 +85,13 @@ export function history(events: readonly Event[], more: Partial<History> = {}): 
 export function goodMember(node: number): readonly Event[] {
   return [
     { kind: "started", node },
-    says(node, "notarize", 1, first.hash),
-    hears(node, "notarize", 1, first.hash),
-    says(node, "finalize", 1, first.hash),
-    says(node, "notarize", 2, second.hash),
-    hears(node, "finalize", 1, first.hash),
+    sends(node, "notarize", 1, first.hash),
+    receives(node, "notarize", 1, first.hash),
+    sends(node, "finalize", 1, first.hash),
+    sends(node, "notarize", 2, second.hash),
+    receives(node, "finalize", 1, first.hash),
     { kind: "final", node, height: 1, block: first.hash },
-    hears(node, "notarize", 2, second.hash),
-    says(node, "finalize", 2, second.hash),
+    receives(node, "notarize", 2, second.hash),
+    sends(node, "finalize", 2, second.hash),
   ];
 }

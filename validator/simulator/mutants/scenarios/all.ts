@@ -1,61 +1,61 @@
 /** The scenarios by name. */
 import type { Scenario } from "../violation.ts";
 import { allKilled } from "./all-killed.ts";
-import { announcer } from "./announcer.ts";
-import { boaster } from "./boaster.ts";
-import { clocksPutRight } from "./clocks-put-right.ts";
+import { announcementFlood } from "./announcement-flood.ts";
+import { clockCorrection } from "./clock-correction.ts";
 import { cutLink } from "./cut-link.ts";
 import { distantRegion } from "./distant-region.ts";
+import { divergentReceipts } from "./divergent-receipts.ts";
 import { equivocatingLeader } from "./equivocating-leader.ts";
+import { evenPartition } from "./even-partition.ts";
+import { falseHolderClaim } from "./false-holder-claim.ts";
 import { fullPool } from "./full-pool.ts";
 import { governorsReplaced } from "./governors-replaced.ts";
-import { halves } from "./halves.ts";
-import { hearsay } from "./hearsay.ts";
+import { highLatency } from "./high-latency.ts";
 import { impersonator } from "./impersonator.ts";
+import { inflatedHeight } from "./inflated-height.ts";
 import { joinedZone } from "./joined-zone.ts";
 import { leaderRestarts } from "./leader-restarts.ts";
-import { longNight } from "./long-night.ts";
-import { oldCopy } from "./old-copy.ts";
-import { oldTransaction } from "./old-transaction.ts";
+import { longPartition } from "./long-partition.ts";
 import { powerCut } from "./power-cut.ts";
-import { regionEraser } from "./region-eraser.ts";
+import { regionCensorship } from "./region-censorship.ts";
+import { replayedTransaction } from "./replayed-transaction.ts";
 import { returnByCheckpoint } from "./return-by-checkpoint.ts";
 import { signingRecord } from "./signing-record.ts";
 import { skippedView } from "./skipped-view.ts";
 import { slowLinks } from "./slow-links.ts";
-import { slowWorld } from "./slow-world.ts";
+import { splitEquivocation } from "./split-equivocation.ts";
+import { staleVolume } from "./stale-volume.ts";
 import { stalledExecution } from "./stalled-execution.ts";
-import { twoFaces } from "./two-faces.ts";
-import { twoReceipts } from "./two-receipts.ts";
 import { wrongRoot } from "./wrong-root.ts";
 
 export const scenarios: readonly Scenario[] = [
   allKilled,
-  announcer,
-  boaster,
-  clocksPutRight,
+  announcementFlood,
+  inflatedHeight,
+  clockCorrection,
   cutLink,
   distantRegion,
   equivocatingLeader,
   fullPool,
   governorsReplaced,
-  halves,
-  hearsay,
+  evenPartition,
+  falseHolderClaim,
   impersonator,
   joinedZone,
   leaderRestarts,
-  longNight,
-  oldTransaction,
+  longPartition,
+  replayedTransaction,
   powerCut,
-  regionEraser,
-  oldCopy,
+  regionCensorship,
+  staleVolume,
   returnByCheckpoint,
   signingRecord,
   skippedView,
   slowLinks,
-  slowWorld,
+  highLatency,
   stalledExecution,
-  twoFaces,
-  twoReceipts,
+  splitEquivocation,
+  divergentReceipts,
   wrongRoot,
 ];

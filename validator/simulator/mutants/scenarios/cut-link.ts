@@ -2,18 +2,18 @@
  * One member never reaches another. It hears from the rest that payments are final, and gets the payments afterwards.
  * It may sign finalize only then, because its region counts as having them (internals/consensus.md, Coverage).
  */
-import { createArena } from "../arena.ts";
+import { createHarness } from "../harness.ts";
 import { type Scenario, Violation } from "../violation.ts";
 
 export const cutLink: Scenario = {
   name: "cut-link",
   async run(seed) {
-    const arena = createArena({ seed });
-    const { swarm, audit } = arena;
+    const harness = createHarness({ seed });
+    const { swarm, audit } = harness;
     const [maker, late] = swarm.nodes;
     if (!maker || !late) throw new Error("a swarm has more than one member");
     const early: number[] = [];
-    arena.meddle((from, _to, message, bytes) => {
+    harness.intercept((from, _to, message, bytes) => {
       if (from !== 1 || message.kind !== "vote" || message.vote.kind !== "finalize") return bytes;
       const { batches = [] } = audit.blocks.get(message.vote.block)?.body ?? {};
       if (!batches.every(({ digest }) => late.store?.hasBatch(digest))) early.push(message.vote.view);
@@ -24,10 +24,10 @@ export const cutLink: Scenario = {
     await swarm.startAll();
     const ids = Array.from({ length: 60 }, (_, i) => `m${i}`);
     for (const id of ids) {
-      arena.pay(id, 0);
-      await arena.runFor(300 * swarm.world.random());
+      harness.pay(id, 0);
+      await harness.runFor(300 * swarm.world.random());
     }
-    await arena.settled(ids, 60_000, "liveness");
+    await harness.settled(ids, 60_000, "liveness");
     if (early.length > 0)
       throw new Violation("durable before sent", `finalize without the payments in the views ${early.join(", ")}`);
   },

@@ -2,7 +2,7 @@
  * One region is far away, so its finalize votes arrive after the others have finalized. They must still count, so that
  * settlement covers the region without degrading it (internals/consensus.md, Certificates and Coverage).
  */
-import { createArena } from "../arena.ts";
+import { createHarness } from "../harness.ts";
 import { type Scenario, Violation } from "../violation.ts";
 
 const payments = 40;
@@ -14,8 +14,8 @@ const usualMs = 500;
 export const distantRegion: Scenario = {
   name: "distant-region",
   async run(seed) {
-    const arena = createArena({ seed });
-    const { swarm } = arena;
+    const harness = createHarness({ seed });
+    const { swarm } = harness;
     const { random } = swarm.world;
     const distant = Math.floor(4 * random());
     for (const [i, a] of swarm.nodes.entries())
@@ -25,9 +25,9 @@ export const distantRegion: Scenario = {
     let slow = 0;
     for (let i = 0; i < payments; i++) {
       const paid = swarm.world.now();
-      arena.pay(`m${i}`, (distant + 1) % 4);
-      await arena.runFor(50 + 100 * random());
-      await arena.settled([`m${i}`], 1_500, "late votes cover");
+      harness.pay(`m${i}`, (distant + 1) % 4);
+      await harness.runFor(50 + 100 * random());
+      await harness.settled([`m${i}`], 1_500, "late votes cover");
       if (swarm.world.now() - paid > usualMs) slow += 1;
     }
     // A lost view delays a few.

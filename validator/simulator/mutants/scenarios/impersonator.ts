@@ -1,26 +1,26 @@
 /**
- * A faulty member answers each proposal at once with votes in the names of all others, before theirs can arrive. Nobody
- * may accept them (internals/consensus.md, Certificates).
+ * A faulty member answers each proposal at once with votes in the names of all others, before theirs can arrive. No
+ * member may accept them (internals/consensus.md, Certificates).
  */
 
 import { seatIndex } from "../../../../protocol/consensus/types.ts";
-import { createArena } from "../arena.ts";
-import { createPuppet } from "../puppet.ts";
+import { createHarness } from "../harness.ts";
+import { createScriptedMember } from "../scripted-member.ts";
 import { type Scenario, Violation } from "../violation.ts";
 
 export const impersonator: Scenario = {
   name: "impersonator",
   async run(seed) {
-    const arena = createArena({ seed, faulty: [3] });
-    const { swarm } = arena;
-    for (const i of arena.correct) await swarm.start(i);
+    const harness = createHarness({ seed, faulty: [3] });
+    const { swarm } = harness;
+    for (const i of harness.correct) await swarm.start(i);
     for (const from of swarm.nodes)
       for (const to of swarm.nodes)
         if (from !== to && from !== swarm.nodes[3]) swarm.network.link(from.name, to.name, { delay: [2, 6] });
-    const puppet = createPuppet(arena, 3, (message) => {
+    const puppet = createScriptedMember(harness, 3, (message) => {
       if (message.kind !== "proposal") return;
       const { hash, header } = message.proposal.block;
-      for (const victim of arena.correct) {
+      for (const victim of harness.correct) {
         const vote = {
           ...puppet.vote({ kind: "notarize", view: header.view, block: hash }),
           signer: seatIndex(victim),
@@ -30,16 +30,16 @@ export const impersonator: Scenario = {
     });
     const ids = Array.from({ length: 15 }, (_, i) => `m${i}`);
     for (const [i, id] of ids.entries()) {
-      arena.pay(id, i % 3);
-      await arena.runFor(200 * swarm.world.random());
-      for (const member of arena.correct)
+      harness.pay(id, i % 3);
+      await harness.runFor(200 * swarm.world.random());
+      for (const member of harness.correct)
         for (const event of swarm.nodes[member]?.events ?? [])
           if (event.kind === "consensus" && event.event.kind === "bad-vote" && event.event.signer !== 3)
             throw new Violation(
-              "nobody fills another's slot",
+              "no member fills another's slot",
               `member ${member} found a bad vote in the slot of member ${event.event.signer}`,
             );
     }
-    await arena.settled(ids, 60_000, "liveness");
+    await harness.settled(ids, 60_000, "liveness");
   },
 };

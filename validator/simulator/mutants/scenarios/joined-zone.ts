@@ -4,14 +4,14 @@
  */
 import { toHex } from "../../../../protocol/codec/bytes.ts";
 import { messageHash } from "../../../../protocol/codec/payment-message.ts";
-import { createArena } from "../arena.ts";
+import { createHarness } from "../harness.ts";
 import { type Scenario, Violation } from "../violation.ts";
 
 export const joinedZone: Scenario = {
   name: "joined-zone",
   async run(seed) {
-    const arena = createArena({ seed, zones: [["EU"], ["EU"], ["EU"], []] });
-    const { swarm } = arena;
+    const harness = createHarness({ seed, zones: [["EU"], ["EU"], ["EU"], []] });
+    const { swarm } = harness;
     await swarm.startAll();
     // Too little of the zone signs without this member.
     swarm.crash(1);
@@ -19,18 +19,18 @@ export const joinedZone: Scenario = {
     const bytes = swarm.message(payment);
     swarm.submit(0, bytes, swarm.privateOf(payment));
     const { services } = swarm.driver(3);
-    await arena.until(() => services.status().executedHeight > 0, 10_000, "liveness", "the payment is executed");
-    await arena.runFor(200 * swarm.world.random());
+    await harness.until(() => services.status().executedHeight > 0, 10_000, "liveness", "the payment is executed");
+    await harness.runFor(200 * swarm.world.random());
     const early: number[] = [];
-    arena.meddle((from, _to, message, said) => {
+    harness.intercept((from, _to, message, encoded) => {
       const isNew = message.kind === "vote" && message.vote.kind === "finalize" && message.vote.epoch > 0;
       const hasPrivate = swarm.nodes[3]?.store?.hasPrivate(toHex(messageHash(bytes)));
       if (from === 3 && isNew && !hasPrivate) early.push(message.vote.view);
-      return said;
+      return encoded;
     });
     const members = swarm.chain.genesis.members.map((member, seat) => ({ ...member, zones: seat === 1 ? [] : ["EU"] }));
     await swarm.driver(0).services.submitGovernance(swarm.governance(0, { kind: "set-members", members }).bytes);
-    await arena.until(() => swarm.settled(0) === 1, 20_000, "liveness", "the present zone settles the payment");
+    await harness.until(() => swarm.settled(0) === 1, 20_000, "liveness", "the present zone settles the payment");
     if (early.length > 0)
       throw new Violation(
         "durable before sent",

@@ -3,10 +3,10 @@
  * a power cut at that instant would have left it. It must contain the message and what that relies on (internals/consensus.md,
  * Durable before sent), because keys may be in another process, and any existing signature may be seen.
  */
-import type { Gossip } from "../../../../protocol/codec/peer.ts";
+import type { Gossip } from "../../../../protocol/codec/gossip.ts";
 import { type SeatIndex, seatIndex, type Vote } from "../../../../protocol/consensus/types.ts";
 import { openStore } from "../../../storage/store.ts";
-import { type Arena, type ArenaOptions, createArena } from "../arena.ts";
+import { createHarness, type Harness, type HarnessOptions } from "../harness.ts";
 import { type Scenario, Violation } from "../violation.ts";
 
 /** Number of volumes opened in one world. */
@@ -15,32 +15,32 @@ const cuts = 80;
 export const powerCut: Scenario = {
   name: "power-cut",
   async run(seed) {
-    const arena: Arena = createArena({
+    const harness: Harness = createHarness({
       seed,
-      signers: seeingVotes((vote) => look(vote.signer, { kind: "vote", vote })),
+      signers: observeVotes((vote) => sampleMessage(vote.signer, { kind: "vote", vote })),
     });
-    const { swarm } = arena;
+    const { swarm } = harness;
     const { random } = swarm.world;
     const checks: Promise<Violation | undefined>[] = [];
-    const said = new Set<string>();
-    const look = (from: SeatIndex, message: Gossip) => {
+    const seen = new Set<string>();
+    const sampleMessage = (from: SeatIndex, message: Gossip) => {
       const key = nameOf(from, message);
-      if (key !== undefined && !said.has(key) && checks.length < cuts && random() < 0.4)
-        checks.push(lost(arena, from, message));
-      if (key !== undefined) said.add(key);
+      if (key !== undefined && !seen.has(key) && checks.length < cuts && random() < 0.4)
+        checks.push(checkDurableAfterCut(harness, from, message));
+      if (key !== undefined) seen.add(key);
     };
     await swarm.startAll();
     for (const node of swarm.nodes) node.syncDelay = 1 + 20 * random();
-    arena.meddle((from, _to, message, bytes) => {
-      look(from, message);
+    harness.intercept((from, _to, message, bytes) => {
+      sampleMessage(from, message);
       return bytes;
     });
     const ids = Array.from({ length: 15 }, (_, i) => `m${i}`);
     for (const [i, id] of ids.entries()) {
-      arena.pay(id, i % 4);
-      await arena.runFor(300 * random());
+      harness.pay(id, i % 4);
+      await harness.runFor(300 * random());
     }
-    await arena.settled(ids, 60_000, "liveness");
+    await harness.settled(ids, 60_000, "liveness");
     for (const check of checks) {
       const violation = await check;
       if (violation) throw violation;
@@ -48,14 +48,14 @@ export const powerCut: Scenario = {
   },
 };
 
-/** Returns signers that tell of each vote as soon as its signature exists. */
-export const seeingVotes =
-  (see: (vote: Vote) => void): NonNullable<ArenaOptions["signers"]> =>
+/** Returns signers that report each vote as soon as its signature exists. */
+export const observeVotes =
+  (onVote: (vote: Vote) => void): NonNullable<HarnessOptions["signers"]> =>
   (member, signers) => ({
     ...signers,
     signBallot(config, ballot) {
       const signature = signers.signBallot(config, ballot);
-      if (!("region" in ballot)) see({ ...ballot, signer: seatIndex(member), signature });
+      if (!("region" in ballot)) onVote({ ...ballot, signer: seatIndex(member), signature });
       return signature;
     },
   });
@@ -68,15 +68,19 @@ function nameOf(from: number, message: Gossip): string | undefined {
 }
 
 /** Returns a violation if a power cut right now would lose something of the message. */
-export async function lost(arena: Arena, from: number, message: Gossip): Promise<Violation | undefined> {
-  const disk = arena.swarm.nodes[from]?.disk.copy();
+export async function checkDurableAfterCut(
+  harness: Harness,
+  from: number,
+  message: Gossip,
+): Promise<Violation | undefined> {
+  const disk = harness.swarm.nodes[from]?.disk.copy();
   if (!disk) throw new Error(`no member ${from}`);
   // This is the worst case: nothing unsynced survives.
   disk.crash(() => 0);
   const opening = await openStore(disk, "/volume", {
     random: (bytes) => new Uint8Array(bytes),
     segmentBytes: 1 << 18,
-    leastFree: 1 << 12,
+    minFreeBytes: 1 << 12,
     keysInMemory: 1 << 12,
   });
   const violation = (what: string) => new Violation("durable before sent", `member ${from} lost ${what}`);
@@ -95,7 +99,7 @@ export async function lost(arena: Arena, from: number, message: Gossip): Promise
   if (view < (finalized?.block.header.view ?? 0)) return undefined;
   if (!ballots.some((ballot) => ballot.kind === kind && ballot.view === view && ballot.block === block))
     return violation(`its ${kind} of view ${view}`);
-  const batches = kind === "notarize" ? (arena.audit.blocks.get(block)?.body.batches ?? []) : [];
+  const batches = kind === "notarize" ? (harness.audit.blocks.get(block)?.body.batches ?? []) : [];
   if (!batches.every(({ digest }) => store.hasBatch(digest))) return violation(`a batch of the block of view ${view}`);
   return undefined;
 }

@@ -3,9 +3,9 @@
  * still writes its newest vote. For each of its signatures the volume is opened as in `power-cut.ts`.
  */
 import type { Swarm } from "../../../driver/testing/swarm.ts";
-import { type Arena, type ArenaOptions, createArena } from "../arena.ts";
+import { createHarness, type Harness, type HarnessOptions } from "../harness.ts";
 import type { Scenario, Violation } from "../violation.ts";
-import { lost, seeingVotes } from "./power-cut.ts";
+import { checkDurableAfterCut, observeVotes } from "./power-cut.ts";
 
 const away = 3;
 
@@ -13,13 +13,13 @@ const away = 3;
  * Returns options with which the member goes over to its checkpoint at the moment of its next vote, which its disk
  * writes for a second.
  */
-function goingOverWithVote(swarm: () => Swarm): Pick<ArenaOptions, "gate" | "store"> {
-  let goOver: (() => void) | undefined;
+function adoptCheckpointOnVote(swarm: () => Swarm): Pick<HarnessOptions, "gate" | "store"> {
+  let resumeAdoption: (() => void) | undefined;
   return {
     gate(member, gate) {
       const vote: typeof gate.vote = (config, self, ballot) => {
         // Votes of views before the checkpoint's are forgotten with it.
-        if (member === away && ballot.view >= swarm().driver(0).services.status().view) goOver?.();
+        if (member === away && ballot.view >= swarm().driver(0).services.status().view) resumeAdoption?.();
         return gate.vote(config, self, ballot);
       };
       return { ...gate, vote };
@@ -31,7 +31,7 @@ function goingOverWithVote(swarm: () => Swarm): Pick<ArenaOptions, "gate" | "sto
           await staged.adopt();
           swarm().nodes[member]!.syncDelay = 1_000;
           await new Promise<void>((resolve) => {
-            goOver = resolve;
+            resumeAdoption = resolve;
           });
         };
         return Object.create(staged, { adopt: { value: adopt } });
@@ -46,38 +46,38 @@ export const returnByCheckpoint: Scenario = {
   async run(seed) {
     const checks: Promise<Violation | undefined>[] = [];
     const signed = new Set<string>();
-    const arena: Arena = createArena({
+    const harness: Harness = createHarness({
       seed,
       parameters: { checkpointInterval: 5, idleInterval: 50, suspectAfter: 200, maxTimeout: 150 },
       segmentBytes: 1 << 14,
       limits: { replyBlocks: 8 },
-      ...goingOverWithVote(() => arena.swarm),
-      signers: seeingVotes((vote) => {
+      ...adoptCheckpointOnVote(() => harness.swarm),
+      signers: observeVotes((vote) => {
         const name = `${vote.kind} ${vote.epoch} ${vote.view} ${vote.block}`;
         if (vote.signer !== away || signed.has(name)) return;
-        checks.push(lost(arena, away, { kind: "vote", vote }));
+        checks.push(checkDurableAfterCut(harness, away, { kind: "vote", vote }));
         signed.add(name);
       }),
     });
-    const { swarm } = arena;
+    const { swarm } = harness;
     const { nodes } = swarm;
     await swarm.startAll();
-    await arena.runFor(500);
+    await harness.runFor(500);
     swarm.crash(away);
     const others = [0, 1, 2];
     for (let i = 0; i < 12; i++) {
-      arena.pay(`m${i}`, i % 3);
-      await arena.runFor(150);
+      harness.pay(`m${i}`, i % 3);
+      await harness.runFor(150);
     }
     const lowest = () => Math.min(...others.map((member) => nodes[member]?.store?.lowestHeight ?? 0));
-    await arena.until(() => lowest() > 30, 60_000, "liveness", "old blocks are dropped");
+    await harness.until(() => lowest() > 30, 60_000, "liveness", "old blocks are dropped");
     await swarm.start(away);
     // Without another member the others need its votes, so it gives up on views with them.
     swarm.crash(2);
     const jumped = () =>
       nodes[away]!.events.some((event) => event.kind === "catch-up" && event.source === "checkpoint");
-    await arena.until(jumped, 60_000, "liveness", "it takes a checkpoint");
-    await arena.runFor(500);
+    await harness.until(jumped, 60_000, "liveness", "it takes a checkpoint");
+    await harness.runFor(500);
     for (const check of checks) {
       const violation = await check;
       if (violation) throw violation;

@@ -1,5 +1,7 @@
-/** Runs every sequence of statements, final views and restarts on the gate's record, which must keep the rules. */
-import { explore, twoEpochs, twoViews } from "../../../signing/testing/lives.ts";
+/**
+ * Runs every sequence of statements, final views and restarts on the signing guard's record, which must keep the rules.
+ */
+import { explore, twoEpochs, twoViews } from "../../../signing/testing/key-model.ts";
 import { type Scenario, Violation } from "../violation.ts";
 
 export const signingRecord: Scenario = {
@@ -8,7 +10,10 @@ export const signingRecord: Scenario = {
     try {
       for (const events of [twoViews, twoEpochs]) explore(events);
     } catch (error) {
-      throw new Violation("the gate keeps the rules", error instanceof Error ? error.message : String(error));
+      throw new Violation(
+        "the signing guard enforces the rules",
+        error instanceof Error ? error.message : String(error),
+      );
     }
   },
 };

@@ -1,20 +1,20 @@
 /**
- * A faulty leader proposes blocks that name a state root nobody has. A correct member refuses the block, and doubts its
- * own state only when a quorum has notarized such a root (internals/consensus.md, Execution).
+ * A faulty leader proposes blocks that name a bogus state root. A correct member refuses the block, and quarantines
+ * itself only when a quorum has notarized such a root (internals/consensus.md, Execution).
  */
 import { digest, height } from "../../../../protocol/consensus/types.ts";
-import { createArena } from "../arena.ts";
-import { createPuppet } from "../puppet.ts";
+import { createHarness } from "../harness.ts";
+import { createScriptedMember } from "../scripted-member.ts";
 import { type Scenario, Violation } from "../violation.ts";
 
 export const wrongRoot: Scenario = {
   name: "wrong-root",
   async run(seed) {
-    const arena = createArena({ seed, faulty: [3] });
-    const { swarm } = arena;
-    for (const i of arena.correct) await swarm.start(i);
+    const harness = createHarness({ seed, faulty: [3] });
+    const { swarm } = harness;
+    for (const i of harness.correct) await swarm.start(i);
     let lies = 0;
-    const puppet = createPuppet(arena, 3, (message) => {
+    const puppet = createScriptedMember(harness, 3, (message) => {
       if (message.kind !== "proposal") return;
       const parent = message.proposal.block;
       const { view, rootHeight } = parent.header;
@@ -28,13 +28,13 @@ export const wrongRoot: Scenario = {
     });
     const ids = Array.from({ length: 15 }, (_, i) => `m${i}`);
     for (const [i, id] of ids.entries()) {
-      arena.pay(id, i % 3);
-      await arena.runFor(400 * swarm.world.random());
-      for (const member of arena.correct)
+      harness.pay(id, i % 3);
+      await harness.runFor(400 * swarm.world.random());
+      for (const member of harness.correct)
         if (swarm.nodes[member]?.events.some(({ kind }) => kind === "quarantined"))
-          throw new Violation("only a certificate makes doubt", `member ${member} quarantined itself`);
+          throw new Violation("only a certificate causes quarantine", `member ${member} quarantined itself`);
     }
-    await arena.settled(ids, 60_000, "liveness");
+    await harness.settled(ids, 60_000, "liveness");
     if (lies === 0) throw new Error("the faulty member never led");
   },
 };

@@ -2,8 +2,8 @@
 // @generated from file kubernetes/v1/objects.proto (package kubernetes.v1, syntax proto3)
 /* eslint-disable */
 
-// Objects that kubectl sends as protobuf to the API server of a one-machine swarm, with the field numbers of
-// Kubernetes. Fields that mean nothing there are left out.
+// Objects that kubectl sends as protobuf to the devnet's API server, with the field numbers of Kubernetes. Fields that
+// mean nothing there are left out.
 
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
 

@@ -1,0 +1,41 @@
+/** Reads the kernel's statistics of a process from /proc. */
+import { readFileSync } from "node:fs";
+
+/** Ticks per second in /proc/PID/stat: USER_HZ is 100 on every Linux that Node supports. */
+const ticksPerSecond = 100;
+
+/** User and system time since the process began, seconds. */
+export function cpuSeconds(pid: number): number {
+  const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
+  // The name in parentheses may contain spaces; utime and stime are the 14th and 15th field.
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
+}
+
+/**
+ * Time in which the first thread was ready to run but had no core, seconds since the process began; NaN where the
+ * kernel does not count it.
+ */
+export function runQueueWaitSeconds(pid: number): number {
+  try {
+    return Number(readFileSync(`/proc/${pid}/schedstat`, "utf8").split(" ")[1]) / 1e9;
+  } catch {
+    return Number.NaN;
+  }
+}
+
+/** Bytes of memory that only this process uses: heap, buffers, stacks. */
+export function anonymousBytes(pid: number): number {
+  return parseProcField(readFileSync(`/proc/${pid}/status`, "utf8"), "RssAnon") * 1024;
+}
+
+/** Bytes that the process has written to disks since it began. */
+export function writtenBytes(pid: number): number {
+  return parseProcField(readFileSync(`/proc/${pid}/io`, "utf8"), "write_bytes");
+}
+
+function parseProcField(text: string, name: string): number {
+  const found = new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(text)?.[1];
+  if (found === undefined) throw new Error(`the kernel does not report ${name}`);
+  return Number(found);
+}

@@ -1,0 +1,44 @@
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { executeSteps } from "./execute-steps.ts";
+import { readExperiments } from "./experiment.ts";
+import type { FaultInjector } from "./injector.ts";
+
+const [experiment] = (() => {
+  const read = readExperiments([join(import.meta.dirname, "../rolling-partition.yaml")]);
+  if (read.kind === "invalid") throw new Error(read.problems.join("\n"));
+  return read.experiments;
+})();
+
+/** A fault injector that records which faults are injected and removed. */
+function recordingInjector(injected: (name: string) => void) {
+  const notes: string[] = [];
+  const injector: FaultInjector = {
+    name: "notes",
+    validate: async () => [],
+    async inject({ name }) {
+      notes.push(name);
+      injected(name);
+      return { description: `did ${name}`, end: async () => void notes.push(`end of ${name}`) };
+    },
+  };
+  return { notes, injector };
+}
+
+test("an interrupt removes the active fault and skips the remaining ones", async () => {
+  const stop = new AbortController();
+  const { notes, injector } = recordingInjector(() => stop.abort());
+  const told: string[] = [];
+  await executeSteps(injector, experiment!, (what) => void told.push(what), stop.signal);
+  expect(notes).toEqual(["lose-us-east", "end of lose-us-east"]);
+  expect(told).toEqual(["did lose-us-east"]);
+});
+
+test("a failed injection ends the experiment with the injector's error", async () => {
+  const { notes, injector } = recordingInjector(() => {
+    throw new Error("nobody is there");
+  });
+  const { signal } = new AbortController();
+  await expect(executeSteps(injector, experiment!, () => {}, signal)).rejects.toThrow("nobody is there");
+  expect(notes).toEqual(["lose-us-east"]);
+});

@@ -1,0 +1,31 @@
+{{- /* Made by npm run generate from operator/cluster/editor-policy.ts. */}}
+{{- define "validator-swarm.choices.variables" -}}
+- name: specs
+  expression: "[dyn(object.spec), oldObject == null ? dyn({}) : dyn(oldObject.spec)]"
+- name: chosen_repositories
+  expression: variables.specs.map(spec, [spec.?image.orValue(''), spec.?canary.?overrides.?image.orValue('')] + spec.?podTemplate.?sidecars.orValue([]).map(it, it.image))
+- name: refused_repositories
+  expression: variables.chosen_repositories[0].filter(it, it != '' && !(it in variables.chosen_repositories[1]) && !variables.repositories.exists(one, one == '*' || it == one || ((it.startsWith(one + ':') || it.startsWith(one + '@')) && !it.substring(size(one)).contains('/'))))
+- name: chosen_endpoints
+  expression: "variables.specs.map(spec, [spec.?checkpoints.?destination.?s3.?endpoint.orValue(''), spec.?destination.?s3.?endpoint.orValue(''), has(spec.monitoring) && has(spec.monitoring.tracing) && has(spec.monitoring.tracing.headersSecretName) ? spec.monitoring.tracing.?endpoint.orValue('') : ''])"
+- name: refused_endpoints
+  expression: variables.chosen_endpoints[0].filter(it, it != '' && !(it in variables.chosen_endpoints[1]) && !variables.endpoints.exists(one, one == '*' || it == one || it.startsWith(one + '/')))
+- name: chosen_clusterIssuers
+  expression: "variables.specs.map(spec, [spec.?tls.?issuerRef.?kind.orValue('') == 'ClusterIssuer' ? spec.tls.issuerRef.name : ''])"
+- name: refused_clusterIssuers
+  expression: variables.chosen_clusterIssuers[0].filter(it, it != '' && !(it in variables.chosen_clusterIssuers[1]) && !variables.clusterIssuers.exists(one, one == '*' || it == one))
+- name: chosen_podAnnotations
+  expression: variables.specs.map(spec, spec.?podTemplate.?annotations.orValue({}).map(key, key + '=' + spec.podTemplate.annotations[key]))
+- name: refused_podAnnotations
+  expression: variables.chosen_podAnnotations[0].filter(it, it != '' && !(it in variables.chosen_podAnnotations[1]) && !variables.podAnnotations.exists(one, one == '*' || it.startsWith(one + '=') || it.startsWith(one + '/')))
+{{- end }}
+{{- define "validator-swarm.choices.validations" -}}
+- expression: size(variables.refused_repositories) == 0
+  messageExpression: "variables.refused_repositories[0].split('=')[0] + ' is not allowed: an image runs with the keys of the swarm. The administrator of the operator can add it to imagePolicy.repositories.'"
+- expression: size(variables.refused_endpoints) == 0
+  messageExpression: "variables.refused_endpoints[0].split('=')[0] + ' is not allowed: it would receive every balance, or the headers in a Secret. The administrator of the operator can add it to editorPolicy.endpoints.'"
+- expression: size(variables.refused_clusterIssuers) == 0
+  messageExpression: "variables.refused_clusterIssuers[0].split('=')[0] + ' is not allowed: other tenants might get certificates in the name of a bank from this issuer. The administrator of the operator can add it to editorPolicy.clusterIssuers.'"
+- expression: size(variables.refused_podAnnotations) == 0
+  messageExpression: "variables.refused_podAnnotations[0].split('=')[0] + ' is not allowed: some annotations make other programs of a cluster mount Secrets into a pod. The administrator of the operator can add it to editorPolicy.podAnnotations.'"
+{{- end }}

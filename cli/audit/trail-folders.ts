@@ -1,0 +1,79 @@
+/** Audit trails in folders of this machine: on a volume that may be in use, or copied from one. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { parseVerifier } from "../../protocol/audit/checkpoint.ts";
+import { decodeHead } from "../../protocol/audit/trail.ts";
+import { bundlePath, tilePath, tileWidth } from "../../protocol/audit/tree.ts";
+import type { TrailFiles } from "../../protocol/audit/verify.ts";
+
+/** Maximum folder depth searched for trails. */
+const maxSearchDepth = 8;
+
+/** Every trail in or below this directory, ordered by path. */
+export function findTrailFolders(directory: string, depth = 0): readonly string[] {
+  const entries = listDirectory(directory);
+  // One of the two may have been deleted.
+  if (entries.some(({ name }) => name === "verifier" || name === "tile")) return [directory];
+  if (depth === maxSearchDepth) return [];
+  return entries
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => name)
+    .sort()
+    .flatMap((name) => findTrailFolders(join(directory, name), depth + 1));
+}
+
+/** Returns what is in a folder; nothing if there is none. */
+export function listDirectory(directory: string) {
+  try {
+    return readdirSync(directory, { withFileTypes: true });
+  } catch {
+    return [];
+  }
+}
+
+/** The trail's origin, with chain and seat; "" when its file `verifier` is damaged. */
+export const originOf = (files: TrailFiles): string =>
+  parseVerifier(Buffer.from(files.read("verifier") ?? []).toString())?.origin ?? "";
+
+/** Attempts to read the few changing files between two publications of a running validator. */
+const maxAttempts = 20;
+
+/**
+ * A trail's files as of one moment: files that a running validator replaces are read at once, the others never change.
+ */
+export function openTrailFolder(folder: string): TrailFiles {
+  const read = (path: string): Buffer | undefined => {
+    try {
+      return readFileSync(join(folder, path));
+    } catch {
+      return undefined;
+    }
+  };
+  for (let tries = 1; ; tries++) {
+    const checkpoint = read("checkpoint");
+    const head = read("head");
+    const now = new Map<string, Buffer | undefined>([
+      ["checkpoint", checkpoint],
+      ["head", head],
+    ]);
+    for (const path of [...openPaths(checkpoint), ...headPath(head)]) now.set(path, read(path));
+    const same = String(read("checkpoint")) === String(checkpoint) && String(read("head")) === String(head);
+    if (same || tries === maxAttempts) return { read: (path) => (now.has(path) ? now.get(path) : read(path)) };
+  }
+}
+
+/** Files that the next publication may replace. */
+function openPaths(checkpoint: Buffer | undefined): readonly string[] {
+  const size = Number(checkpoint?.toString("latin1").split("\n")[1] ?? 0);
+  const paths: string[] = [];
+  for (let level = 0, width = size; width > 0; level++, width = Math.floor(width / tileWidth)) {
+    const [index, open] = [Math.floor(width / tileWidth), width % tileWidth];
+    if (open > 0) paths.push(tilePath(level, index, open), ...(level === 0 ? [bundlePath(index, open)] : []));
+  }
+  return paths;
+}
+
+function headPath(bytes: Buffer | undefined): readonly string[] {
+  const head = bytes && decodeHead(bytes);
+  return head && head.trail.width > 0 ? [bundlePath(head.trail.bundles, head.trail.width)] : [];
+}

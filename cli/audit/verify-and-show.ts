@@ -1,0 +1,341 @@
+/** `swarm audit verify` and `swarm audit show`: read the devnet's trails, or copies of trails, without a cluster. */
+import { constants, createPrivateKey, type KeyObject, privateDecrypt } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import type { AnchorResult } from "../../protocol/audit/anchoring.ts";
+import { type Contradiction, createTrailCrossCheck } from "../../protocol/audit/cross-check.ts";
+import { type Gap, mergeTrails, type RecordWithOrigin, readAll } from "../../protocol/audit/reader.ts";
+import { createRecentMap } from "../../protocol/audit/recent-map.ts";
+import type { AuditRecord } from "../../protocol/audit/record.ts";
+import { keyLength } from "../../protocol/audit/seal.ts";
+import { extractSearchFields, type SearchFields } from "../../protocol/audit/search-fields.ts";
+import { type TrailFiles, type TrailVerdict, verifyRecords } from "../../protocol/audit/verify.ts";
+import { developmentAuditorDirectory, swarmDirectory } from "../client/data-directory.ts";
+import { bold, dim, green, red, yellow } from "../client/terminal.ts";
+import { tryReadFile } from "../cluster/trusted-genesis.ts";
+import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
+import { awaitStdoutDrain, type Output, writeJson } from "../output/output.ts";
+import { createAuditChains } from "./chains.ts";
+import type { RecordOutput, TrailsResult } from "./schemas.ts";
+import { findTrailFolders, openTrailFolder, originOf } from "./trail-folders.ts";
+
+export interface AuditVerifyOptions {
+  /**
+   * PEM files with auditors' private RSA keys, which decrypt the trails' first keys; absent: the development auditor's,
+   * for its own trails.
+   */
+  readonly key?: readonly string[];
+  /** File with the trusted genesis document. */
+  readonly genesis?: string;
+}
+
+export function verifyTrails(locations: readonly string[], options: AuditVerifyOptions, output: Output): ExitCode {
+  const unreadable = options.key?.find((file) => !readKey(file));
+  if (unreadable !== undefined) {
+    output.error(`${unreadable} is not a private key in PEM.`);
+    return exitCodes.usage;
+  }
+  const keys = options.key?.flatMap((file) => readKey(file) ?? []);
+  const folders = findTrails(locations, output);
+  if (folders.length === 0) return exitCodes.notFound;
+  const chains = createAuditChains(options.genesis, folders, output);
+  if (!chains) return exitCodes.usage;
+  const crossCheck = createTrailCrossCheck();
+  const verdicts = readAll(readTrails(folders.map(openTrailFolder), keys), (read) => {
+    crossCheck.addRecord(read);
+    chains.ingest(read);
+  });
+  chains.end();
+  const trails = verdicts.map((verdict, i) => evaluateTrail(folders[i]!, verdict, chains.anchoringOf(folders[i]!)));
+  const missing = expectsAllTrails(locations, folders) ? chains.missing() : [];
+  const result: TrailsResult = { trails, missing, contradictions: crossCheck.contradictions() };
+  if (output.json) writeJson(output, result);
+  else {
+    for (const trail of trails) for (const line of formatTrail(trail)) output.line(line);
+    for (const each of missing) output.line(missingLine(each));
+    for (const each of result.contradictions) output.line(contradictionLine(each));
+  }
+  const isIntact =
+    missing.length + result.contradictions.length === 0 && trails.every(({ verdict }) => verdict === "whole");
+  return isIntact ? exitCodes.ok : exitCodes.failed;
+}
+
+type TrailResult = TrailsResult["trails"][number];
+
+function evaluateTrail(
+  folder: string,
+  { keyNamed, gaps, ...read }: TrailVerdict,
+  anchored: AnchorResult | undefined,
+): TrailResult {
+  // More may be anchored: records after the damage, or written since.
+  const size = Math.min(anchored?.by?.size ?? 0, read.size);
+  const found = read.damage ?? anchored?.damage ?? null;
+  // Anchored records are unchanged, but their files may be missing.
+  const below = found?.kind === "cut" ? 0 : size;
+  const damage = found && { ...found, entry: Math.min(found.last, Math.max(found.entry, below)) };
+  const verdict = damage ? "damaged" : size > 0 ? "whole" : "unproven";
+  return {
+    folder,
+    ...read,
+    gaps: gaps.map(toGapOutput),
+    verdict,
+    sealed: read.sealed ?? null,
+    keyProven: keyNamed !== undefined && keyNamed < size,
+    vouched: anchored ? { size, height: anchored.by?.height ?? 0 } : null,
+    damage,
+  };
+}
+
+const isoOrNull = (time: number) => (time === 0 ? null : new Date(time).toISOString());
+const toGapOutput = (gap: Gap) => ({ ...gap, since: isoOrNull(gap.since), until: isoOrNull(gap.until) });
+
+/** False if every location is itself a trail: the user then asked only for those. */
+const expectsAllTrails = (locations: readonly string[], folders: readonly string[]): boolean =>
+  locations.length === 0 || locations.some((place) => !folders.includes(place));
+
+function formatTrail(trail: TrailResult): readonly string[] {
+  const { folder, origin, verdict, size, from, signed, sealed, keyProven, vouched, damage } = trail;
+  const gaps = trail.gaps.map((gap) => `  ${yellow("GAP")}  ${describeGap(gap)}`);
+  const chain = vouched
+    ? vouched.height > 0
+      ? `on chain below ${vouched.size}`
+      : "no block vouches for this trail and its key"
+    : "not compared with the chain, because its genesis document is missing";
+  if (damage) {
+    const { kind, entry, last, message, file } = damage;
+    const which = last > entry ? `records ${entry} to ${last}` : `record ${entry}`;
+    const line = `${red("NOT WHOLE")}  ${bold(origin)}: ${which} ${kind}: ${message}; ${chain}`;
+    return [line, dim(`  ${folder}/${file}`), ...gaps];
+  }
+  const kept = from > 0 ? `records ${from} to ${size - 1}` : `${size} records`;
+  const by = keyProven ? "" : " with a first key for which no block vouches";
+  const seals = sealed === null ? "seals not checked, because --key is missing" : `sealed below ${sealed}${by}`;
+  const word = verdict === "whole" ? green("WHOLE") : yellow("UNPROVEN");
+  return [`${word}  ${bold(origin)}: ${kept}, signed below ${signed}, ${seals}, ${chain}`, ...gaps];
+}
+
+function describeGap({ entry, last, since, until, recorded }: TrailResult["gaps"][number]): string {
+  const when = `between ${since ?? "the beginning"} and ${until ?? "the end"}`;
+  const why = recorded ? "the trail says that its validator deleted them for space" : "no record here says why";
+  return `records ${entry} to ${last}, written ${when}, are missing: ${why}`;
+}
+
+const missingLine = ({ origin, trail, size, height }: TrailsResult["missing"][number]) =>
+  `${red("MISSING")}  ${bold(origin)}: trail ${trail} is not here; block ${height} vouches for ${size} records of it`;
+
+const contradictionLine = ({ origin, by, entry }: Contradiction) =>
+  `${red("CONTRADICTION")}  ${bold(origin)} lacks a message that it signed: record ${entry} of ${by} has it`;
+
+export interface AuditShowOptions {
+  readonly payment?: string;
+  readonly view?: number;
+  readonly member?: string;
+  readonly party?: string;
+  /** ms since the Unix epoch. */
+  readonly since?: number;
+  readonly until?: number;
+}
+
+export async function showRecords(
+  locations: readonly string[],
+  options: AuditShowOptions,
+  output: Output,
+): Promise<ExitCode> {
+  const folders = findTrails(locations, output);
+  if (folders.length === 0) return exitCodes.notFound;
+  const { payment } = options;
+  const trails = folders.map(openTrailFolder);
+  let count = 0;
+  const show = (isWanted: RecordFilter) => (read: RecordWithOrigin) => {
+    const { origin: trail, record, entry } = read;
+    const facts = extractSearchFields(record);
+    if (!isWanted(record, facts, trail)) return;
+    const { time, direction, party } = record;
+    const shown: RecordOutput = { trail, entry, time: new Date(time).toISOString(), direction, party, ...facts };
+    if (output.json) writeJson(output, shown);
+    else output.line(formatRecord(shown));
+    count += 1;
+  };
+  const tracing = createPaymentTracer(payment ?? "");
+  const visit = payment === undefined ? show(createRecordFilter(options)) : tracing.ingest;
+  // A payment's batch and its blocks may be of different times.
+  const times: TimeRange = payment === undefined ? options : {};
+  const verdicts = await readWithBackpressure(readTrails(trails, undefined, times), visit);
+  if (payment !== undefined)
+    await readWithBackpressure(readTrails(trails, undefined), show(createRecordFilter(options, tracing.trace)));
+  const isIntact = reportUnread(verdicts, options, output);
+  if (count > 0) return isIntact ? exitCodes.ok : exitCodes.failed;
+  output.error("No record matches.");
+  return exitCodes.notFound;
+}
+
+type TimeRange = Pick<AuditShowOptions, "since" | "until">;
+
+/** Prints which records were not read. Returns true if no trail is damaged. */
+export function reportUnread(verdicts: readonly TrailVerdict[], times: TimeRange, output: Output): boolean {
+  for (const each of describeUnread(verdicts, times)) output.error(`${yellow("Not all records")} of ${each}.`);
+  return verdicts.every(({ damage }) => damage === undefined);
+}
+
+/**
+ * Describes the records that were not read: damaged ones, and those in the requested range that a validator deleted for
+ * space.
+ */
+export const describeUnread = (
+  verdicts: readonly TrailVerdict[],
+  { since = 0, until = Number.POSITIVE_INFINITY }: TimeRange,
+): readonly string[] =>
+  verdicts.flatMap(({ origin, damage, gaps }) => {
+    const deleted = gaps.filter((gap) => gap.recorded && gap.since <= until && (gap.until || until) >= since);
+    const reasons = deleted.map((gap) => describeGap(toGapOutput(gap)));
+    if (damage) reasons.push(`${damage.message} (record ${damage.entry})`);
+    return reasons.map((reason) => `${origin}: ${reason}`);
+  });
+
+/** Like `readAll`, but no faster than the output is read. */
+export async function readWithBackpressure<End>(
+  reading: Iterator<RecordWithOrigin, End>,
+  visit: (read: RecordWithOrigin) => void,
+): Promise<End> {
+  for (let count = 1; ; count++) {
+    const next = reading.next();
+    if (next.done) return next.value;
+    visit(next.value);
+    if (count % 1_000 === 0) await awaitStdoutDrain();
+  }
+}
+
+/** Batches with a payment, and the blocks that contain one of them. */
+interface Trace {
+  readonly batches: ReadonlySet<string>;
+  readonly blocks: ReadonlySet<string>;
+}
+
+/** Maximum batches whose blocks are remembered: by its validator's clock, a batch may be received after its block. */
+const maxBatches = 65_536;
+
+/** Finds what to show before anything is shown: the batch may be in another trail than its blocks. */
+function createPaymentTracer(payment: string): {
+  readonly ingest: (read: RecordWithOrigin) => void;
+  readonly trace: Trace;
+} {
+  const uetr = payment.replaceAll("-", "").toLowerCase();
+  const batches = new Set<string>();
+  const blocks = new Set<string>();
+  const blocksOf = createRecentMap<readonly string[]>(maxBatches);
+  return {
+    ingest({ record }) {
+      const facts = extractSearchFields(record);
+      if (facts.what === "batch" && facts.payments?.includes(uetr))
+        for (const each of facts.batches ?? []) {
+          batches.add(each);
+          for (const block of blocksOf.get(each) ?? []) blocks.add(block);
+        }
+      const { block } = facts;
+      if (facts.what !== "proposal" || block === undefined) return;
+      for (const each of facts.batches ?? []) {
+        const known = blocksOf.get(each) ?? [];
+        if (batches.has(each)) blocks.add(block);
+        else if (!known.includes(block)) blocksOf.set(each, [...known, block]);
+      }
+    },
+    trace: { batches, blocks },
+  };
+}
+
+type RecordFilter = (record: AuditRecord, facts: SearchFields, trail: string) => boolean;
+
+function createRecordFilter(
+  { view, member, party, since = 0, until = Number.POSITIVE_INFINITY }: AuditShowOptions,
+  trace?: Trace,
+): RecordFilter {
+  return (record, facts, trail) => {
+    if (record.time < since || record.time > until) return false;
+    if (view !== undefined && facts.view !== view) return false;
+    if (member !== undefined && record.party !== member && !trail.endsWith(`/${member}`)) return false;
+    if (party !== undefined && !partiesOf(record, facts).some((name) => name.includes(party))) return false;
+    if (!trace) return true;
+    return facts.block === undefined
+      ? (facts.batches ?? []).some((batch) => trace.batches.has(batch))
+      : trace.blocks.has(facts.block);
+  };
+}
+
+/** The actors of an administrative act: the caller and, for an order to the operator, its author. */
+const partiesOf = ({ kind, party }: AuditRecord, { act }: SearchFields): readonly string[] =>
+  kind === "act" ? [party, String(act?.["by"] ?? "")] : [];
+
+function formatRecord(record: RecordOutput): string {
+  const { trail, time, direction, party, what, vote, view, height, block, signers, payments, act } = record;
+  const where = trail.slice(trail.lastIndexOf("/") + 1);
+  const how = { taken: `received from ${party}`, sent: "sent", done: "did" }[direction];
+  const facts = [
+    [vote, what].filter(Boolean).join(" "),
+    ...(view === undefined ? [] : [`view ${view}`]),
+    ...(height === undefined ? [] : [`height ${height}`]),
+    ...(block === undefined ? [] : [`block ${block.slice(0, 16)}`]),
+    ...(signers === undefined ? [] : [`signed by ${signers.join(", ")}`]),
+    ...(payments === undefined ? [] : [`${payments.length} payments`]),
+    ...Object.entries(act ?? {}).flatMap(([name, value]) => (name === "act" ? [] : [`${name} ${value}`])),
+  ];
+  return `${dim(time)}  ${bold(where)} ${how}: ${facts.join(", ")}`;
+}
+
+/**
+ * Finds the trails in the given locations, by default the devnet's. Prints an error and returns none if any location
+ * has no trail.
+ */
+export function findTrails(locations: readonly string[], output: Output): readonly string[] {
+  const found = (locations.length > 0 ? locations : [swarmDirectory()]).map((place) => ({
+    place,
+    folders: findTrailFolders(place),
+  }));
+  const empty = found.filter(({ folders }) => folders.length === 0).map(({ place }) => place);
+  if (empty.length > 0) output.error(`There is no audit trail in ${empty.join(", ")}.`);
+  return empty.length > 0 ? [] : found.flatMap(({ folders }) => folders);
+}
+
+/** Verifies trails, and yields their records in order of time. Returns the verdicts in the order of `trails`. */
+export function readTrails(
+  trails: readonly TrailFiles[],
+  keys: readonly KeyObject[] | undefined,
+  times: TimeRange = {},
+): Generator<RecordWithOrigin, readonly TrailVerdict[]> {
+  const reading = trails.map((files) => {
+    const firstKey = firstKeyOf(files, keys ?? developmentKeys(files));
+    const options = { ...times, files, firstKey, verifySignature: verifyEd25519 };
+    return { origin: originOf(files), records: verifyRecords(options) };
+  });
+  return mergeTrails(reading);
+}
+
+/** A trail without an auditor has its first key beside it, in plain text. */
+function firstKeyOf(files: TrailFiles, keys: readonly KeyObject[]): Uint8Array | undefined {
+  const sealed = files.read("first-key.sealed");
+  if (!sealed || keys.length === 0) return files.read("first.key");
+  for (const key of keys)
+    try {
+      return privateDecrypt({ key, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: "sha256" }, sealed);
+    } catch {
+      // The key is of another auditor.
+    }
+  // A wrong key matches no seal, so the verification reports it.
+  return new Uint8Array(keyLength);
+}
+
+/** Returns the key that `npm start` made, if the trail is for it. */
+function developmentKeys(files: TrailFiles): readonly KeyObject[] {
+  const ours = tryReadFile(join(developmentAuditorDirectory(), "trail.pub"));
+  const isOurs = ours?.equals(files.read("auditor.pub") ?? new Uint8Array(0));
+  const key = isOurs ? readKey(join(developmentAuditorDirectory(), "trail.pem")) : undefined;
+  return key ? [key] : [];
+}
+
+function readKey(file: string): KeyObject | undefined {
+  try {
+    return createPrivateKey(readFileSync(file));
+  } catch {
+    return undefined;
+  }
+}

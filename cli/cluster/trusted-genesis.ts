@@ -1,0 +1,38 @@
+/** The trusted genesis document from which everything is verified: from a file, or from the API server. */
+import { readFileSync } from "node:fs";
+import { type TrustedGenesis, trustGenesis } from "../../operator/proof-verification.ts";
+import { exitCodes } from "../output/exit-codes.ts";
+import { findGenesis, type OpenAccess } from "./discovery.ts";
+import { type Failed, failed } from "./failures.ts";
+
+type GenesisResult = { readonly kind: "trusted"; readonly genesis: TrustedGenesis } | Failed;
+
+export async function loadTrustedGenesis(
+  open: OpenAccess,
+  swarm: string | undefined,
+  file: string | undefined,
+): Promise<GenesisResult> {
+  if (file !== undefined) return loadGenesisFile(file);
+  const found = await findGenesis(open, swarm);
+  return found.kind === "failed" ? found : parseTrustedGenesis(found.document, found.name);
+}
+
+export function loadGenesisFile(file: string): GenesisResult {
+  const document = tryReadFile(file)?.toString("utf8");
+  return document === undefined
+    ? failed(exitCodes.usage, `${file} cannot be read.`)
+    : parseTrustedGenesis(document, file);
+}
+
+function parseTrustedGenesis(document: string, name: string): GenesisResult {
+  const trusted = trustGenesis(document);
+  return trusted.kind === "invalid" ? failed(exitCodes.usage, `${name}: ${trusted.reason}.`) : trusted;
+}
+
+export function tryReadFile(file: string | number): Buffer | undefined {
+  try {
+    return readFileSync(file);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,84 @@
+/** Declares commands: their shared options, and the API server that they run against. */
+import { type Command, Option } from "commander";
+import type { AccessOptions, ClusterAccess } from "../cluster/cluster-access.ts";
+import type { OpenAccess } from "../cluster/discovery.ts";
+import { type ExitCode, exitMeanings } from "../output/exit-codes.ts";
+import type { Output } from "../output/output.ts";
+import { type OutputOptions, parseName, parseUrl } from "./arguments.ts";
+
+/** Options of a command on a cluster, together with its own. */
+export type ClusterCommandOptions<Own = object> = Own & OutputOptions & AccessOptions;
+
+export interface BuilderOptions {
+  /** Whether kubectl called the program. */
+  readonly plugin: boolean;
+  readonly outputOf: (options: OutputOptions) => Output;
+  /** Called when a command is done. */
+  readonly end: (code: ExitCode) => void;
+}
+
+export const exitCodeHelp = `
+Exit codes:
+${exitMeanings.map(([code, meaning]) => `  ${code}  ${meaning}`).join("\n")}`;
+
+export type CommandBuilder = ReturnType<typeof createCommandBuilder>;
+
+export function createCommandBuilder(program: Command, { plugin, outputOf, end }: BuilderOptions) {
+  /** Finds the API server first; without one the command does not run. */
+  async function inCluster<O extends ClusterCommandOptions>(
+    options: O,
+    use: (cluster: ClusterAccess, output: Output) => Promise<ExitCode>,
+  ): Promise<void> {
+    const output = outputOf(options);
+    const { openAccess } = await import("../cluster/cluster-access.ts");
+    const found = openAccess(options, plugin);
+    if (found.kind === "none") {
+      output.error(found.reason);
+      return end(found.code);
+    }
+    end(await use(found.cluster, output));
+    found.cluster.api.close();
+  }
+
+  /** Runs commands that may not need an API server: they connect only if their arguments are insufficient. */
+  async function withLazyCluster<O extends ClusterCommandOptions>(
+    options: O,
+    use: (open: OpenAccess, output: Output) => Promise<ExitCode>,
+  ): Promise<void> {
+    const { openAccess } = await import("../cluster/cluster-access.ts");
+    end(await use(() => openAccess(options, plugin), outputOf(options)));
+  }
+
+  /** Runs commands that need no API server. */
+  const run = async (options: OutputOptions, use: (output: Output) => Promise<ExitCode>): Promise<void> =>
+    end(await use(outputOf(options)));
+
+  const command = (name: string, description: string, parent: Command = program) =>
+    parent
+      .command(name)
+      .description(description)
+      .addHelpText("after", exitCodeHelp)
+      .addOption(new Option("--output <format>", "output format").choices(["text", "json"]).default("text"))
+      .addOption(new Option("--json", "short for --output json").implies({ output: "json" }));
+  const onCluster = (target: Command) =>
+    target
+      .option(
+        "--kubeconfig <file>",
+        `kubeconfig with the API server and credentials; default: ${describeDefaultKubeconfig(plugin)}`,
+      )
+      .option("--context <name>", "context in the kubeconfig")
+      .option("-n, --namespace <name>", "namespace; default: that of the context", parseName);
+  const onSwarm = (target: Command) =>
+    onCluster(target).option("--swarm <name>", "name of the swarm, if the namespace has several", parseName);
+
+  const onGateway = (target: Command) =>
+    onSwarm(target)
+      .addOption(new Option("--gateway <url>", "URL of a cluster's gateway").argParser(parseUrl).conflicts("swarm"))
+      .option("--cert <file>", "client certificate for the gateway, PEM")
+      .option("--key <file>", "private key of the client certificate, PEM")
+      .option("--ca <file>", "certificate authority of the gateway, PEM");
+  return { command, onCluster, onSwarm, onGateway, inCluster, mayAsk: withLazyCluster, run };
+}
+
+const describeDefaultKubeconfig = (plugin: boolean) =>
+  plugin ? "kubectl's" : "KUBECONFIG, the local devnet, ~/.kube/config";

@@ -1,0 +1,163 @@
+/** `docs/reference/cli.md`, generated from the commands and their JSON output. */
+import type { Argument, Command, Option } from "commander";
+import { z } from "zod";
+import { exitMeanings } from "./output/exit-codes.ts";
+import { outputSchemas } from "./output/schemas.ts";
+import { createProgram } from "./program.ts";
+
+/** Path from the repository's root, and the file's content. */
+export function cliDocuments(): readonly { readonly path: string; readonly content: string }[] {
+  return [{ path: "docs/reference/cli.md", content: renderPage(createProgram().commands) }];
+}
+
+function renderPage(program: Command): string {
+  return `<!-- Made by \`npm run generate\` from cli/. -->
+# The command line: \`swarm\` and \`kubectl swarm\`
+
+\`swarm\` manages swarms through the Kubernetes API, on this machine (\`npm start\`) and in a cluster. For Linux the plugin is [one file of a release](../operations/install.md#the-plugin). From the repository run \`npx swarm\`; \`npm link\` puts \`swarm\` into the PATH, together with \`kubectl-swarm\`, which makes it the plugin \`kubectl swarm\`, and \`kubectl_complete-swarm\`, which completes the plugin's arguments.
+
+**Which API server.** The first of these that exists: \`--kubeconfig FILE\`; \`KUBECONFIG\`; \`kubeconfig\` in \`SWARM_DIR\` (default \`.swarm\`), which the devnet writes there (used only if it leads to this machine and runs no program); \`~/.kube/config\`; the service account of the pod that \`swarm\` runs in. \`kubectl swarm\` skips the third: it uses kubectl's cluster. \`--context\` and \`--namespace\` work as in kubectl; the default namespace is the context's, or \`default\`.
+
+**Live figures.** Heights in \`swarm status\` are what validators report about themselves at the moment. In a cluster they are requested through the API server (\`get\` on \`pods/proxy\`); without that permission, or without a response, they are unknown and everything else is shown.
+
+**Payments and proofs.** \`submit\`, \`check\`, \`balance\` and \`proof\` connect directly to the gateway and the validators of a swarm on this machine. In a cluster they reach the gateway through the API server, with the swarm's own certificate. Use \`--gateway\` for a gateway with certificates of your own (\`spec.gateway.tls\`), and \`--validator\` for a cluster's validators. \`verify-proof\` trusts the genesis document of \`--genesis\`, or else the one that the API server has. Fetch a proof within a day of its payment (\`genesis.expiryWindowSeconds\`): validators find it only for so long, and it stays valid for ever.
+
+**Has the chain forked?** \`verify-chain\` asks every validator of the swarm for its newest final block, and validators that are ahead for their blocks at the others' heights; in a fork it finds the first blocks that differ. It verifies each certificate against the validator set that handovers from genesis lead to; blocks without proof do not count. In a cluster it asks validators through the API server, like \`status\`. With \`--genesis\` and \`--checkpoint\`, and without a name, it works offline.
+
+**Rollouts.** \`promote\`, \`pause\`, \`resume\` and \`rollback\` write an order into the annotation \`validatorswarm.io/rollout\`: \`<word> <revision> <moment>\`. Only the last order counts, and only for the current rollout.
+
+**Permissions.** Each command needs these RBAC permissions in the namespace:
+
+| command | permissions |
+|---|---|
+| \`apply\` | \`get\`, \`create\`, \`patch\` on \`validatorswarms\` and \`swarmcheckpoints\` |
+| \`status\` | \`get\`, \`list\` (\`--watch\`: \`watch\`) on \`validatorswarms\`; for pods and heights \`list\` (\`watch\`) on \`pods\` and \`get\` on \`pods/proxy\` |
+| \`scale\` | \`get\` on \`validatorswarms\`, \`patch\` on \`validatorswarms\`; \`--wait\`: \`list\`, \`watch\` |
+| \`replace\` | \`list\`, \`patch\` on \`validatorswarms\` |
+| \`restart\`, \`hibernate\`, \`wake\` | \`get\`, \`patch\` on \`validatorswarms\` |
+| \`promote\`, \`pause\`, \`resume\`, \`rollback\` | the same; \`--wait\`: \`list\`, \`watch\` |
+| \`explain\` | \`get\` on \`validatorswarms\` and \`configmaps\` |
+| \`logs\` | \`get\`, \`list\` on \`pods\`, \`get\` on \`pods/log\` |
+| \`delete\` | \`get\`, \`delete\` on \`validatorswarms\`; \`--wait\`: \`list\`, \`watch\` |
+| \`sign-recovery\` | \`get\` on \`swarmcheckpoints\` and \`validatorswarms\` |
+| \`govern\` | \`get\`, \`list\`, \`watch\`, \`patch\` on \`validatorswarms\` |
+| \`submit\`, \`check\`, \`balance\`, \`proof\` | \`get\` (without \`--swarm\`: \`list\`) on \`validatorswarms\`, \`list\` on \`pods\`; the first three in a cluster \`get\` on \`secrets\`, \`get\` and \`create\` on \`pods/portforward\`; none with \`--gateway\`, \`--validator\`, \`--offline\` |
+| \`verify-proof\` | \`get\` on \`configmaps\`, without \`--swarm\` \`list\` on \`validatorswarms\`; none with \`--genesis\`, which works offline |
+| \`verify-chain\` | \`get\` on \`configmaps\` and \`pods/proxy\`, \`list\` on \`pods\`, \`get\` (without a name: \`list\`) on \`validatorswarms\` |
+
+**Colours** are used on a terminal unless \`NO_COLOR\` is set.
+
+## Options of all commands
+| | |
+|---|---|
+${sharedOptions(program).join("\n")}
+
+## Exit codes
+| code | meaning |
+|---|---|
+${exitMeanings.map(([code, meaning]) => `| ${code} | ${meaning} |`).join("\n")}
+
+If a command does several things, the first failure decides.
+
+## Output for programs
+\`--output json\` writes one JSON document to standard output; \`logs\`, \`audit show\`, \`audit residency\` and \`status --watch\` write one per line (NDJSON). Human-readable messages go to standard error. Later versions may add fields; they never rename or remove one, or change its meaning.
+
+${commandsOf(program).map(renderSection).join("\n")}`;
+}
+
+/** All commands that can be run, without those that only group others. */
+const commandsOf = ({ commands }: Command): readonly Command[] =>
+  commands.flatMap((each) => (each.commands.length > 0 ? commandsOf(each) : [each]));
+
+/** A command's full name, e.g. `audit verify`. */
+const nameOf = (command: Command): string =>
+  command.parent?.parent ? `${nameOf(command.parent)} ${command.name()}` : command.name();
+
+function renderSection(command: Command): string {
+  const name = nameOf(command);
+  const schema = Object.entries(outputSchemas).find(([word]) => word === name)?.[1];
+  return `## ${name}
+${command.description()}
+
+\`\`\`
+${["swarm", name, ...command.registeredArguments.map(argumentName), ...requiredFlags(command), ...optionsPlaceholder(command)].join(" ")}
+\`\`\`
+${renderInputs(command)}${schema === undefined ? "" : `\nJSON:\n\n| field | type | meaning |\n|---|---|---|\n${rowsOf(schema).join("\n")}\n`}`;
+}
+
+const argumentName = (argument: Argument) => (argument.required ? `<${argument.name()}>` : `[${argument.name()}]`);
+const requiredFlags = ({ options }: Command) =>
+  options.filter(({ mandatory }) => mandatory).map(({ flags }) => flags.replace(/^-\w, /, ""));
+const optionsPlaceholder = ({ options }: Command) => (options.some(({ mandatory }) => !mandatory) ? ["[options]"] : []);
+
+/** Options that every command shares, or every command that uses an API server. */
+const shared = new Set(["output", "json", "kubeconfig", "context", "namespace", "swarm"]);
+
+function sharedOptions(program: Command): readonly string[] {
+  const all = commandsOf(program)
+    .flatMap(({ options }) => options)
+    .filter((option) => shared.has(option.attributeName()));
+  return [...new Set(all.map(optionRow))];
+}
+
+function renderInputs({ registeredArguments, options }: Command): string {
+  const rows = [
+    ...registeredArguments.map(argumentRow),
+    ...options.filter((option) => !shared.has(option.attributeName())).map(optionRow),
+  ];
+  return rows.length === 0 ? "" : `\n| | |\n|---|---|\n${rows.join("\n")}\n`;
+}
+
+const cell = (text: string) => text.replaceAll("|", "\\|");
+
+function argumentRow(argument: Argument): string {
+  const choices = argument.argChoices ? `: ${argument.argChoices.join(", ")}` : "";
+  return `| \`${cell(argument.name())}\` | ${cell(argument.description + choices)} |`;
+}
+
+function optionRow({ flags, description, mandatory, defaultValue, argChoices }: Option): string {
+  const notes = [
+    ...(argChoices ? [argChoices.join(" or ")] : []),
+    ...(mandatory ? ["needed"] : []),
+    ...(defaultValue === undefined || typeof defaultValue === "boolean" ? [] : [`default ${defaultValue}`]),
+  ];
+  return `| \`${cell(flags)}\` | ${cell(description)}${notes.length > 0 ? ` (${notes.join("; ")})` : ""} |`;
+}
+
+/** The subset of JSON Schema that zod emits for these schemas. */
+interface Schema {
+  readonly type?: string;
+  readonly description?: string;
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly required?: readonly string[];
+  readonly items?: Schema;
+  readonly enum?: readonly string[];
+  readonly anyOf?: readonly Schema[];
+}
+
+function rowsOf(schema: z.ZodType): readonly string[] {
+  return fieldsOf(z.toJSONSchema(schema) as Schema, "");
+}
+
+function fieldsOf({ properties = {}, required = [] }: Schema, prefix: string): readonly string[] {
+  return Object.entries(properties).flatMap(([name, field]) => {
+    const path = `${prefix}${name}`;
+    const { value, nullable } = unwrapNullable(field);
+    const type = `${typeOf(value)}${nullable ? " or null" : ""}${required.includes(name) ? "" : ", optional"}`;
+    const row = `| \`${path}\` | ${type} | ${cell(field.description ?? value.description ?? "")} |`;
+    const inner = value.items ? fieldsOf(value.items, `${path}[].`) : fieldsOf(value, `${path}.`);
+    return [row, ...inner];
+  });
+}
+
+function unwrapNullable(field: Schema): { readonly value: Schema; readonly nullable: boolean } {
+  const others = field.anyOf?.filter(({ type }) => type !== "null") ?? [];
+  const [only] = others;
+  return only ? { value: only, nullable: true } : { value: field, nullable: false };
+}
+
+function typeOf({ type, items, enum: words }: Schema): string {
+  if (words) return words.map((word) => `\`${word}\``).join(", ");
+  if (type === "array") return items?.properties ? "list" : `list of ${items ? typeOf(items) : "values"}`;
+  return type === "string" ? "text" : (type ?? "");
+}

@@ -1,0 +1,199 @@
+/** Handles in-process and HTTPS requests: routes them, executes them, and responds once the result is durable. */
+import type { Clock } from "../../operator/kube/clock.ts";
+import { namespaceNotFound, namespaceReply, serveDiscovery } from "./discovery.ts";
+import type { Json } from "./json.ts";
+import type { KubeletHooks } from "./kubelet-hooks.ts";
+import { evict, openLog } from "./kubelet-hooks.ts";
+import { listReply } from "./list-pagination.ts";
+import { parseRequestPath } from "./request-path.ts";
+import { createAliasStore } from "./resource-alias.ts";
+import { objectRefOf, type Resource } from "./resources.ts";
+import { internalError, methodNotAllowed, notFound, type Reply, statusError, unknownPath } from "./responses.ts";
+import { scaleOf } from "./scale.ts";
+import type { Store } from "./store.ts";
+import { tableOf, wantsTable } from "./table.ts";
+import { parseWatchRequest, watchLines } from "./watch.ts";
+import type { Target, WriteDecision } from "./write-decisions.ts";
+import { commitWrite, handleWrite } from "./write-handler.ts";
+
+export interface ServerRequest {
+  readonly method: string;
+  /** Path with its leading slash, still encoded. */
+  readonly path: string;
+  /** Returns a parameter of the query, or "". */
+  readonly query: (name: string) => string;
+  /** Undefined when there is no body, or no valid JSON in it. */
+  readonly body: Json | undefined;
+  readonly bodyBytes: number;
+  readonly contentType: string;
+  readonly accept: string;
+  /** Field manager of writes whose query names none. */
+  readonly agent: string;
+  /** Ends streams when aborted. */
+  readonly signal: AbortSignal;
+}
+
+export type HandlerResult =
+  | { readonly kind: "reply"; readonly reply: Reply }
+  | { readonly kind: "text"; readonly text: string }
+  /** Lines without their newlines. */
+  | { readonly kind: "lines"; readonly lines: AsyncGenerator<string, void, void> }
+  /** A text stream in chunks. */
+  | { readonly kind: "pieces"; readonly pieces: AsyncIterable<Uint8Array> };
+
+export interface Handler {
+  readonly handle: (request: ServerRequest) => Promise<HandlerResult>;
+  /** Commits an internal write without waiting for durability. */
+  readonly commit: (outcome: WriteDecision) => void;
+}
+
+export interface HandlerOptions {
+  readonly store: Store;
+  readonly resources: ReadonlyMap<string, Resource>;
+  readonly namespaces: readonly string[];
+  readonly clock: Clock;
+  readonly hooks: KubeletHooks;
+  readonly bookmarkMs: number;
+  readonly maxWatches: number;
+  /** Maximum size of one object's JSON; etcd has the same limit. */
+  readonly maxObjectBytes: number;
+  /** Maximum total size of all objects' JSON. */
+  readonly maxBytes: number;
+}
+
+export function createHandler(options: HandlerOptions): Handler {
+  const { store, resources, namespaces, clock, hooks, bookmarkMs, maxWatches } = options;
+  const all = [...resources.values()];
+  let watches = 0;
+
+  function storeOf(resource: Resource): Store {
+    const { view } = resource;
+    const stored = view && resources.get(view.of);
+    return stored ? createAliasStore(store, resource, stored, view) : store;
+  }
+
+  function handleGet(target: Target, subresource: string, request: ServerRequest): Reply {
+    const { resource, namespace, name } = target;
+    const entry = storeOf(resource).get(resource, namespace, name);
+    if (!entry) return notFound(objectRefOf(resource, name));
+    if (subresource === "scale") return { status: 200, body: scaleOf(entry) };
+    if (!wantsTable(request.accept)) return { status: 200, body: entry.object };
+    const meta = { resourceVersion: String(entry.version) };
+    return {
+      status: 200,
+      body: tableOf(resource, [entry.object], meta, request.query("includeObject"), clock.wall()),
+    };
+  }
+
+  function handleWatch(
+    resource: Resource,
+    namespace: string | undefined,
+    request: ServerRequest,
+    only: string,
+  ): HandlerResult {
+    const parsed = parseWatchRequest(resource, namespace, only, request.query, store.published());
+    if (parsed.kind === "refused") return { kind: "reply", reply: parsed.reply };
+    if (watches >= maxWatches) {
+      const reply = statusError(429, "TooManyRequests", `there are ${maxWatches} watches already`, {
+        retryAfterSeconds: 5,
+      });
+      return { kind: "reply", reply };
+    }
+    const lines = watchLines({ store: storeOf(resource), clock, bookmarkMs }, parsed.watch, request.signal);
+    watches++;
+    return { kind: "lines", lines: withCleanup(lines, () => void watches--) };
+  }
+
+  async function handleResource(
+    resource: Resource,
+    namespace: string | undefined,
+    name: string,
+    subresource: string,
+    request: ServerRequest,
+  ): Promise<HandlerResult> {
+    const { method, query } = request;
+    const reply = (given: Reply): HandlerResult => ({ kind: "reply", reply: given });
+    if (namespace !== undefined && !namespaces.includes(namespace))
+      return reply(
+        method === "GET" && name === "" ? emptyOrMissing(resource, namespace) : namespaceNotFound(namespace),
+      );
+    if (resource.kind.kind === "Pod" && (subresource === "log" || subresource === "eviction")) {
+      const entry = store.get(resource, namespace ?? "", name);
+      if (!entry) return reply(notFound(objectRefOf(resource, name)));
+      if (subresource === "eviction")
+        return reply(method === "POST" ? await evict(hooks, entry, request.body) : methodNotAllowed());
+      return method === "GET" ? openLog(hooks, entry, query, request.signal) : reply(methodNotAllowed());
+    }
+    const allowed =
+      subresource === "" ||
+      (subresource === "status" && resource.status) ||
+      (subresource === "scale" && resource.scale);
+    if (!allowed) return reply(unknownPath());
+    if (method === "GET" && (query("watch") === "true" || query("watch") === "1"))
+      return handleWatch(resource, namespace, request, name);
+    if (method === "GET" && name === "")
+      return reply(listReply({ store: storeOf(resource), clock }, resource, namespace, query, request.accept));
+    const target: Target = { resource, namespace: namespace ?? "", name };
+    if (method === "GET") return reply(handleGet(target, subresource, request));
+    if (resource.view) return reply(methodNotAllowed());
+    if (name === "" && (method !== "POST" || (namespace === undefined && resource.kind.namespaced)))
+      return reply(methodNotAllowed());
+    if (!["POST", "PUT", "PATCH", "DELETE"].includes(method)) return reply(methodNotAllowed());
+    return reply(handleWrite(options, target, subresource, request));
+  }
+
+  async function route(request: ServerRequest): Promise<HandlerResult> {
+    const target = parseRequestPath(resources, request.path);
+    switch (target.kind) {
+      case "unknown":
+        return { kind: "reply", reply: unknownPath() };
+      case "namespaces":
+        return {
+          kind: "reply",
+          reply: request.method === "GET" ? namespaceReply(namespaces, target.name) : methodNotAllowed(),
+        };
+      case "other": {
+        if (request.method !== "GET") return { kind: "reply", reply: methodNotAllowed() };
+        const reply = serveDiscovery(all, target.path);
+        return reply ? { kind: "reply", reply } : { kind: "text", text: "ok" };
+      }
+      case "objects":
+        return handleResource(target.resource, target.namespace, target.name, target.subresource, request);
+    }
+  }
+
+  return {
+    commit: (outcome) => void commitWrite(store, outcome, false),
+    async handle(request) {
+      const failure = store.failure();
+      if (failure !== undefined) return { kind: "reply", reply: internalError(failure) };
+      const served = await route(request);
+      if (served.kind !== "reply") return served;
+      // Everything in an answer must be durable, whether it was written or read.
+      const durable = await store.whenDurable();
+      return durable?.kind === "failed" ? { kind: "reply", reply: internalError(durable.message) } : served;
+    },
+  };
+}
+
+/** Answers for a missing namespace like a real server: with an empty list. */
+function emptyOrMissing(resource: Resource, namespace: string): Reply {
+  const body = {
+    kind: `${resource.kind.kind}List`,
+    apiVersion: resource.apiVersion,
+    metadata: { resourceVersion: "1" },
+    items: [],
+  };
+  return namespace === "" ? unknownPath() : { status: 200, body };
+}
+
+async function* withCleanup(
+  lines: AsyncGenerator<string, void, void>,
+  cleanup: () => void,
+): AsyncGenerator<string, void, void> {
+  try {
+    yield* lines;
+  } finally {
+    cleanup();
+  }
+}

@@ -1,0 +1,219 @@
+/** The page's data as plain values, sent as JSON. A program that runs a swarm provides a `ConsoleSource`. */
+
+/** Facts that stay the same while the swarm runs. */
+export interface ConsoleSwarm {
+  readonly name: string;
+  /** 64 hexadecimal digits. */
+  readonly chainId: string;
+  readonly faultModel: string;
+  readonly totalPower: number;
+  /** Voting power that may fail. */
+  readonly faultPower: number;
+  /** Voting power that a decision needs. */
+  readonly quorum: number;
+  readonly regions: readonly { readonly name: string; readonly power: number }[];
+  /** URL to which files are sent. */
+  readonly gateway: string;
+}
+
+/** A seat as last seen. */
+export interface ConsoleSeat {
+  readonly name: string;
+  readonly region: string;
+  readonly power: number;
+  readonly state: "voting" | "catching-up" | "quarantined" | "down";
+  /** Why the seat does not vote, as a sentence; "" when it does. */
+  readonly trouble: string;
+  readonly leader: boolean;
+  readonly epoch: number;
+  readonly view: number;
+  readonly height: number;
+  readonly settledHeight: number;
+  readonly stateRoot: string;
+  readonly queuedPayments: number;
+  readonly timeouts: number;
+  readonly restarts: number;
+  readonly links: readonly { readonly seat: string; readonly connected: boolean; readonly rttMs: number }[];
+}
+
+export interface ConsoleBlock {
+  readonly height: number;
+  readonly view: number;
+  /** Block time, ms since the Unix epoch. */
+  readonly time: number;
+  readonly hash: string;
+  readonly payments: number;
+  /** Block time since the previous block, ms; 0 while unknown. */
+  readonly interval: number;
+}
+
+/** The swarm's statistics at one point in time. */
+export interface ConsoleStats {
+  /** ms since the Unix epoch. */
+  readonly time: number;
+  readonly height: number;
+  readonly settledHeight: number;
+  readonly paymentsPerSecond: number;
+  /** Time from acceptance to settlement, ms; `null` while nothing was measured. */
+  readonly p50: number | null;
+  readonly p99: number | null;
+  readonly settledPayments: number;
+  /** Voting power of the seats that vote now. */
+  readonly votingPower: number;
+  /** Regions that settlement does not wait for now. */
+  readonly degradedRegions: readonly string[];
+  /** Height up to which every seat reported the same state root. */
+  readonly agreedHeight: number;
+  /** A height at which two seats reported different roots. */
+  readonly divergedAt: number | null;
+}
+
+export interface ConsolePayment {
+  readonly uetr: string;
+  readonly from: string;
+  readonly to: string;
+  /** Amount as decimal text in the currency's major unit. */
+  readonly amount: string;
+  readonly currency: string;
+  readonly settled: boolean;
+  /** Why the payment was rejected; "" when it settled. */
+  readonly reason: string;
+  readonly height: number;
+  /** Block time, ms since the Unix epoch. */
+  readonly time: number;
+}
+
+/** The audit trail of one seat. */
+export interface ConsoleTrail {
+  readonly seat: string;
+  /** Number of records that are signed; 0 if the validator keeps no trail. */
+  readonly records: number;
+  /** When the page's server first saw that number, in ms since the Unix epoch. */
+  readonly signedAt: number;
+  /** Bytes not yet archived; 0 if there is no archive. */
+  readonly unfiledBytes: number;
+}
+
+export interface ConsoleAudit {
+  readonly trails: readonly ConsoleTrail[];
+  /** End of the newest day that an auditor signed, in ms since the Unix epoch; `null` if the validators know of none. */
+  readonly signedUntil: number | null;
+}
+
+/** An identity's own execution compared with the state roots that the chain certified. */
+export interface ConsoleShadow {
+  /** Newest height compared, and the root computed there; 0 and "" before the first. */
+  readonly height: number;
+  readonly root: string;
+  /** Number of blocks and payments since the process started. */
+  readonly blocks: number;
+  readonly payments: number;
+  /** The first block with a different root. */
+  readonly differsAt: number | null;
+}
+
+/** One of a seat's two identities. */
+export interface ConsoleIdentity {
+  /** Name without the seat's: `g2`. */
+  readonly name: string;
+  /** `null` when the identity does not answer. */
+  readonly shadow: ConsoleShadow | null;
+}
+
+/** Compares the seats on the new revision with the other seats. */
+export interface ConsoleFinding {
+  readonly metric: "FinalityLatency" | "ViewTimeouts" | "MissedVotes" | "ExecutionLag" | "Rejections";
+  readonly verdict: "NotWorse" | "Worse" | "Unclear";
+  readonly windows: number;
+  readonly changedSamples: number;
+  readonly othersSamples: number;
+  /** Seconds for a latency, blocks for a lag, otherwise a ratio. */
+  readonly changedValue: number;
+  readonly othersValue: number;
+  /** Upper bound of the probability of this evidence if the opposite were true. */
+  readonly p: number;
+}
+
+/** A rollout with its green fleet, or the last one that was rolled back. */
+export interface ConsoleRollout {
+  readonly stage:
+    | "Starting"
+    | "Shadowing"
+    | "AwaitingPromotion"
+    | "Promoting"
+    | "Promoted"
+    | "RollingBack"
+    | "Recovering"
+    | "Failed";
+  /** Revision of the green fleet; after a failure, the revision in force again. */
+  readonly revision: string;
+  /** Revision of the blue fleet; "" after a failure. */
+  readonly previous: string;
+  readonly paused: boolean;
+  /** Reason for waiting, as a sentence; "" when there is none. */
+  readonly waitingFor: string;
+  /** Why the rollout is or was rolled back, as a sentence; "" when it is not. */
+  readonly message: string;
+  /** When the old fleet is removed, ms since the Unix epoch; `null` before promotion. */
+  readonly until: number | null;
+  /** Execution required of every green validator before promotion. */
+  readonly wanted: { readonly blocks: number; readonly payments: number };
+  readonly analysis: readonly ConsoleFinding[];
+  readonly seats: readonly {
+    readonly seat: string;
+    readonly region: string;
+    readonly holder: "blue" | "green";
+    readonly blue: ConsoleIdentity;
+    readonly green: ConsoleIdentity;
+  }[];
+}
+
+/** One step of a proof from a receipt to the trusted genesis. */
+export interface ConsoleProofStep {
+  readonly title: string;
+  readonly says: string;
+  readonly facts: readonly { readonly label: string; readonly value: string }[];
+}
+
+export type ConsoleProof =
+  | {
+      readonly kind: "proof";
+      readonly uetr: string;
+      /** True when the offline verifier accepts the proof from this chain's genesis. */
+      readonly verified: boolean;
+      readonly verdict: string;
+      readonly bytes: number;
+      readonly steps: readonly ConsoleProofStep[];
+    }
+  | { readonly kind: "none"; readonly reason: string };
+
+export interface ConsoleSnapshot {
+  readonly swarm: ConsoleSwarm;
+  readonly seats: readonly ConsoleSeat[];
+  /** Blocks by ascending height, the newest last. */
+  readonly blocks: readonly ConsoleBlock[];
+  readonly figures: readonly ConsoleStats[];
+  readonly payments: readonly ConsolePayment[];
+  readonly audit: ConsoleAudit;
+  /** `null` when there is no rollout. */
+  readonly rollout: ConsoleRollout | null;
+}
+
+/** The page's events, one JSON value per server-sent event. */
+export type ConsoleEvent =
+  | { readonly kind: "snapshot"; readonly snapshot: ConsoleSnapshot }
+  | { readonly kind: "seat"; readonly seat: ConsoleSeat }
+  | { readonly kind: "block"; readonly block: ConsoleBlock }
+  | { readonly kind: "figures"; readonly figures: ConsoleStats }
+  | { readonly kind: "payment"; readonly payment: ConsolePayment }
+  | { readonly kind: "audit"; readonly audit: ConsoleAudit }
+  | { readonly kind: "rollout"; readonly rollout: ConsoleRollout | null };
+
+export interface ConsoleSource {
+  readonly snapshot: () => ConsoleSnapshot;
+  readonly watch: (listener: (event: ConsoleEvent) => void) => () => void;
+  /** Returns the proof of a payment; `uetr` has been checked and has 36 characters. */
+  readonly proof: (uetr: string) => Promise<ConsoleProof>;
+  /** Returns the proof's canonical bytes. */
+  readonly proofBytes: (uetr: string) => Promise<Uint8Array | undefined>;
+}

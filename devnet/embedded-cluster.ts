@@ -1,0 +1,199 @@
+/**
+ * The devnet's cluster: an API server, a kubelet, links between members, and the production operator, all in this
+ * process. Validators and gateways are separate processes.
+ */
+import { mkdirSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { lockFilePath } from "../cli/client/data-directory.ts";
+import type { ApiClient } from "../operator/kube/api-client.ts";
+import { systemClock } from "../operator/kube/clock.ts";
+import { createMetrics, type Metrics } from "../operator/kube/metrics.ts";
+import { operatorName } from "../operator/objects/names.ts";
+import { type Addresses, createAddresses } from "./addresses.ts";
+import { type ApiServer, createApiServer } from "./api-server/api-server.ts";
+import { type Kubelet, startKubelet } from "./kubelet/kubelet.ts";
+import { kubeletLayout } from "./kubelet/layout.ts";
+import { createLinks, type Links } from "./links/links.ts";
+import { acquireLock } from "./lock-file.ts";
+import { type DevnetOperatorOptions, startDevnetOperator } from "./operator.ts";
+import { killOrphans } from "./pid-files.ts";
+import { describePortConflicts, openPortAllocator, type PortAllocator } from "./port-allocator.ts";
+import { deleteStalePortPods } from "./stale-port-pods.ts";
+
+export interface EmbeddedClusterOptions {
+  /** Directory of all files: `.swarm`. */
+  readonly directory: string;
+  /** First port; the others follow. */
+  readonly portBase: number;
+  /** Fixed ports, by use (`port-allocator.ts`). */
+  readonly fixedPorts?: Readonly<Record<string, number>>;
+  /** Members dial each other directly and bypass the links. */
+  readonly direct?: boolean;
+  /** Programs that replace those of the sources, by container name. */
+  readonly programs?: Readonly<Record<string, string>>;
+  /** Auditor of swarms that name none: a public RSA key in PEM. */
+  readonly auditorKey?: string;
+  /** Called with a message for each problem that no object's status shows. */
+  readonly onProblem: (message: string) => void;
+  readonly onAction?: DevnetOperatorOptions["onAction"];
+  /** False when the operator is a process of its own. */
+  readonly operated?: boolean;
+}
+
+export interface EmbeddedCluster {
+  readonly directory: string;
+  readonly namespace: string;
+  /** Returns an in-process client; `userAgent` names the field manager of writes that name none. */
+  readonly api: (userAgent: string) => ApiClient;
+  /** Path of the kubeconfig with which other processes of this user reach the API server. */
+  readonly kubeconfig: string;
+  readonly ports: PortAllocator;
+  readonly addresses: Addresses;
+  readonly links: Links;
+  /** Metrics of the operator. */
+  readonly metrics: Metrics;
+  /** Never resolves; rejects on a bug or an unrecoverable error. */
+  readonly failed: Promise<never>;
+  /** Stops every process and releases the directory. Objects persist for the next start. */
+  readonly close: () => Promise<void>;
+}
+
+export type OpenClusterResult =
+  | { readonly kind: "open"; readonly cluster: EmbeddedCluster }
+  /** `reason` is an actionable message for the user. No process is left running. */
+  | { readonly kind: "failed"; readonly reason: string };
+
+/** The only namespace. */
+const namespace = "default";
+/** Name of the API server's port, which follows the fixed ones in the range from `portBase` on. */
+const apiPortName = "api server";
+const sources = {
+  validator: join(import.meta.dirname, "../validator/main.ts"),
+  gateway: join(import.meta.dirname, "../gateway/main.ts"),
+  checkpoint: join(import.meta.dirname, "../validator/checkpoint/main.ts"),
+};
+
+export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Promise<OpenClusterResult> {
+  const { direct = false, onProblem, onAction, operated = true } = options;
+  const programs = { ...sources, ...options.programs };
+  const directory = resolve(options.directory);
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  const lock = acquireLock(lockFilePath(directory));
+  if (lock.kind === "held")
+    return failed(`Process ${lock.pid} runs the swarms of ${directory} already. Stop it, or set SWARM_DIR.`);
+
+  const fatal = Promise.withResolvers<never>();
+  fatal.promise.catch(() => {});
+  const clock = systemClock;
+  const random = Math.random;
+  const opened = await createApiServer({
+    directory: join(directory, "api"),
+    clock,
+    namespaces: [namespace],
+    onFailure: (message) => fatal.reject(new Error(message)),
+  });
+  if (opened.kind === "failed") {
+    lock.release();
+    return failed(opened.message);
+  }
+  const { server } = opened;
+  const ports = await openPorts(directory, options, server.client("kubelet"));
+  if (typeof ports === "string") {
+    await server.close();
+    lock.release();
+    return failed(ports);
+  }
+  const kubeconfig = join(directory, "kubeconfig");
+  const listening = await server.listen({ port: ports.port(apiPortName), kubeconfig });
+  if (listening.kind === "failed") {
+    await server.close();
+    lock.release();
+    return failed(listening.message);
+  }
+
+  const addresses = createAddresses(ports);
+  const links = createLinks();
+  let kubelet: Kubelet;
+  try {
+    const api = server.client("kubelet");
+    const namespaces = [namespace];
+    kubelet = await startKubelet({ api, clock, random, directory, namespaces, programs, addresses, links, onProblem });
+  } catch (error) {
+    await server.close();
+    lock.release();
+    return failed(`Pods cannot be run in ${directory}: ${error instanceof Error ? error.message : error}.`);
+  }
+  server.setHooks(hooksOf(kubelet));
+  kubelet.failed.catch(fatal.reject);
+
+  const metrics = createMetrics();
+  const operator = operated
+    ? await startDevnetOperator({
+        api: server.client(operatorName),
+        namespace,
+        addresses,
+        direct,
+        metrics,
+        auditorKey: options.auditorKey,
+        ...(onAction ? { onAction } : {}),
+      })
+    : undefined;
+  operator?.done.catch(fatal.reject);
+
+  return {
+    kind: "open",
+    cluster: {
+      directory,
+      namespace,
+      api: (userAgent) => server.client(userAgent),
+      kubeconfig,
+      ports,
+      addresses,
+      links,
+      metrics,
+      failed: fatal.promise,
+      async close() {
+        await operator?.close();
+        await kubelet.close();
+        await links.close();
+        await server.close();
+        lock.release();
+      },
+    },
+  };
+}
+
+const failed = (reason: string): OpenClusterResult => ({ kind: "failed", reason });
+
+/** Kills orphans of an earlier start, then allocates ports. Returns an error message on failure. */
+async function openPorts(
+  directory: string,
+  { portBase, fixedPorts = {}, onProblem }: EmbeddedClusterOptions,
+  api: ApiClient,
+): Promise<PortAllocator | string> {
+  try {
+    const ended = await killOrphans(kubeletLayout(directory).run);
+    if (ended.length > 0) onProblem(`killed orphans of an earlier start: ${ended.join(", ")}`);
+  } catch (error) {
+    return `Orphans of an earlier start cannot be killed: ${error instanceof Error ? error.message : error}.`;
+  }
+  const ports = openPortAllocator({ file: join(directory, "ports.json"), base: portBase, fixed: fixedPorts });
+  ports.port(apiPortName);
+  const conflicts = describePortConflicts(await ports.findConflicts([...ports.uses().keys()]), portBase);
+  if (conflicts !== "") return conflicts;
+  await deleteStalePortPods(api, namespace, ports);
+  return ports;
+}
+
+function hooksOf(kubelet: Kubelet): Parameters<ApiServer["setHooks"]>[0] {
+  return {
+    evict: kubelet.evict,
+    async log(namespace, pod, { tailLines, follow, signal }) {
+      const logOptions = { follow, signal, ...(tailLines === undefined ? {} : { tailLines }) };
+      const pieces = kubelet.logs(namespace, pod, logOptions);
+      return pieces
+        ? { kind: "log", pieces }
+        : { kind: "refused", message: `pod ${pod} has not run on this machine yet` };
+    },
+  };
+}

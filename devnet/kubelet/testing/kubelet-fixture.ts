@@ -1,0 +1,202 @@
+/** A kubelet with an API server and a directory of its own. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { systemClock } from "../../../operator/kube/clock.ts";
+import { configMaps, persistentVolumeClaims, pods, validatorSwarms } from "../../../operator/kube/kinds.ts";
+import {
+  apiVersionOf,
+  type JsonRecord,
+  type Kind,
+  readObject,
+  type StoredObject,
+} from "../../../operator/kube/objects.ts";
+import type { JsonObject } from "../../../operator/kube/testing/field-ownership.ts";
+import { createFixture, type Fixture } from "../../../operator/kube/testing/fixture.ts";
+import type { ObjectPath } from "../../../operator/kube/testing/object-storage.ts";
+import { createAddresses } from "../../addresses.ts";
+import { createLinks, type Links } from "../../links/links.ts";
+import { killOrphans } from "../../pid-files.ts";
+import { openPortAllocator, type PortAllocator } from "../../port-allocator.ts";
+import { sourcesImage } from "../images.ts";
+import { type Kubelet, startKubelet } from "../kubelet.ts";
+import { kubeletLayout } from "../layout.ts";
+
+export interface KubeletFixture {
+  readonly fixture: Fixture;
+  readonly directory: string;
+  readonly ports: PortAllocator;
+  readonly links: Links;
+  readonly problems: readonly string[];
+  readonly start: () => Promise<Kubelet>;
+  readonly put: (kind: Kind, object: JsonObject) => void;
+  readonly patch: (kind: Kind, name: string, patch: JsonObject) => void;
+  readonly remove: (kind: Kind, name: string) => void;
+  readonly get: (kind: Kind, name: string) => StoredObject | undefined;
+  /** Resolves with the object's first matching state, now or later; undefined stands for a deleted object. */
+  readonly waitFor: (
+    kind: Kind,
+    name: string,
+    fits: (object: StoredObject | undefined) => boolean,
+  ) => Promise<StoredObject | undefined>;
+  /** Creates a swarm of one region, and a pod with its claim and configuration. */
+  readonly createMember: (name: string, options?: MemberOptions) => Promise<number>;
+  readonly [Symbol.asyncDispose]: () => Promise<void>;
+}
+
+export interface MemberOptions {
+  readonly config?: JsonObject;
+  readonly spec?: JsonObject;
+  readonly container?: JsonObject;
+  readonly metadata?: JsonObject;
+}
+
+const program = join(import.meta.dirname, "fake-validator.ts");
+
+export async function createKubeletFixture(): Promise<KubeletFixture> {
+  const fixture = await createFixture();
+  const { objects } = fixture.server;
+  const directory = mkdtempSync(join(tmpdir(), "kubelet-"));
+  const ports = openPortAllocator({ file: join(directory, "ports.json"), base: await pickPortBase() });
+  const addresses = createAddresses(ports);
+  const links = createLinks();
+  const problems: string[] = [];
+  const kubelets: Kubelet[] = [];
+
+  const pathOf = (kind: Kind, name: string): ObjectPath => ({
+    resource: `${kind.group}/${kind.version}/${kind.plural}`,
+    namespace: kind.namespaced ? "default" : undefined,
+    name,
+  });
+  const get = (kind: Kind, name: string) => readObject(kind, objects.get(pathOf(kind, name)).body);
+  const put = (kind: Kind, object: JsonObject) => {
+    const metadata = object["metadata"] as JsonObject;
+    const { status, body } = objects.create(
+      pathOf(kind, String(metadata["name"])),
+      { apiVersion: apiVersionOf(kind), kind: kind.kind, ...object },
+      "test",
+    );
+    if (status !== 201) throw new Error(JSON.stringify(body));
+  };
+
+  const waitFor: KubeletFixture["waitFor"] = (kind, name, matches) => {
+    const { promise, resolve } = Promise.withResolvers<StoredObject | undefined>();
+    const check = () => {
+      const found = get(kind, name);
+      if (matches(found)) resolve(found);
+    };
+    const stop = objects.onEntry(check);
+    check();
+    return promise.finally(stop);
+  };
+
+  return {
+    fixture,
+    directory,
+    ports,
+    links,
+    problems,
+    put,
+    get,
+    waitFor,
+    patch: (kind, name, patch) => void objects.merge(pathOf(kind, name), patch, "test"),
+    remove: (kind, name) => void objects.remove(pathOf(kind, name), {}),
+    async start() {
+      await killOrphans(kubeletLayout(directory).run);
+      const kubelet = await startKubelet({
+        api: fixture.client("kubelet"),
+        clock: systemClock,
+        random: Math.random,
+        directory,
+        namespaces: ["default"],
+        programs: { validator: program, gateway: program },
+        addresses,
+        links,
+        onProblem: (message) => problems.push(message),
+        backoff: { initialMs: 20, maxMs: 100, healthyMs: 60_000 },
+      });
+      kubelets.push(kubelet);
+      return kubelet;
+    },
+    async createMember(name, { config = {}, spec = {}, container = {}, metadata = {} } = {}) {
+      const port = ports.port(`${name} metrics`);
+      if (!get(validatorSwarms, "quick"))
+        put(validatorSwarms, { metadata: { name: "quick" }, spec: { regions: [{ name: "eu-west" }] } });
+      if (!get(persistentVolumeClaims, name))
+        put(persistentVolumeClaims, { metadata: { name, labels: labelsOf(name) }, ...newClaim });
+      if (!get(configMaps, name))
+        put(configMaps, {
+          metadata: { name },
+          data: { "config.json": JSON.stringify({ dataDir: "var/lib/validator", port, ...config }) },
+        });
+      put(pods, {
+        metadata: { name, labels: labelsOf(name), ...metadata },
+        spec: { ...podSpec(name, port, container, ports), ...spec },
+      });
+      return port;
+    },
+    async [Symbol.asyncDispose]() {
+      for (const kubelet of kubelets) await kubelet.close(2_000);
+      await links.close();
+      await fixture[Symbol.asyncDispose]();
+      rmSync(directory, { recursive: true, force: true });
+    },
+  };
+}
+
+/** The status is the one that API servers give every new claim. */
+const newClaim = {
+  spec: { accessModes: ["ReadWriteOncePod"], resources: { requests: { storage: "1Gi" } } },
+  status: { phase: "Pending" },
+};
+
+export const labelsOf = (name: string) => ({
+  "app.kubernetes.io/instance": "quick",
+  "app.kubernetes.io/component": "validator",
+  "validatorswarm.io/seat": name.replace("quick-", ""),
+});
+
+function podSpec(name: string, port: number, container: JsonObject, ports: PortAllocator): JsonObject {
+  return {
+    nodeSelector: { "topology.kubernetes.io/region": "eu-west" },
+    restartPolicy: "Always",
+    terminationGracePeriodSeconds: 5,
+    containers: [
+      {
+        name: "validator",
+        image: sourcesImage,
+        args: ["--config", "/etc/validator/config.json"],
+        ports: [
+          { name: "p2p", containerPort: ports.port(`${name} p2p`) },
+          { name: "metrics", containerPort: port },
+        ],
+        volumeMounts: [
+          { name: "data", mountPath: "/var/lib/validator" },
+          { name: "config", mountPath: "/etc/validator", readOnly: true },
+        ],
+        readinessProbe: { httpGet: { path: "/readyz", port: "metrics" }, periodSeconds: 1, failureThreshold: 1 },
+        ...container,
+      },
+    ],
+    volumes: [
+      { name: "data", persistentVolumeClaim: { claimName: name } },
+      { name: "config", configMap: { name } },
+    ],
+  };
+}
+
+/** Returns a base after which a hundred ports are probably free, since other test files run at the same time. */
+async function pickPortBase(): Promise<number> {
+  const server = createServer();
+  const { promise, resolve } = Promise.withResolvers<number>();
+  server.listen(0, "127.0.0.1", () => {
+    const address = server.address();
+    resolve(typeof address === "object" && address ? address.port : 0);
+  });
+  const port = await promise;
+  server.close();
+  return 10_000 + (port % 200) * 100;
+}
+
+export const statusOf = (object: StoredObject | undefined): JsonRecord => (object?.["status"] ?? {}) as JsonRecord;

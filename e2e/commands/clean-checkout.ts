@@ -1,0 +1,21 @@
+/** Copies the repository as a fresh clone would have it, without files left by earlier runs. */
+import { execFileSync } from "node:child_process";
+import { cpSync, lstatSync, mkdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+
+const root = join(import.meta.dirname, "../..");
+
+/** Includes uncommitted changes. Returns the copy's directory, which is on the same disk. */
+export function copySources(): string {
+  const copy = join(root, ".cache/commands");
+  rmSync(copy, { recursive: true, force: true });
+  mkdirSync(copy, { recursive: true });
+  const files = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], { cwd: root });
+  for (const file of files.toString().split("\0")) {
+    if (file === "" || !lstatSync(join(root, file), { throwIfNoEntry: false })) continue;
+    cpSync(join(root, file), join(copy, file), { recursive: true, verbatimSymlinks: true });
+  }
+  // Hard links, because npm does not accept a link to the whole directory as an installation.
+  execFileSync("cp", ["-al", join(root, "node_modules"), copy]);
+  return copy;
+}

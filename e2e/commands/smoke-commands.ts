@@ -1,0 +1,65 @@
+/**
+ * Smoke runs of programs that normally take minutes or need other options. Each does real work and fails when the
+ * program is broken. doc-runner.test.ts compares the documented options with these.
+ */
+export const smokeCommands: Readonly<Record<string, string>> = {
+  image: "npm run image",
+  generate: "npm run generate",
+  format: "npm run format",
+  simulate: `
+npm run simulate -- --seeds 1 --from 5000 --workers 1 --strategy twins --strategy equivocating-leader --members 7
+npm run simulate -- --minutes 0.01
+npm run simulate -- --seed 42 --everything`,
+  explore: "npm run explore -- --scene repair --max-states 500 --walks 1",
+  bench: `
+npm run bench -- --figure c --runs 1 --seconds 1 --warmup 0 --soak 1 \\
+  --json out.json --write docs/internals/benchmarks.md --profile .bench/profiles
+npm run bench -- --help
+ls out.json .bench/profiles/*.cpuprofile`,
+  "bench:gateway": "npm run bench:gateway -- --pairs 1",
+  "bench:operator": "npm run bench:operator -- --swarms 2 --runs 1 --rest 1",
+  "bench:wan": "npm run bench:wan -- --honest --runs 1 --seconds 1 --warmup 0",
+};
+
+/** Commands for the swarm of `npm start`, after README.md's. */
+export const quickstartCommands = `
+npx swarm explain quickstart
+npx swarm verify-chain quickstart
+# The chain does not know the trails of validators yet that joined a moment ago.
+until npx swarm audit verify; do sleep 1; done
+npx swarm audit show --view 5
+npx swarm completion bash | bash -n
+npx kubectl-swarm logs quickstart-eu-west-0 --tail 1 --kubeconfig .swarm/kubeconfig
+npx kubectl_complete-swarm status --kubeconfig .swarm/kubeconfig "" | grep quickstart
+npx swarm scale quickstart --replicas 4 --wait
+npx swarm apply -f manifests/quickstart.yaml
+npx swarm delete quickstart --wait`;
+
+/**
+ * Commands of the documentation that this suite does not run, each with the suite that does, or the reason why none
+ * does.
+ */
+export const coveredElsewhere: Readonly<Record<string, string>> = {
+  "kubectl apply --server-side": "e2e/api/reconcile.ts",
+  "npm run bench --peer": "a comparison benchmark that needs Go; run manually",
+  "npm run chaos": "e2e/chaos/main.ts",
+  "npm run chaos --kubeconfig -n --swarm": "e2e/kubernetes/chaos.ts",
+  "npm run check": "tools/test.ts runs its parts",
+  "npm run verify": "it runs this suite",
+  "npm start --file": "e2e/console/devnet-process.ts",
+  "npm start --port-base": "e2e/console/devnet-process.ts",
+  "npx node validator/checkpoint/main.ts --config": "validator/checkpoint/main.test.ts",
+  "npx node validator/checkpoint/main.ts --config --settled-height --chain-name --sign --sign":
+    "validator/checkpoint/main.test.ts",
+  "npx node e2e/cluster/main.ts": "e2e/kubernetes/main.ts starts the same cluster",
+  "npx node validator/main.ts --config": "every devnet",
+  "swarm audit --auditor --genesis": "cli/audit/day.test.ts",
+  "swarm audit --keys --genesis -o": "cli/audit/day.test.ts",
+  "swarm audit --html": "cli/audit/chains.test.ts",
+  "swarm audit --zone": "cli/audit/chains.test.ts",
+  "swarm pause": "cli/swarms/rollout.test.ts",
+  "swarm promote": "cli/swarms/rollout.test.ts",
+  "swarm restart": "cli/swarms/swarm-actions.test.ts",
+  "swarm resume": "cli/swarms/rollout.test.ts",
+  "swarm wake": "e2e/operator/main.ts",
+};

@@ -1,0 +1,57 @@
+/** A bank that can call any gateway of the swarm with its certificate. */
+import { once } from "node:events";
+import type { IncomingMessage } from "node:http";
+import { Agent, request } from "node:https";
+import { text } from "node:stream/consumers";
+import type { Issued } from "../../lib/testing/certificates.ts";
+
+export interface GatewayResponse {
+  readonly status: number;
+  readonly body: string;
+}
+
+export interface Bank {
+  /** Sends a request; rejects when the gateway is gone. */
+  readonly send: (port: number, path: string, file?: string) => Promise<GatewayResponse>;
+  /** Every entry of a feed, once there are that many. */
+  readonly readFeed: (port: number, path: string, count: number) => Promise<readonly Entry[]>;
+  readonly close: () => void;
+}
+
+export interface Entry {
+  readonly cursor: string;
+  readonly uetrs: readonly string[];
+  readonly xml: string;
+}
+
+export function openBank(ca: string, certificate: Issued): Bank {
+  const agent = new Agent({ keepAlive: true, ca, ...certificate });
+
+  async function send(port: number, path: string, file?: string): Promise<GatewayResponse> {
+    const headers = file === undefined ? {} : { "content-type": "application/xml" };
+    const outgoing = request({
+      host: "127.0.0.1",
+      port,
+      path,
+      agent,
+      headers,
+      method: file === undefined ? "GET" : "POST",
+    });
+    const [response] = (await once(outgoing.end(file), "response")) as [IncomingMessage];
+    return { status: response.statusCode ?? 0, body: await text(response) };
+  }
+
+  return {
+    send,
+    async readFeed(port, path, count) {
+      const entries: Entry[] = [];
+      while (entries.length < count) {
+        const { status, body } = await send(port, `${path}?wait=30&from=${entries.at(-1)?.cursor ?? 0}`);
+        if (status !== 200) throw new Error(`${path}: ${status} ${body}`);
+        for (const line of body.split("\n").filter(Boolean)) entries.push(JSON.parse(line));
+      }
+      return entries;
+    },
+    close: () => agent.destroy(),
+  };
+}

@@ -1,0 +1,57 @@
+/** Tests, on a real API server, what a user can set whose only permission is to edit swarms. */
+import { stringify } from "yaml";
+import { loadQuickstartManifest } from "../api/quickstart-manifest.ts";
+import { assertThat, pollUntil, type Suite } from "../api/suite.ts";
+
+const object = loadQuickstartManifest();
+const { apiVersion } = object;
+const checkpoint = { apiVersion, kind: "SwarmCheckpoint", metadata: { name: "one" }, spec: { swarm: "quickstart" } };
+const own = { image: "validator-swarm:0.1.0" };
+const image = "registry.else.example/validator-swarm:0.1.0";
+const s3 = { bucket: "theirs", credentialsSecret: "any", endpoint: "https://theirs.example" };
+/** Disallowed specs, keyed by the allowlist that could permit them. */
+const disallowed = {
+  repositories: { podTemplate: { sidecars: [{ name: "agent", image }] } },
+  endpoints: { checkpoints: { everyBlocks: 1_000, destination: { s3 } } },
+  clusterIssuers: { tls: { issuerRef: { name: "shared", kind: "ClusterIssuer" } } },
+  podAnnotations: { podTemplate: { annotations: { "sidecar.istio.io/userVolume": "[]" } } },
+};
+
+/** `upgrade` upgrades the chart with the given value. */
+export async function testEditorPolicy(
+  { plane, kubectl }: Suite,
+  namespace: string,
+  upgrade: (value: string) => Promise<unknown>,
+): Promise<string> {
+  const apply = async (changes: object, of = object) => {
+    const text = stringify({ ...of, spec: { ...Object(of["spec"]), ...changes } });
+    const { code, stderr } = await plane.kubectl(["apply", "-n", namespace, "-f", "-"], text);
+    return code === 0 ? "" : stderr;
+  };
+  // The server enforces a new policy after a moment.
+  await pollUntil("a foreign image is refused", 30_000, async () => {
+    const refusal = await apply({ image });
+    if (refusal === "") await kubectl(["delete", "-n", namespace, "vsw/quickstart"]);
+    return refusal.includes("an image runs with the keys of the swarm");
+  });
+  for (const [list, changes] of Object.entries(disallowed)) {
+    const refusal = await apply({ ...own, ...changes });
+    assertThat(refusal.includes(`.${list}.`), `${list}: ${refusal || "accepted"}`);
+  }
+  assertThat(
+    (await apply({ destination: { s3 } }, checkpoint)).includes(".endpoints."),
+    "a checkpoint to a disallowed endpoint was admitted",
+  );
+  assertThat((await apply({}, checkpoint)) === "", "a checkpoint is refused");
+  assertThat((await apply(own)) === "", "the operator's own repository is refused");
+  const warnings = await kubectl(["get", "validatingadmissionpolicies", "-o", "jsonpath={..expressionWarnings}"]);
+  assertThat(warnings === "", warnings);
+
+  await upgrade("imagePolicy.repositories={registry.bank.example/swarm}");
+  await pollUntil("the policy has changed", 30_000, async () => (await apply({ image: `${own.image}-1` })) !== "");
+  assertThat((await apply(own)) === "", "a swarm cannot keep its image");
+  await upgrade("imagePolicy.enabled=false");
+  await pollUntil("any image is allowed", 30_000, async () => (await apply({ image })) === "");
+  await kubectl(["delete", "-n", namespace, "vsw/quickstart", "swarmcheckpoint/one"]);
+  return Object.keys(disallowed).join(", ");
+}

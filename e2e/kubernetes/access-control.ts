@@ -1,0 +1,205 @@
+/**
+ * Checks that access is refused to callers without a certificate, pods that no policy admits, and accounts without a
+ * role.
+ */
+import { connect } from "node:tls";
+import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import {
+  gatewayName,
+  gatewaysLabel,
+  institutionKeys,
+  operatorApp,
+  swarmLabels,
+  tlsSecret,
+} from "../../operator/objects/names.ts";
+import { portAddress } from "../../operator/objects/pod.ts";
+import { restrictedContainer } from "../../operator/objects/security.ts";
+import { writeAccountKubeconfig } from "../api/operator-process.ts";
+import { assertThat, pollUntil, type Suite } from "../api/suite.ts";
+import { runDocCommands } from "../doc-runner.ts";
+import { namespace, repository, swarm } from "./bank-fixture.ts";
+import { operatorNamespace } from "./install.ts";
+import type { ScenarioContext } from "./scenario-context.ts";
+import { listValidatorPods } from "./swarm-watcher.ts";
+import { terminalOf } from "./terminal.ts";
+
+/**
+ * The validator's reason for ending a connection without a client certificate; TLS 1.3 reports it after the handshake.
+ */
+async function connectWithoutCertificate(address: string): Promise<string> {
+  const { promise, resolve } = Promise.withResolvers<string>();
+  const { hostname: host, port } = new URL(`https://${address}`);
+  const socket = connect({ host, port: Number(port), ALPNProtocols: ["h2"], rejectUnauthorized: false });
+  socket.on("error", (error) => resolve("code" in error ? String(error.code) : error.message));
+  socket.on("data", () => resolve("the connection was accepted"));
+  return withScaledTimeout(30_000, () => `${address} does not respond`, promise).finally(() => socket.destroy());
+}
+
+/** Prints repeatedly which of its arguments, `host:port`, accept a connection. */
+const portScanScript = `
+import { connect } from "node:net";
+const takes = (to) =>
+  new Promise((resolve) => {
+    const [host, port] = to.split(":");
+    const socket = connect({ host, port, timeout: 2_000 });
+    const end = (taken) => () => resolve(taken, socket.destroy());
+    socket.on("connect", end(true)).on("error", end(false)).on("timeout", end(false));
+  });
+for (;;) {
+  const taken = await Promise.all(process.argv.slice(1).map(takes));
+  console.log(JSON.stringify(process.argv.slice(1).filter((_, i) => taken[i])));
+  await new Promise((resolve) => setTimeout(resolve, 200));
+}
+`;
+/** Consecutive equal results required; each port is tried at least that often. */
+const rounds = 10;
+/** Ports that the validators' own policy closes. */
+const guardedPorts = ["p2p", "rpc"];
+
+/** Addresses `host:port` by the port's name. */
+type Ports = Readonly<Record<string, readonly string[]>>;
+
+interface Caller {
+  readonly name: string;
+  readonly namespace: string;
+  readonly labels: Readonly<Record<string, string>>;
+  /** Names of the ports that the caller reaches; it must reach no others. */
+  readonly reaches: readonly string[];
+}
+
+/** An unrelated tenant's namespace, whose pods can carry any labels. */
+const untrustedNamespace = "elsewhere";
+/** Namespace of a bank that runs its own gateways, as agreed with the cluster's administrators. */
+const guestNamespace = "guests";
+const publicPorts = ["metrics", "clients", "health"];
+/** The labels that docs/operations/operator.md requires on a bank's own gateway. */
+const asGateway = { "app.kubernetes.io/name": "validator-swarm", "app.kubernetes.io/component": "gateway" };
+const callers: readonly Caller[] = [
+  { name: "stranger", namespace, labels: {}, reaches: publicPorts },
+  { name: "validator", namespace: untrustedNamespace, labels: swarmLabels(swarm, "validator"), reaches: publicPorts },
+  { name: "gateway", namespace: untrustedNamespace, labels: asGateway, reaches: publicPorts },
+  {
+    name: "operator",
+    namespace: untrustedNamespace,
+    labels: { "app.kubernetes.io/name": operatorApp },
+    reaches: publicPorts,
+  },
+  { name: "gateway", namespace: guestNamespace, labels: asGateway, reaches: ["rpc", ...publicPorts] },
+  // The gateway's own policy also limits its outgoing connections.
+  { name: "gateway", namespace, labels: asGateway, reaches: ["rpc"] },
+];
+
+export async function testNetworkAccess({ suite, isLocal }: ScenarioContext): Promise<string> {
+  const validators = await listValidatorPods(suite);
+  const portOf = (name: "p2p" | "rpc" | "metrics") => validators.map((pod) => portAddress(pod, name) ?? "");
+  const [first = ""] = portOf("rpc");
+  const refused = await connectWithoutCertificate(first);
+  assertThat(/^ERR_SSL|^ECONNRESET/.test(refused), `a validator to a caller without a certificate: ${refused}`);
+  const summary = `without a certificate: ${refused}`;
+  // Another cluster may not enforce NetworkPolicies.
+  if (!isLocal) return summary;
+
+  // Each node enforces policies by itself, so the ports of every validator are tried.
+  const ports = {
+    p2p: portOf("p2p"),
+    rpc: portOf("rpc"),
+    metrics: portOf("metrics"),
+    clients: [`${gatewayName(swarm)}.${namespace}.svc.cluster.local:8443`],
+    health: [`${operatorApp}.${operatorNamespace}.svc.cluster.local:8081`],
+  };
+  for (const name of [untrustedNamespace, guestNamespace]) await suite.kubectl(["create", "namespace", name]);
+  await suite.kubectl(["label", "namespace", guestNamespace, `${gatewaysLabel}=true`]);
+  const results = await Promise.all(callers.map((caller) => checkReachablePorts(suite, caller, ports)));
+  await suite.kubectl(["delete", "namespace", untrustedNamespace, guestNamespace, "--wait=false"]);
+  return [summary, ...results].join("\n        ");
+}
+
+/**
+ * A NetworkPolicy takes effect a moment after a pod has started. So ports that it opens may open late, and ports that
+ * the caller's own policy closes may close late. Ports that a validator's policy closes must never be open, not even
+ * once. The other open ports show that the caller can connect at all.
+ */
+async function checkReachablePorts(suite: Suite, caller: Caller, ports: Ports): Promise<string> {
+  const { name, namespace, labels, reaches } = caller;
+  const pod = {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name, namespace, labels },
+    spec: {
+      terminationGracePeriodSeconds: 0,
+      securityContext: { runAsNonRoot: true, runAsUser: 65_532, seccompProfile: { type: "RuntimeDefault" } },
+      containers: [
+        {
+          name,
+          image: `${repository}:0.1.0`,
+          command: ["node", "--input-type=module", "--eval", portScanScript, ...Object.values(ports).flat()],
+          securityContext: restrictedContainer,
+        },
+      ],
+    },
+  };
+  await suite.kubectl(["apply", "-f", "-"], JSON.stringify(pod));
+  await suite.kubectl(["wait", "-n", namespace, `pod/${name}`, "--for=condition=Ready", "--timeout=120s"]);
+  const addressesOf = (wanted: (port: string) => boolean) =>
+    Object.entries(ports).flatMap(([port, addresses]) => (wanted(port) ? addresses : []));
+  const wanted = addressesOf((port) => reaches.includes(port));
+  const closed = addressesOf((port) => guardedPorts.includes(port) && !reaches.includes(port));
+  await pollUntil(`${name} in ${namespace} reaches ${reaches} and nothing else`, 60_000, async () => {
+    const lines = (await suite.kubectl(["logs", "-n", namespace, name])).split("\n").slice(0, -1);
+    const openPorts = lines.map((line): readonly string[] => JSON.parse(line));
+    const wrong = openPorts.flat().find((address) => closed.includes(address));
+    assertThat(wrong === undefined, `${name} in ${namespace} reached ${wrong}`);
+    return openPorts.length >= rounds && openPorts.slice(-rounds).every((each) => each.join() === wanted.join());
+  });
+  await suite.kubectl(["delete", "pod", "-n", namespace, name, "--wait=false"]);
+  return `${name} in ${namespace} reaches ${reaches.join(", ")}`;
+}
+
+/** An account with the role `view` sees everything but Secrets. */
+export async function testSecretAccess({ suite }: ScenarioContext): Promise<string> {
+  const { kubectl, plane } = suite;
+  const bound = ["--clusterrole=view", `--serviceaccount=${namespace}:auditor`];
+  await kubectl(["create", "serviceaccount", "auditor", "-n", namespace]);
+  await kubectl(["create", "rolebinding", "auditor", "-n", namespace, ...bound]);
+  const kubeconfig = await writeAccountKubeconfig(suite, namespace, "auditor");
+  const kubectlAsAuditor = (...args: readonly string[]) =>
+    plane.kubectl([...args, "-n", namespace, `--kubeconfig=${kubeconfig}`]);
+  const seen = await kubectlAsAuditor("get", "pods,vsw,swcp");
+  assertThat(seen.code === 0, `it may not even see pods and swarms: ${seen.stderr}`);
+  const names = [`${swarm}-operator`, institutionKeys(swarm), tlsSecret(swarm)];
+  for (const name of names) {
+    const { code, stderr } = await kubectlAsAuditor("get", "secret", name);
+    assertThat(code !== 0 && stderr.includes("Forbidden"), `${name} was not refused: ${stderr}`);
+  }
+  return `${names.join(", ")}: forbidden`;
+}
+
+/**
+ * Denies the swarm's namespace every connection that docs/operations/operator.md does not allow. Additional policies
+ * let this host call validators and receive traces, and allow all egress from pods outside the swarm.
+ */
+export async function applyDefaultDeny(suite: Suite, host: string): Promise<void> {
+  await runDocCommands("operations/operator.md#who-reaches-whom", terminalOf(suite));
+  const machine = { ipBlock: { cidr: `${host}/32` } };
+  const component = "app.kubernetes.io/component";
+  const specs = {
+    machine: {
+      podSelector: { matchLabels: { "app.kubernetes.io/name": "validator-swarm" } },
+      policyTypes: ["Ingress", "Egress"],
+      ingress: [{ from: [machine], ports: [{ port: "rpc", protocol: "TCP" }] }],
+      egress: [{ to: [machine] }],
+    },
+    strangers: {
+      podSelector: { matchExpressions: [{ key: component, operator: "DoesNotExist" }] },
+      policyTypes: ["Egress"],
+      egress: [{}],
+    },
+  };
+  const items = Object.entries(specs).map(([name, spec]) => ({
+    apiVersion: "networking.k8s.io/v1",
+    kind: "NetworkPolicy",
+    metadata: { name, namespace },
+    spec,
+  }));
+  await suite.kubectl(["apply", "-f", "-"], JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+}

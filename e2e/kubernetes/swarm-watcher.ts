@@ -1,0 +1,129 @@
+/** Watches the swarm's status, and measures commit gaps. */
+import { createClient } from "@connectrpc/connect";
+import { createConnectTransport } from "@connectrpc/connect-node";
+import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
+import { systemClock } from "../../operator/kube/clock.ts";
+import { pods, secrets, validatorSwarms } from "../../operator/kube/kinds.ts";
+import { startListWatch } from "../../operator/kube/list-watch.ts";
+import { arrayAt, pathOf, readObject, type StoredObject, textAt } from "../../operator/kube/objects.ts";
+import { seatLabel, tlsSecret } from "../../operator/objects/names.ts";
+import { portAddress } from "../../operator/objects/pod.ts";
+import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { allInstitutions } from "../../validator/rpc/settlement-service.ts";
+import { bodyOf, type Suite } from "../api/suite.ts";
+import { namespace, swarm } from "./bank-fixture.ts";
+
+export interface SwarmWatcher {
+  readonly status: () => ValidatorSwarmStatus | undefined;
+  /** Waits at most `ms` of scaled time for a matching status; returns the elapsed milliseconds. */
+  readonly waitFor: (what: string, ms: number, holds: (status: ValidatorSwarmStatus) => boolean) => Promise<number>;
+  readonly stop: () => Promise<void>;
+}
+
+export function watchSwarm({ client }: Suite): SwarmWatcher {
+  const stop = new AbortController();
+  const waiting = new Set<() => void>();
+  const watch = startListWatch({
+    api: client("e2e-status"),
+    selection: { kind: validatorSwarms, namespace },
+    clock: systemClock,
+    random: Math.random,
+    signal: stop.signal,
+    onChange: () => {
+      for (const check of waiting) check();
+    },
+  });
+  const status = () => watch.store.get(`${namespace}/${swarm}`)?.["status"] as ValidatorSwarmStatus | undefined;
+  return {
+    status,
+    async waitFor(what, ms, holds) {
+      const started = performance.now();
+      const { promise, resolve } = Promise.withResolvers<void>();
+      const check = () => {
+        const now = status();
+        if (now && holds(now)) resolve();
+      };
+      waiting.add(check);
+      check();
+      await withScaledTimeout(ms, () => `${what}. ${describeStatus(status())}`, promise).finally(() =>
+        waiting.delete(check),
+      );
+      return Math.round(performance.now() - started);
+    },
+    async stop() {
+      stop.abort();
+      await watch.done;
+    },
+  };
+}
+
+const condition = (status: ValidatorSwarmStatus, type: string) =>
+  status.conditions.find((each) => each.type === type)?.status;
+
+/** Whether the spec is met, every seat votes, and nothing is under way. */
+export const isReconciled =
+  (seats: number) =>
+  (status: ValidatorSwarmStatus): boolean =>
+    condition(status, "Ready") === "True" &&
+    condition(status, "Progressing") === "False" &&
+    status.seats.length === seats &&
+    status.seats.every(({ voting }) => voting === "yes");
+
+function describeStatus(status: ValidatorSwarmStatus | undefined): string {
+  if (!status) return "It has no status.";
+  const conditions = status.conditions.map(({ type, status: is, message }) => `${type} ${is}: ${message}`);
+  const seats = status.seats.map(({ name, identity, role, voting }) => `${name} ${identity} ${role} ${voting}`);
+  return [...conditions, ...seats, status.rollout?.waitingFor ?? ""].join("\n        ");
+}
+
+/** Measures pauses of the chain by the times of its blocks. */
+export interface BlockTimes {
+  /** Longest time between consecutive blocks since the last call, ms. */
+  readonly longestGap: () => Promise<number>;
+}
+
+export function watchBlocks(suite: Suite): BlockTimes {
+  let last = { height: 0, time: 0 };
+  return {
+    async longestGap() {
+      const settlement = await connectToOldestValidator(suite);
+      const from = { fromHeight: BigInt(last.height + 1), institution: allInstitutions };
+      const now = Date.now();
+      let longest = 0;
+      for await (const { height, time } of settlement.watchSettlements(from, { timeoutMs: 60_000 })) {
+        const at = Number(time);
+        if (last.time > 0) longest = Math.max(longest, at - last.time);
+        last = { height: Number(height), time: at };
+        if (at >= now) break;
+      }
+      return longest;
+    },
+  };
+}
+
+/** Connects to the validator with the longest history, as another pod of the swarm would. */
+async function connectToOldestValidator(suite: Suite) {
+  const { data } = bodyOf(await suite.send("GET", pathOf(secrets, namespace, tlsSecret(swarm))));
+  const text = (name: string) => Buffer.from(textAt(data, name), "base64").toString("utf8");
+  const oldest = (await listValidatorPods(suite)).find(
+    ({ status, metadata }) => textAt(status, "phase") === "Running" && metadata.deletionTimestamp === undefined,
+  );
+  const address = oldest && portAddress(oldest, "rpc");
+  if (address === undefined) throw new Error("no validator runs");
+  const nodeOptions = {
+    ...{ ca: text("ca.crt"), cert: text("tls.crt"), key: text("tls.key") },
+    // The certificate contains names, while the connection uses an address.
+    checkServerIdentity: () => undefined,
+  };
+  const baseUrl = `https://${address}`;
+  return createClient(SettlementService, createConnectTransport({ httpVersion: "2", baseUrl, nodeOptions }));
+}
+
+/** The validators' pods, oldest first. */
+export async function listValidatorPods({ send }: Suite): Promise<readonly StoredObject[]> {
+  const listed = bodyOf(await send("GET", pathOf(pods, namespace), undefined, { labelSelector: seatLabel }));
+  return arrayAt(listed, "items")
+    .flatMap((item) => readObject(pods, item) ?? [])
+    .toSorted((a, b) => ((a.metadata.creationTimestamp ?? "") < (b.metadata.creationTimestamp ?? "") ? -1 : 1));
+}

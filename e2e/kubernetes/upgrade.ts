@@ -1,0 +1,57 @@
+/** Rolls out a new release of the image beside the old one, and rolls it back. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Plugin } from "esbuild";
+import { buildImageLayers } from "../../tools/image/layers.ts";
+import { buildOciArchive } from "../../tools/image/oci-archive.ts";
+import { assertThat } from "../api/suite.ts";
+import type { AnyCluster } from "../cluster/cluster.ts";
+import { runDocCommands } from "../doc-runner.ts";
+import { createPatchPlugin, nextRelease } from "../rollouts/release-builds.ts";
+import { namespace, repository, swarm } from "./bank-fixture.ts";
+import type { ScenarioContext } from "./scenario-context.ts";
+import { isReconciled } from "./swarm-watcher.ts";
+import { terminalOf } from "./terminal.ts";
+
+const seats = 8;
+const rolloutTimeoutMs = 300_000;
+
+/**
+ * Loads the image of these sources into every node. Loads the next release's image too, now, because loading it later
+ * would slow down the swarm.
+ */
+export async function loadReleases(cluster: AnyCluster, withNext: boolean): Promise<void> {
+  await loadImage(cluster, "0.1.0");
+  if (withNext) await loadImage(cluster, "0.2.0", [createPatchPlugin(nextRelease)]);
+}
+
+async function loadImage({ plane, load }: AnyCluster, tag: string, plugins: Plugin[] = []): Promise<void> {
+  const archive = join(plane.directory, `${tag}.tar`);
+  writeFileSync(archive, buildOciArchive(await buildImageLayers(plugins), { name: `${repository}:${tag}` }).bytes);
+  await load(archive);
+}
+
+export async function testUpgrade({ suite, watcher }: ScenarioContext): Promise<string> {
+  const started = performance.now();
+  await runDocCommands("operations/on-call.md#upgrade", terminalOf(suite));
+  const upgradeMs = Math.round(performance.now() - started);
+  // kubectl has a separate watch, which may report the change first.
+  await watcher.waitFor("the rollout is promoted", 10_000, ({ rollout }) => rollout?.stage === "Promoted");
+  assertThat(watcher.status()?.rollout?.updatedSeats === seats, "not every seat has moved");
+
+  // Every seat has two volumes now, and the evidence is on that of the validator that votes.
+  await runDocCommands("operations/runbooks.md#validatormisbehaves", terminalOf(suite));
+  const holder = watcher.status()?.seats.find(({ name }) => name === `${swarm}-eu-west-0`)?.identity ?? "";
+  const claim = ["get", "pvc", "-n", namespace, holder, "-o", "jsonpath={.spec.volumeName}"];
+  const volume = ["get", "pv", await suite.kubectl(claim), "-o", "jsonpath={.spec.persistentVolumeReclaimPolicy}"];
+  assertThat((await suite.kubectl(volume)) === "Retain", `the volume of ${holder} is not kept`);
+
+  await runDocCommands("operations/on-call.md#back-to-the-old-release", terminalOf(suite));
+  await watcher.waitFor(
+    "every seat is blue's again",
+    rolloutTimeoutMs,
+    (status) => status.rollout?.stage === "Idle" && isReconciled(seats)(status),
+  );
+  const rollbackMs = Math.round(performance.now() - started) - upgradeMs;
+  return `${seats} seats on 0.2.0 after ${upgradeMs} ms, back after ${rollbackMs} ms`;
+}

@@ -1,0 +1,201 @@
+/** What banks see after a disaster, when the chain was restored from a checkpoint and reuses the heights above it. */
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { lastCursorOfBlock } from "./delivery/feed.ts";
+import { startSwarm } from "./testing/fake-swarm.ts";
+import { uetrAt, writeFile } from "./testing/files.ts";
+import { harness, until } from "./testing/harness.ts";
+import { startWebhookServer } from "./testing/webhook-server.ts";
+
+const it = harness();
+const receiver = "QSWDSESSXXX";
+
+const fileOf = (n: number) => writeFile({ messageId: `FILE-${n}`, payments: [{ uetr: uetrAt(n) }] });
+
+/** Settles a file of one payment in a block of its own. */
+async function pay(n: number, height: number): Promise<void> {
+  expect((await it.post(fileOf(n))).status).toBe(202);
+  it.swarm.settle();
+  await until(() => it.settledHeight() === height);
+}
+
+/** Restores the chain from block 1, which has the first file, and starts the gateway as its process does. */
+async function restore(more: Record<string, unknown> = {}, webhook?: string): Promise<void> {
+  it.swarm.restore(1);
+  await it.stop();
+  await it.start(more, webhook);
+}
+
+const uetrsOf = (entries: readonly { readonly uetrs: readonly string[] }[]) => entries.flatMap(({ uetrs }) => uetrs);
+
+async function problemOf(query: string, feed = "feed") {
+  const answer = await it.get(`/institutions/${receiver}/${feed}${query}`, receiver);
+  const body: { readonly detail: string; readonly from: string } = JSON.parse(await answer.text());
+  return { status: answer.status, ...body };
+}
+
+test("a payment that the restored ledger never had is made when its file comes again", async () => {
+  await pay(1, 1);
+  await pay(2, 2);
+  await pay(3, 3);
+  await restore();
+  expect((await it.get("/messages/FILE-2")).status).toBe(404);
+  await pay(2, 2);
+  expect(await it.statusOf("FILE-2")).toMatchObject({ status: "ACSC" });
+});
+
+test("a payment that the restored ledger has is refused as a duplicate, under its message id and under another", async () => {
+  await pay(1, 1);
+  await pay(2, 2);
+  await restore();
+  const again = await it.post(fileOf(1));
+  expect([again.status, /<Cd>(\w+)</.exec(await again.text())?.[1]]).toEqual([422, "DU01"]);
+  await it.post(writeFile({ messageId: "OTHER", payments: [{ uetr: uetrAt(1) }] }));
+  it.swarm.settle();
+  await until(() => it.settledHeight() === 2);
+  expect(await it.statusOf("OTHER")).toMatchObject({ payments: [{ status: "RJCT", reason: { code: "DU03" } }] });
+});
+
+test("a cursor from before the restore skips no payment, and the response says where to resume and what was lost", async () => {
+  await pay(1, 1);
+  await pay(2, 2);
+  await pay(3, 3);
+  const old = await it.feedOf(receiver);
+  await restore();
+  await pay(4, 2);
+  const [first, second, third] = old.map(({ cursor }) => cursor);
+  const { status, from, detail } = await problemOf(`?from=${third}`);
+  expect([status, detail]).toEqual([410, expect.stringContaining("restored as of block 1")]);
+  const next = await it.feedOf(receiver, `?from=${from}`);
+  expect(uetrsOf(next)).toEqual([uetrAt(4)]);
+  expect(await it.feedOf(receiver, `?from=${next[0]!.cursor}`)).toEqual([]);
+  expect(await problemOf(`?from=${second}`)).toMatchObject({ status: 410, from, restoredHeight: 1 });
+  expect(await problemOf(`?from=${first}`)).toMatchObject({ status: 410, from });
+  expect(uetrsOf(await it.feedOf(receiver, "?lost=true"))).toEqual([uetrAt(2), uetrAt(3)]);
+  expect(uetrsOf(await it.feedOf(receiver, `?lost=true&from=${second}`))).toEqual([uetrAt(3)]);
+  expect(uetrsOf(await it.feedOf("QSWADEFFXXX", "?lost=true", "reports"))).toEqual([uetrAt(2), uetrAt(3)]);
+});
+
+test("a lagging reader first gets what settled before the checkpoint, then is redirected to the new chain", async () => {
+  await pay(1, 1);
+  await pay(2, 2);
+  await restore();
+  await pay(3, 2);
+  const before = await it.feedOf(receiver, "?from=1");
+  expect(uetrsOf(before)).toEqual([uetrAt(1)]);
+  const { status, from } = await problemOf(`?from=${before[0]!.cursor}`);
+  expect(status).toBe(410);
+  expect(uetrsOf(await it.feedOf(receiver, `?from=${from}`))).toEqual([uetrAt(3)]);
+});
+
+test("a gateway without records of the old chain responds the same, but cannot list what was lost", async () => {
+  await pay(1, 1);
+  await pay(2, 2);
+  const [first, second] = await it.feedOf(receiver);
+  await restore({ dataDir: join(it.folder, "other") });
+  await pay(3, 2);
+  const { status, from } = await problemOf(`?from=${second!.cursor}`);
+  expect(status).toBe(410);
+  expect(uetrsOf(await it.feedOf(receiver, `?from=${from}`))).toEqual([uetrAt(3)]);
+  expect((await problemOf("?lost=true")).status).toBe(404);
+  const behind = await problemOf(`?from=${Number(first!.cursor) - 1}`);
+  expect(behind).toMatchObject({ status: 410, from, detail: expect.stringContaining("not in this feed") });
+});
+
+test("a webhook gets what had settled before the checkpoint, nothing that was lost, and the new payments", async () => {
+  const taken: (string | undefined)[] = [];
+  let isOpen = false;
+  const { url, close } = await startWebhookServer(({ headers }) => {
+    if (isOpen) taken.push(String(headers["x-feed-cursor"]));
+    return isOpen ? 204 : 500;
+  });
+  await it.stop();
+  await it.start({}, url);
+  await pay(1, 1);
+  await pay(2, 2);
+  const [old] = await it.feedOf(receiver);
+  await restore({}, url);
+  await pay(3, 2);
+  isOpen = true;
+  await until(() => taken.length === 2);
+  expect(taken).toEqual([old!.cursor, (await it.feedOf(receiver))[0]!.cursor]);
+  close();
+});
+
+test("a gateway that was running during the restore stops serving its old records", async () => {
+  await pay(1, 1);
+  it.swarm.restore(1);
+  await it.gateway.outdated;
+  expect((await it.post(fileOf(2))).status).toBe(503);
+  expect((await it.get("/readyz")).status).toBe(503);
+  await it.stop();
+  await it.start();
+  await pay(2, 2);
+});
+
+test("a reader is notified of pruned blocks before it gets later entries", async () => {
+  await pay(1, 1);
+  await pay(2, 2);
+  const all = await it.feedOf(receiver);
+  it.swarm.keptFrom = 3;
+  await it.stop();
+  await it.start({ dataDir: join(it.folder, "other") });
+  await pay(3, 3);
+  const { status, detail, from } = await problemOf(`?from=${all[0]!.cursor}`);
+  expect([status, detail]).toEqual([410, expect.stringContaining("blocks 1 to 2")]);
+  expect(uetrsOf(await it.feedOf(receiver, `?from=${from}`))).toEqual([uetrAt(3)]);
+  expect(uetrsOf(await it.feedOf(receiver))).toEqual([uetrAt(3)]);
+});
+
+test("records of an earlier chain are removed in time, but never those of the chain that the present one continues", async () => {
+  await pay(1, 1);
+  await restore();
+  await pay(2, 2);
+  await restore();
+  const restart = async (days: number) => {
+    await it.stop();
+    await it.start({ earlierChainDays: 30 }, undefined, () => Date.now() + days * 86_400_000);
+  };
+  const room = async () => {
+    const { body } = await it.gateway.metrics.scrape();
+    return Number(/^gateway_previous_chains_bytes (\d+)$/m.exec(body)?.[1]);
+  };
+  const folders = async () => (await readdir(join(it.folder, "data"))).sort();
+
+  await restart(29);
+  await expect.poll(room).toBeGreaterThan(0);
+  expect(await folders()).toEqual(expect.arrayContaining(["feeds", "intake", "reports"]));
+  await restart(31);
+  await expect.poll(folders).toEqual(["04".repeat(8), "05".repeat(8), "chains.json"]);
+  await expect.poll(room).toBeGreaterThan(0);
+  expect(uetrsOf(await it.feedOf(receiver, "?lost=true"))).toEqual([uetrAt(2)]);
+});
+
+test("a cursor from before the swarm was recreated skips no payment", async () => {
+  const old = `?from=${lastCursorOfBlock(5_000)}`;
+  expect(await it.feedOf(receiver, old)).toEqual([]);
+  const other = await startSwarm();
+  Object.assign(other, { chain: { chainId: new Uint8Array(32).fill(9) } });
+  await it.stop();
+  await it.start({ validators: other.validators });
+  expect(await problemOf(old)).toMatchObject({ status: 410, from: "0" });
+  expect(await it.feedOf(receiver, `?from=${lastCursorOfBlock(500)}`)).toEqual([]);
+  // A gateway that is far behind the new chain does not send its readers back to the beginning.
+  for (const { seat } of other.validators) other.scripts.set(seat, { accounts: () => ({ height: 5_000n }) });
+  expect(await it.feedOf(receiver, old)).toEqual([]);
+  await other.close();
+});
+
+test("a chain that the validators come back to has its records again", async () => {
+  await pay(1, 1);
+  const other = await startSwarm();
+  other.restore(0);
+  await it.stop();
+  await it.start({ validators: other.validators });
+  expect((await it.get("/messages/FILE-1")).status).toBe(404);
+  await it.stop();
+  await it.start({ earlierChainDays: 1 }, undefined, () => Date.now() + 2 * 86_400_000);
+  expect(await it.statusOf("FILE-1")).toMatchObject({ status: "ACSC" });
+  await other.close();
+});

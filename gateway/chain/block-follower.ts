@@ -1,0 +1,150 @@
+/**
+ * Follows the chain through all validators and processes a block once a quorum agrees on it: feed deliveries first,
+ * then the outcome in the store. Each step is idempotent, so a crash between them loses nothing.
+ */
+import { createHash } from "node:crypto";
+import { create, toBinary } from "@bufbuild/protobuf";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { sleep } from "../../lib/async/sleep.ts";
+import { type SettledBlock, SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { type BlockQuorum, createBlockQuorum } from "./block-quorum.ts";
+import type { Directory } from "./directory.ts";
+import type { Validator } from "./validator-client.ts";
+
+export interface FollowOptions {
+  /** A live array: its entries change while the gateway runs. */
+  readonly validators: readonly Validator[];
+  /** The newest height that was acted on before. */
+  readonly height: number;
+  /** Institution whose settlements to watch; 0xffffffff for all, which validators allow to their operators only. */
+  readonly institution: number;
+  readonly directory: () => Directory;
+  /** Acts on an agreed block and is awaited before the next. A rejection stops the follower. */
+  readonly onBlock: (block: SettledBlock) => Promise<void>;
+  readonly onStream: (seat: string, open: boolean) => void;
+  /** Reports, for the log, that a validator's settlements cannot be followed. */
+  readonly onWarning: (seat: string, message: string) => void;
+  /** Reports blocks that no validator has any more: their payments are in no feed of this gateway. */
+  readonly onGap: (first: number, last: number) => Promise<void>;
+  /** Delay before a lost stream is opened again, ms. */
+  readonly retryMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** How far a stream may be ahead of the agreed height before it is paused, in blocks. */
+const MAX_AHEAD_BLOCKS = 512;
+
+/** Interval between checks of the validators and their powers while nothing settles, ms. */
+const REFRESH_INTERVAL_MS = 1_000;
+
+/** How long a gap in the validators' blocks may stay the same before the gateway continues without them, ms. */
+const GAP_DEADLINE_MS = 600_000;
+
+/** Value of `WatchSettlementsRequest.institution` that asks for every settlement. */
+export const ALL_INSTITUTIONS = 0xffff_ffff;
+
+/** Follows until aborted, or until `onBlock` rejects. */
+export async function followSettlements(options: FollowOptions): Promise<void> {
+  const quorum = createBlockQuorum<SettledBlock>(options.height);
+  const changes = createNotifier();
+  const stop = new AbortController();
+  const signal = AbortSignal.any([options.signal, stop.signal]);
+  const ended = (): void => changes.notify();
+  signal.addEventListener("abort", ended);
+  const refreshTimer = setInterval(() => changes.notify(), REFRESH_INTERVAL_MS);
+  const streams = new Map<Validator, Promise<void>>();
+  /** The last block that too few validators retain, and when that height last changed. */
+  let missing: { readonly last: number | undefined; readonly since: number } = { last: undefined, since: 0 };
+  try {
+    while (!signal.aborted) {
+      for (const validator of options.validators)
+        if (!streams.has(validator))
+          streams.set(validator, streamFromValidator(options, quorum, validator, changes, signal));
+      const { powers, faultPower } = options.directory();
+      quorum.setPowers(powers, faultPower);
+      const changed = changes.next();
+      const last = quorum.missingUpTo();
+      if (last !== missing.last) missing = { last, since: performance.now() };
+      // A new gateway needs no earlier blocks. For others, validators may still be fetching the missing ones.
+      if (last !== undefined && (quorum.height === 0 || performance.now() - missing.since > GAP_DEADLINE_MS)) {
+        await options.onGap(quorum.height + 1, last);
+        quorum.skipTo(last);
+      }
+      let block = quorum.next();
+      for (; block !== undefined && !signal.aborted; block = quorum.next()) {
+        await options.onBlock(block);
+        changes.notify();
+      }
+      await changed;
+    }
+  } finally {
+    clearInterval(refreshTimer);
+    stop.abort();
+    await Promise.all(streams.values());
+  }
+}
+
+/** Keeps one validator's stream open, starting above the agreed height. */
+async function streamFromValidator(
+  options: FollowOptions,
+  quorum: BlockQuorum<SettledBlock>,
+  validator: Validator,
+  changes: Notifier,
+  signal: AbortSignal,
+): Promise<void> {
+  const { seat, client } = validator;
+  while (!signal.aborted && options.validators.includes(validator)) {
+    try {
+      const request = { fromHeight: BigInt(quorum.height + 1), institution: options.institution };
+      for await (const block of client.watchSettlements(request, {
+        signal,
+        onHeader: () => {
+          quorum.setRetainedFrom(seat, 0);
+          options.onStream(seat, true);
+        },
+      })) {
+        const height = Number(block.height);
+        quorum.report({ seat, height, identity: identityOf(block), block });
+        changes.notify();
+        // Waiting here stops reading the stream, so a validator cannot fill this process's memory.
+        while (height > quorum.height + MAX_AHEAD_BLOCKS && !signal.aborted) await changes.next();
+      }
+    } catch (error) {
+      if (signal.aborted) break;
+      const failure = ConnectError.from(error);
+      if (failure.code === Code.OutOfRange) {
+        quorum.setRetainedFrom(seat, Number(failure.metadata.get("kept-from") ?? 0));
+        changes.notify();
+        options.onWarning(seat, "it no longer keeps the blocks this gateway needs next");
+      } else if (failure.code !== Code.Unavailable && failure.code !== Code.Aborted && failure.code !== Code.Canceled) {
+        options.onWarning(seat, failure.message);
+      }
+    }
+    options.onStream(seat, false);
+    await sleep(options.retryMs, signal);
+  }
+  options.onStream(seat, false);
+}
+
+/** Returns a digest of all report fields that the gateway relies on. */
+function identityOf({ height, time, block, receiptsRoot, messages }: SettledBlock): string {
+  const trusted = create(SettledBlockSchema, { height, time, block, receiptsRoot, messages });
+  return createHash("sha256").update(toBinary(SettledBlockSchema, trusted)).digest("base64");
+}
+
+interface Notifier {
+  notify(): void;
+  /** Resolves at the next `notify`. */
+  next(): Promise<void>;
+}
+
+function createNotifier(): Notifier {
+  let current = Promise.withResolvers<void>();
+  return {
+    notify() {
+      current.resolve();
+      current = Promise.withResolvers<void>();
+    },
+    next: () => current.promise,
+  };
+}

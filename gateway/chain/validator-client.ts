@@ -1,0 +1,250 @@
+/** Validator client: connections, submission with failover, and reads that any validator can serve. */
+import { type Client, Code, ConnectError, createClient } from "@connectrpc/connect";
+import type { Logger } from "pino";
+import { createSession } from "../../lib/net/http2-session.ts";
+import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
+import { creditBundle, parseMessage } from "../../protocol/codec/payment-message.ts";
+import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
+import { SettlementService, SubmitResponse_Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { certificateRenewalDeadline, readTls, type TlsMaterial, watchTlsFiles } from "../runtime/certificates.ts";
+import type { GatewayConfig } from "../runtime/config.ts";
+import type { Metrics } from "../runtime/metrics.ts";
+import { agreeOnDirectory, type Directory, type DirectoryReply } from "./directory.ts";
+
+/** One validator's settlement service. */
+export interface Validator {
+  readonly seat: string;
+  /** The seat's voting power in the configuration; 1 if absent. */
+  readonly power?: number | undefined;
+  readonly client: Client<typeof SettlementService>;
+}
+
+/** Validators as the configuration names them. */
+type Targets = Readonly<GatewayConfig["validators"]>;
+
+export interface Connections {
+  /** A live array: always the same object, whose entries change. */
+  readonly validators: readonly Validator[];
+  /** Replaces the validators. Those that stay keep their connection, also when their power has changed. */
+  readonly use: (targets: Targets) => void;
+  readonly close: () => void;
+}
+
+/** Maximum response size. */
+const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
+
+/** Opens HTTP/2 clients. They connect when first used, and reconnect with the certificate that is current then. */
+export function connectValidators(
+  { validators: first, validatorTls: tls }: Pick<GatewayConfig, "validators" | "validatorTls">,
+  log: Logger,
+  { overdue }: Pick<Metrics, "overdue">,
+): Connections {
+  // Every new session reads this object, so renewed certificates are assigned to it.
+  const secure: Partial<TlsMaterial> = {};
+  const renew = (texts: TlsMaterial) => {
+    Object.assign(secure, texts);
+    overdue.set({ file: "validators" }, certificateRenewalDeadline(texts.cert));
+  };
+  if (tls) renew(readTls(tls));
+  const stopWatching = tls === undefined ? () => {} : watchTlsFiles(tls, renew, log);
+  const open = new Map<string, ReturnType<typeof connect>>();
+  const validators: Validator[] = [];
+
+  const connect = ({ seat, url }: Targets[number]) => {
+    const session = createSession(url, () => secure);
+    const transport = createValidatorTransport(url, session, MAX_RESPONSE_BYTES);
+    const validator: { -readonly [field in keyof Validator]: Validator[field] } = {
+      seat,
+      client: createClient(SettlementService, transport),
+    };
+    return { validator, end: session.end };
+  };
+  const use = (targets: Targets) => {
+    const now = targets.map((target) => {
+      const name = `${target.seat} ${target.url}`;
+      const connection = open.get(name) ?? connect(target);
+      open.set(name, connection);
+      connection.validator.power = target.power;
+      return connection.validator;
+    });
+    validators.splice(0, validators.length, ...now);
+    for (const [name, { validator, end }] of open) if (!now.includes(validator) && open.delete(name)) end();
+  };
+  use(first);
+  return {
+    validators,
+    use,
+    close() {
+      stopWatching();
+      use([]);
+    },
+  };
+}
+
+export type SubmitResult =
+  | {
+      readonly kind: "accepted";
+      /** Seat of the accepting validator. */
+      readonly seat: string;
+      /** Height of the block that has executed the message already, according to this validator; 0 when none has. */
+      readonly height: number;
+      /** True when another validator says that a block has this message, or another one with its id. */
+      readonly isDisputed: boolean;
+    }
+  | { readonly kind: "refused"; readonly code: string; readonly reason: string }
+  /** The queues of several validators, or of the only one that answers, are full. */
+  | { readonly kind: "busy"; readonly retryAfterMs: number }
+  | { readonly kind: "unavailable"; readonly reason: string };
+
+export interface SubmitOptions {
+  readonly traceparent: string;
+  /** ms per attempt. */
+  readonly timeoutMs: number;
+  /** Index of the validator that is asked first. */
+  readonly first: number;
+  /** No further validator is asked once this aborts. */
+  readonly signal?: AbortSignal;
+}
+
+/** Timeout for each validator that is queried only to cross-check another's claim that it knows the message. */
+const CROSS_CHECK_TIMEOUT_MS = 3_000;
+/**
+ * Returns how many validators with a full queue are tried. The same blocks drain all queues, so another is unlikely to
+ * have capacity, and reading the message would add to its load. But the number must exceed F: Byzantine validators
+ * could block payments by claiming to be full.
+ */
+const maxBusyAttempts = (validators: number): number => Math.max(2, Math.ceil(validators / 3));
+
+/** Maximum time for which an unresponsive validator is tried last. */
+const UNRESPONSIVE_PENALTY_MS = 60_000;
+/** When that ends, by client, as `performance.now()`. */
+const penalizedUntil = new WeakMap<Validator["client"], number>();
+
+/** False for an error with retry advice: that validator is full, or briefly not ready. */
+const isUnresponsive = (failure: ConnectError): boolean =>
+  failure.code !== Code.ResourceExhausted && failure.findDetails(RetryInfoSchema).length === 0;
+
+export function markUnresponsive(client: Validator["client"]): void {
+  penalizedUntil.set(client, performance.now() + UNRESPONSIVE_PENALTY_MS);
+}
+
+/**
+ * Returns the validators in failover order, starting at `first`. Recently unresponsive ones come last: a lost host
+ * takes seconds to time out, and every single payment would wait for it.
+ */
+export function failoverOrder(validators: readonly Validator[], first = 0): readonly Validator[] {
+  const from = first % validators.length;
+  const all = [...validators.slice(from), ...validators.slice(0, from)];
+  const now = performance.now();
+  const isPenalized = ({ client }: Validator) => (penalizedUntil.get(client) ?? 0) > now;
+  return [...all.filter((one) => !isPenalized(one)), ...all.filter(isPenalized)];
+}
+
+/**
+ * Submits a signed message to one validator, and fails over with the same bytes if it does not accept. That is safe,
+ * because a message executes once however many validators receive it. A refusal is final only if unanimous: one
+ * validator may lag behind a key rotation while another has the message queued. If none accepts it as new, the result
+ * is the first claim that a block has it, which the caller verifies on chain.
+ */
+export async function submitWithFailover(
+  validators: readonly Validator[],
+  message: Uint8Array,
+  content: Uint8Array,
+  options: SubmitOptions,
+): Promise<SubmitResult> {
+  /** Advised times until the next attempt, ms. */
+  const busy: number[] = [];
+  let reason = "no validator is configured";
+  const refusals: (SubmitResult & { readonly kind: "refused" })[] = [];
+  let executed: SubmitResult | undefined;
+  const maxBusy = maxBusyAttempts(validators.length);
+  for (const { seat, client } of failoverOrder(validators, options.first)) {
+    if (busy.length === maxBusy || options.signal?.aborted) break;
+    try {
+      const answer = await client.submit(
+        { message, private: content, traceparent: options.traceparent },
+        { timeoutMs: executed ? Math.min(options.timeoutMs, CROSS_CHECK_TIMEOUT_MS) : options.timeoutMs },
+      );
+      penalizedUntil.delete(client);
+      if (answer.outcome === SubmitResponse_Outcome.ACCEPTED) {
+        const isDisputed = executed !== undefined;
+        const accepted = { kind: "accepted", seat, height: Number(answer.height), isDisputed } as const;
+        if (accepted.height === 0) return accepted;
+        executed ??= accepted;
+        continue;
+      }
+      const isRefused = answer.outcome === SubmitResponse_Outcome.REFUSED;
+      const refusal = { kind: "refused", code: answer.reasonCode, reason: answer.reason } as const;
+      if (isRefused && refusal.code === "DU01" && !isBundle(message)) executed ??= refusal;
+      // "Too late" is never final: this validator's clock may be ahead, and a late message may have settled in time.
+      if (isRefused && refusal.code !== "TM01") refusals.push(refusal);
+      reason = `${seat}: ${isRefused ? answer.reason : "the answer has no outcome"}`;
+    } catch (error) {
+      const failure = ConnectError.from(error);
+      if (failure.code === Code.ResourceExhausted) busy.push(retryDelayMs(failure));
+      else if (failure.code === Code.InvalidArgument || failure.code === Code.PermissionDenied)
+        refusals.push({ kind: "refused", code: "NARR", reason: failure.rawMessage });
+      else if (isUnresponsive(failure)) markUnresponsive(client);
+      reason = `${seat}: ${failure.message}`;
+    }
+  }
+  if (executed !== undefined) return executed;
+  const [first] = refusals;
+  if (first !== undefined && refusals.length === validators.length) return first;
+  return busy.length === 0 ? { kind: "unavailable", reason } : { kind: "busy", retryAfterMs: Math.min(...busy) };
+}
+
+/** A bundle's id is its hash, so a duplicate-id claim is false and counts as an ordinary refusal. */
+function isBundle(message: Uint8Array): boolean {
+  const parsed = parseMessage(message);
+  return parsed.kind === "ok" && parsed.value.header.kind === creditBundle;
+}
+
+const DEFAULT_RETRY_MS = 1000;
+const MAX_RETRY_MS = 60_000;
+
+/** Returns the delay that google.rpc.RetryInfo advises, ms. */
+function retryDelayMs(error: ConnectError): number {
+  const delay = error.findDetails(RetryInfoSchema)[0]?.retryDelay;
+  if (delay === undefined) return DEFAULT_RETRY_MS;
+  return Math.min(Math.max(1, Number(delay.seconds) * 1000 + Math.ceil(delay.nanos / 1e6)), MAX_RETRY_MS);
+}
+
+/** Asks every validator for the directory. */
+export async function fetchDirectory(
+  validators: readonly Validator[],
+  timeoutMs: number,
+): Promise<Directory | undefined> {
+  const answers = await Promise.all(
+    validators.map(async ({ seat, client }): Promise<DirectoryReply | undefined> => {
+      try {
+        return { seat, response: await client.getDirectory({}, { timeoutMs }) };
+      } catch (error) {
+        // This validator is unreachable or not ready; the others decide.
+        if (isUnresponsive(ConnectError.from(error))) markUnresponsive(client);
+        return undefined;
+      }
+    }),
+  );
+  return agreeOnDirectory(
+    answers.filter((answer) => answer !== undefined),
+    new Map(validators.map(({ seat, power = 1 }) => [seat, power])),
+  );
+}
+
+/** Queries validators in failover order until one replies; undefined if none does. */
+export async function readFromAny<T>(
+  validators: readonly Validator[],
+  first: number,
+  query: (validator: Validator) => Promise<T | undefined>,
+): Promise<T | undefined> {
+  for (const validator of failoverOrder(validators, first)) {
+    try {
+      const answer = await query(validator);
+      if (answer !== undefined) return answer;
+    } catch {
+      // The next validator may know.
+    }
+  }
+  return undefined;
+}

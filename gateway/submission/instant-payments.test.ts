@@ -1,0 +1,81 @@
+/** Instant payments settle by their scheme's deadline, or never. */
+import { writeFile as writeToDisk } from "node:fs/promises";
+import { join } from "node:path";
+import { beforeEach, expect, test } from "vitest";
+import { seedSigner } from "../../lib/keys/signer.ts";
+import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { writeFile } from "../testing/files.ts";
+import { harness, until } from "../testing/harness.ts";
+
+const it = harness();
+const accepted = Date.now();
+const deadline = accepted + 10_000;
+const type = "<PmtTpInf><LclInstrm><Cd>INST</Cd></LclInstrm></PmtTpInf>";
+const file = (messageId = "FILE-1") =>
+  writeFile({ messageId, creationTime: new Date(accepted).toISOString() }).replace("</PmtId>", `</PmtId>${type}`);
+const seed = new Uint8Array(32).fill(7);
+
+const statusesIn = (xml: string) =>
+  [...xml.matchAll(/<TxSts>(\w+)<|<Rsn><Cd>(\w+)</g)].map(([, ...found]) => found.join(""));
+
+/** Starts another gateway of the same banks, whose clock shows `now`. */
+async function startOther(now: number, more: Record<string, unknown> = {}): Promise<void> {
+  await it.stop();
+  await it.start({ dataDir: join(it.folder, `at ${now}`), ...more }, undefined, () => now);
+}
+
+beforeEach(() => startOther(accepted));
+
+test.each(["its bank's key", "a delegate's"])(
+  "under %s, one that no block takes is rejected at its deadline",
+  async (key) => {
+    const delegateKeyFile = join(it.folder, "delegate");
+    await writeToDisk(delegateKeyFile, Buffer.from(seed).toString("hex"));
+    if (key === "a delegate's") it.swarm.delegate = seedSigner(seed).publicKey;
+    await startOther(accepted, { delegateKeyFile });
+
+    expect((await it.post(file())).status).toBe(202);
+    it.swarm.pass(deadline - 1);
+    await until(() => it.settledHeight() === 1);
+    expect(await it.statusOf()).toMatchObject({ status: "ACSP" });
+    it.swarm.pass(deadline + 1);
+    await until(() => it.settledHeight() === 2);
+    expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AB03" } }] });
+    const [report] = await it.feedOf("QSWADEFFXXX", "", "reports");
+    expect(statusesIn(report?.xml ?? "")).toEqual(["RJCT", "AB03"]);
+
+    // Messages still in flight move no money, and each is reported once.
+    expect(it.swarm.settle(undefined, deadline + 2).messages.every(({ settled }) => settled === 0)).toBe(true);
+    await until(() => it.settledHeight() === 3);
+    expect(await it.feedOf("QSWADEFFXXX", "", "reports")).toHaveLength(1);
+  },
+);
+
+test("retried at another gateway after its deadline, it is late only once the chain has passed the deadline", async () => {
+  await it.post(file());
+  it.swarm.pass(deadline - 1);
+  await startOther(deadline + 1);
+  expect((await it.post(file())).status).toBe(503);
+  expect((await it.post(file("OTHER"))).status).toBe(503);
+  it.swarm.pass(deadline);
+  expect(statusesIn(await (await it.post(file())).text())).toEqual(["RJCT", "TM01"]);
+});
+
+test("retried after settling in time, it is never reported as late", async () => {
+  await it.post(file());
+  it.swarm.settle(undefined, deadline - 1);
+  await startOther(deadline + 1);
+  await until(() => it.settledHeight() === 1);
+  expect((await it.post(file())).status).toBe(202);
+  expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
+  expect(statusesIn(await (await it.post(file("OTHER"))).text())).toEqual(["RJCT", "DU03"]);
+});
+
+test("a refusal by a validator whose clock is ahead is not final; if all refuse, the chain decides", async () => {
+  const late = { submit: () => ({ outcome: Outcome.REFUSED, reasonCode: "TM01", reason: "the message has expired" }) };
+  const seats = it.swarm.validators.map(({ seat }) => seat);
+  for (const seat of seats) it.swarm.scripts.set(seat, late);
+  expect((await it.post(file())).status).toBe(503);
+  it.swarm.scripts.delete(seats.at(-1)!);
+  expect((await it.post(file())).status).toBe(202);
+});

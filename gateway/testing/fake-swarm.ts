@@ -1,0 +1,400 @@
+/** A small swarm for tests: real Connect servers of the settlement service that agree on one scripted chain. */
+import { once } from "node:events";
+import { createServer, type Http2Server, type ServerHttp2Session } from "node:http2";
+import type { AddressInfo } from "node:net";
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
+import { Code, ConnectError, type ConnectRouter } from "@connectrpc/connect";
+import { connectNodeAdapter } from "@connectrpc/connect-node";
+import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
+import { hashEntry } from "../../protocol/codec/bundle.ts";
+import {
+  creditBundle,
+  entryLength,
+  messageHash,
+  multipleInstitutions,
+  parseMessage,
+  readRecord,
+} from "../../protocol/codec/payment-message.ts";
+import { decodePrivatePayload, encodePrivatePayload, matchesMessage } from "../../protocol/codec/private-payload.ts";
+import { receiptCode } from "../../protocol/ledger/receipts.ts";
+import {
+  type GetAccountsResponseSchema,
+  type GetDirectoryResponse,
+  GetDirectoryResponseSchema,
+  type GetMessageResponseSchema,
+  SubmitResponse_Outcome as Outcome,
+  RestoredFromSchema,
+  type SettledBlock,
+  SettledBlockSchema,
+  SettlementService,
+  GetMessageResponse_State as State,
+  type SubmitResponseSchema,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
+import {
+  applyPruning,
+  executedIn,
+  findPayment,
+  hex,
+  parseStoredMessage,
+  receiverOf,
+  type StoredMessage,
+} from "./fake-ledger.ts";
+
+export const BANKS = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;
+
+/** Agents that are paid through each bank. */
+const PARTIES = [
+  ["KLNBDE33XXX", "QSWFCHZZXXX", "USABA/011000015"],
+  ["USABA/091000019"],
+  ["INFSC/QSWC0*"],
+  ["QSWDSESS777"],
+];
+
+/** Deviations of one validator from an honest one. */
+interface Script {
+  submit?: (message: Uint8Array) => MessageInitShape<typeof SubmitResponseSchema> | undefined | Promise<undefined>;
+  report?: (block: SettledBlock) => SettledBlock | undefined;
+  accounts?: () => MessageInitShape<typeof GetAccountsResponseSchema>;
+  message?: () => MessageInitShape<typeof GetMessageResponseSchema>;
+  /** True for a release that cannot find payments by their receiver. */
+  isOld?: boolean;
+  /** Called when the validator is asked for a payment, which it never answers; aborted when the caller gives up. */
+  hang?: (signal: AbortSignal) => void;
+}
+
+export interface TestSwarm {
+  /** Lowest height whose settled block any validator still has. */
+  keptFrom: number;
+  readonly validators: readonly { seat: string; url: string }[];
+  readonly scripts: Map<string, Script>;
+  /** Every submission in order, with the seat that got it. */
+  readonly submissions: readonly { seat: string; message: Uint8Array; private: Uint8Array; traceparent: string }[];
+  readonly blocks: readonly SettledBlock[];
+  /** Forges the private payloads that validators serve for settled messages. */
+  forgePrivate: ((content: Uint8Array) => Uint8Array) | undefined;
+  /** Key that signs bundles for every bank, up to 1,000 euros a payment; undefined when there is none. */
+  delegate: Uint8Array | undefined;
+  /** Number of further banks, which the directory names first. */
+  others: number;
+  /** Settles all pending submissions in one block; `reason` returns a payment's receipt code, 0 by default. */
+  settle(reason?: (payment: number, message: number) => number, time?: number): SettledBlock;
+  /** Adds a block that takes none of the waiting messages. */
+  pass(time: number): SettledBlock;
+  /**
+   * Starts a new chain from a checkpoint at this height: what came later never happened, and of what came before only
+   * the executed keys are left.
+   */
+  restore(height: number): void;
+  /** Cuts every connection; clients open their streams again. */
+  disconnect(): void;
+  close(): Promise<void>;
+}
+
+/** Splits a submission into the parts that settle by themselves, each with its name in settlements. */
+function* partsOf(message: Uint8Array, content: Uint8Array): Generator<readonly [string, StoredMessage]> {
+  const { header, records } = parseStoredMessage(message);
+  const own = hex(messageHash(message));
+  if (header.kind !== creditBundle) return yield [own, { message, content, settled: false, code: 0 }];
+  const items = decodePrivatePayload(content);
+  if (items.kind === "refused") throw new Error(items.error.reason);
+  for (const [i, item] of items.value.entries()) {
+    const entry = records.slice(i * entryLength, (i + 1) * entryLength);
+    const part = { message: entry, content: encodePrivatePayload([item]), bundle: own, settled: false, code: 0 };
+    yield [hex(hashEntry(entry)), part];
+  }
+}
+
+const notCommitted = {
+  outcome: Outcome.REFUSED,
+  reasonCode: "FF01",
+  reason: "the private payload is not the one committed to",
+};
+
+function idOf(message: Uint8Array): string {
+  const { institution, messageKey } = parseStoredMessage(message).header;
+  return `${institution}/${hex(messageKey)}`;
+}
+
+const usedBefore = {
+  outcome: Outcome.REFUSED,
+  reasonCode: "DU01",
+  reason: "a block that is no longer kept here has a message with this id",
+};
+
+/** Checks a submission as validators do. */
+function isValidSubmission(message: Uint8Array, content: Uint8Array): boolean {
+  const [checked, items] = [parseMessage(message), decodePrivatePayload(content)];
+  return checked.kind === "ok" && items.kind === "ok" && runToCompletion(matchesMessage(checked.value, items.value));
+}
+
+async function listen(routes: (router: ConnectRouter) => void, sessions: Set<ServerHttp2Session>) {
+  const server = createServer({}, connectNodeAdapter({ routes, acceptCompression: [] }));
+  server.on("session", (session) => {
+    sessions.add(session);
+    session.on("close", () => sessions.delete(session));
+  });
+  server.listen(0, "127.0.0.1");
+  await once(server, "listening");
+  return server;
+}
+
+/** Starts four validators with one unit of power each, of which one may be faulty. */
+export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]): Promise<TestSwarm> {
+  const scripts = new Map<string, Script>();
+  const held = new Map<string, StoredMessage>();
+  const blocks: SettledBlock[] = [];
+  /** Heights of blocks, by the hashes of their messages. */
+  const heights = new Map<string, bigint>();
+  /** Settled payments by institution and UETR, and settled message ids: as on a chain, each settles once. */
+  const executed = new Set<string>();
+  const submissions: { seat: string; message: Uint8Array; private: Uint8Array; traceparent: string }[] = [];
+  let grown = Promise.withResolvers<void>();
+  const sessions = new Set<ServerHttp2Session>();
+  const servers: Http2Server[] = [];
+  /** Heights of settled bundles, by hash. */
+  const bundles = new Map<string, bigint>();
+  const bundleOutcome = (hash: Uint8Array) => {
+    const entries = [...held.values()].filter(({ bundle }) => bundle === hex(hash));
+    const reasons = Uint8Array.from(entries, ({ code }) => code);
+    return { institution: multipleInstitutions, messageKey: hash, message: hash, reasons };
+  };
+
+  const swarm = {
+    scripts,
+    submissions,
+    blocks,
+    forgePrivate: undefined as TestSwarm["forgePrivate"],
+    delegate: undefined as TestSwarm["delegate"],
+    others: 0,
+    keptFrom: 0,
+    chain: testChain,
+  };
+  const routes = (seat: string) => (router: ConnectRouter) =>
+    router.service(SettlementService, {
+      async submit({ message, private: content, traceparent }) {
+        submissions.push({ seat, message, private: content, traceparent });
+        const scripted = await scripts.get(seat)?.submit?.(message);
+        if (scripted !== undefined) return scripted;
+        if (!isValidSubmission(message, content)) return notCommitted;
+        if (executedIn(blocks.slice(0, Math.max(0, swarm.keptFrom - 1)), held).has(idOf(message))) return usedBefore;
+        const hash = messageHash(message);
+        const key = hex(hash);
+        for (const [name, one] of partsOf(message, content)) if (!held.has(name)) held.set(name, one);
+        return { outcome: Outcome.ACCEPTED, message: hash, height: heights.get(key) ?? 0n };
+      },
+      async *watchSettlements({ fromHeight }, { signal }) {
+        if (fromHeight < swarm.keptFrom)
+          throw new ConnectError("not kept", Code.OutOfRange, { "kept-from": String(swarm.keptFrom) });
+        for (let at = Math.max(0, Number(fromHeight) - 1); !signal.aborted; ) {
+          const block = blocks[at];
+          if (block === undefined) {
+            await Promise.race([grown.promise, once(signal, "abort")]);
+            continue;
+          }
+          at += 1;
+          const report = scripts.get(seat)?.report;
+          const reported = report === undefined ? block : report(block);
+          if (reported !== undefined) yield reported;
+        }
+      },
+      getMessage({ institution, messageKey }) {
+        const height = bundles.get(hex(messageKey));
+        const scripted = scripts.get(seat)?.message?.();
+        if (scripted !== undefined) return scripted;
+        if (height !== undefined) return { state: State.SETTLED, height, outcome: bundleOutcome(messageKey) };
+        if (institution === multipleInstitutions) return { state: State.UNKNOWN };
+        for (const block of blocks.toReversed()) {
+          const outcome = block.messages.find(
+            (one) => one.institution === institution && hex(one.messageKey) === hex(messageKey),
+          );
+          const isKept = block.height >= swarm.keptFrom;
+          if (outcome) return { state: State.SETTLED, height: block.height, ...(isKept && { outcome }) };
+        }
+        for (const { message } of held.values())
+          if (hex(parseStoredMessage(message).header.messageKey) === hex(messageKey))
+            return { state: State.ORDERED, height: BigInt(blocks.length + 1) };
+        return { state: State.UNKNOWN };
+      },
+      getPayment({ institution, uetr }, { signal }) {
+        const hang = scripts.get(seat)?.hang;
+        if (hang) {
+          hang(signal);
+          return new Promise<never>(() => {});
+        }
+        return applyPruning(
+          findPayment(blocks, held, uetr, ({ sender }) => sender === institution),
+          swarm.keptFrom,
+        );
+      },
+      getReceivedPayment({ institution, uetr }) {
+        if (scripts.get(seat)?.isOld) throw new ConnectError("no such method", Code.Unimplemented);
+        const kept = blocks.filter(({ height }) => Number(height) >= swarm.keptFrom);
+        return findPayment(kept, held, uetr, ({ receiver }) => receiver === institution);
+      },
+      getPrivate({ messages }) {
+        const found = messages.flatMap((message) => held.get(hex(message)) ?? []).filter(({ settled }) => settled);
+        if (found.length === 0) throw new ConnectError("not settled", Code.NotFound);
+        return {
+          contents: found.map(({ content }) => swarm.forgePrivate?.(content) ?? content),
+          signed: found.map(({ message }) => message),
+        };
+      },
+      getDirectory: () => withOthers({ ...testDirectory(seats, swarm.delegate), ...swarm.chain }, swarm.others),
+      getAccounts: ({ institution }) =>
+        scripts.get(seat)?.accounts?.() ?? testAccounts(institution, blocks.length, blocks.at(-1)?.time),
+    });
+
+  for (const seat of seats) servers.push(await listen(routes(seat), sessions));
+
+  function addBlock(messages: ReturnType<typeof outcomeOf>[], time: number): SettledBlock {
+    const height = BigInt(blocks.length + 1);
+    const block = create(SettledBlockSchema, {
+      height,
+      view: height,
+      time: BigInt(time),
+      block: new Uint8Array(32).fill(Number(height)),
+      receiptsRoot: new Uint8Array(32).fill(1),
+      messages,
+    });
+    blocks.push(block);
+    for (const { message } of messages) heights.set(hex(message), block.height);
+    grown.resolve();
+    grown = Promise.withResolvers();
+    return block;
+  }
+
+  return Object.assign(swarm, {
+    validators: seats.map((seat, at) => ({
+      seat,
+      url: `http://127.0.0.1:${(servers[at]!.address() as AddressInfo).port}`,
+    })),
+    settle(reason: (payment: number, message: number) => number = () => 0, time = Date.now()) {
+      const waiting = [...held.values()].filter(({ settled }) => !settled);
+      const messages = waiting.flatMap((one, at) => {
+        one.settled = true;
+        const { institution, messageKey, expiry } = parseStoredMessage(one.message).header;
+        const id = `${institution}/${hex(messageKey)}`;
+        if (executed.has(id)) {
+          one.code = receiptCode("repeated-message");
+          return [];
+        }
+        // A bundle of only duplicate entries has no outcome.
+        if (one.bundle) bundles.set(one.bundle, BigInt(blocks.length + 1));
+        const late = expiry <= time ? receiptCode("expired") : 0;
+        const outcome = outcomeOf(one, (payment, key) => {
+          const code = late || reason(payment, at) || (executed.has(key) ? receiptCode("duplicate-payment") : 0);
+          if (code === 0) executed.add(key);
+          one.code = code;
+          return code;
+        });
+        // What is late, or above the delegate's limit, leaves its message without an outcome.
+        if (late || one.code === receiptCode("delegate-limit")) return [];
+        if (outcome.settled > 0) executed.add(id);
+        return [outcome];
+      });
+      return addBlock(messages, time);
+    },
+    pass: (time: number) => addBlock([], time),
+    restore(height: number) {
+      swarm.chain = chainAfter(swarm.chain, height);
+      swarm.keptFrom = height + 1;
+      for (const { messages } of blocks.splice(height))
+        for (const { message } of messages) for (const each of [held, heights]) each.delete(hex(message));
+      for (const [name, { settled }] of held) if (!settled) held.delete(name);
+      executed.clear();
+      for (const id of executedIn(blocks, held)) executed.add(id);
+      for (const session of sessions) session.destroy();
+    },
+    disconnect() {
+      for (const session of sessions) session.destroy();
+    },
+    async close() {
+      for (const session of sessions) session.destroy();
+      await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
+    },
+  });
+}
+
+function outcomeOf({ message, bundle }: StoredMessage, reason: (payment: number, key: string) => number) {
+  const { header, records } = parseStoredMessage(message);
+  const reasons = Uint8Array.from({ length: header.count }, (_, at) =>
+    reason(at, `${header.institution}/${hex(readRecord(records, at).uetr)}`),
+  );
+  const settled = reasons.filter((code) => code === 0).length;
+  const creditors = new Set<number>();
+  for (const [at, code] of reasons.entries())
+    if (code === 0) creditors.add(receiverOf(readRecord(records, at).creditor));
+  return {
+    institution: header.institution,
+    messageKey: header.messageKey,
+    message: bundle ? hashEntry(message) : messageHash(message),
+    settled,
+    rejected: header.count - settled,
+    reasons: settled === header.count ? new Uint8Array(0) : reasons,
+    creditors: [...creditors].sort((a, b) => a - b),
+  };
+}
+
+function withOthers(directory: GetDirectoryResponse, others: number): GetDirectoryResponse {
+  const [first] = directory.institutions;
+  for (let i = 0; i < others; i++)
+    directory.institutions.unshift({ ...first!, index: 1_000 + i, bic: `QSW${1_000 + i}`, reachableParties: [] });
+  return directory;
+}
+
+/** Returns another chain, which continues this one from a height. */
+const chainAfter = ({ chainId }: TestChain, height: number): TestChain => ({
+  chainId: chainId.map((byte) => byte + 1),
+  restored: create(RestoredFromSchema, { chainId, height: BigInt(height) }),
+});
+
+type TestChain = Pick<GetDirectoryResponse, "chainId" | "restored">;
+const testChain: TestChain = { chainId: new Uint8Array(32).fill(3) };
+
+/**
+ * Four banks, of which bank i has the accounts 2i (euros), 2i + 1 (dollars) and 8 + i (francs). Only the last seat is
+ * in `EU`.
+ */
+export function testDirectory(
+  seats: readonly string[] = ["a", "b", "c", "d"],
+  delegate?: Uint8Array,
+): GetDirectoryResponse {
+  return create(GetDirectoryResponseSchema, {
+    ...testChain,
+    institutions: BANKS.map((bic, index) => ({
+      index,
+      bic,
+      key: new Uint8Array(32),
+      certificateSubject: `CN=${bic}`,
+      reachableParties: PARTIES[index]!,
+      ...(delegate && { delegate: { key: delegate, limits: [{ currency: "EUR", payment: 100_000n }] } }),
+    })),
+    accounts: BANKS.flatMap((_, institution) => [
+      { index: 2 * institution, institution, currency: "EUR" },
+      { index: 2 * institution + 1, institution, currency: "USD" },
+      { index: 2 * BANKS.length + institution, institution, currency: "CHF" },
+    ]),
+    zones: ["EU"],
+    expiryWindow: 86_400_000n,
+    members: seats.map((seat) => ({ seat, power: 1n, region: seat, zones: seat === seats.at(-1) ? ["EU"] : [] })),
+    faultPower: BigInt(Math.floor((seats.length - 1) / 3)),
+  });
+}
+
+/** Returns an honest validator's answer: a euro account that is 1.50 in debt, and a dollar account without limits. */
+export function testAccounts(
+  institution: number,
+  height: number,
+  time = 0n,
+): MessageInitShape<typeof GetAccountsResponseSchema> {
+  const limits = { paymentLimit: 500_000n, dayLimit: 1_000_000n };
+  const inEuro = { index: 2 * institution, currency: "EUR", balance: -150n, debitCap: 10_000n, ...limits };
+  return {
+    height: BigInt(height),
+    time,
+    accounts: [
+      { ...inEuro, paidToday: 250n },
+      { index: 2 * institution + 1, currency: "USD", balance: 7n },
+    ],
+  };
+}

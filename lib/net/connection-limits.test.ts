@@ -1,0 +1,100 @@
+import { once } from "node:events";
+import { createServer, type RequestListener, request as requestHttp, type Server } from "node:http";
+import { connect as connectHttp2, createServer as createHttp2Server, type Http2Server } from "node:http2";
+import { createServer as createTlsServer, request as requestHttps, Agent as TlsAgent } from "node:https";
+import { type AddressInfo, connect, type Socket } from "node:net";
+import { afterEach, expect, test } from "vitest";
+import { issueCertificate, makeAuthority } from "../testing/certificates.ts";
+import { type ConnectionLimits, limitConnections } from "./connection-limits.ts";
+
+const maxOpen = 4;
+const sockets = new Set<Socket>();
+const closers: (() => void)[] = [];
+afterEach(() => {
+  for (const socket of sockets) socket.destroy();
+  for (const close of closers.splice(0)) close();
+});
+
+async function listen(server: Server | Http2Server, bounds: Partial<ConnectionLimits> = {}): Promise<number> {
+  limitConnections(server, { maxOpen, firstRequestMs: 600_000, ...bounds });
+  closers.push(() => server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return (server.address() as AddressInfo).port;
+}
+
+/** Connects and sends nothing. */
+async function silent(port: number): Promise<Socket> {
+  const socket = connect(port, "127.0.0.1");
+  sockets.add(socket);
+  socket.on("error", () => {});
+  await once(socket, "connect");
+  return socket;
+}
+
+const answers: RequestListener = (_, response) => void response.end("alive");
+
+test.each(["http", "https"])("%s: idle connections lock out no client", async (scheme) => {
+  const authority = await makeAuthority("CN=authority");
+  const own = await issueCertificate(authority, "CN=server");
+  const server = scheme === "http" ? createServer(answers) : createTlsServer(own, answers);
+  const port = await listen(server);
+  for (let i = 0; i < 3 * maxOpen; i++) await silent(port);
+  const options = { host: "127.0.0.1", port, ca: authority.cert };
+  const asked = scheme === "http" ? requestHttp(options) : requestHttps({ ...options, agent: new TlsAgent() });
+  const [answer] = await once(asked.end(), "response");
+  expect(answer.statusCode).toBe(200);
+  answer.resume();
+});
+
+test.each(["http", "https"])("%s: clients that never read their responses lock out no other client", async (scheme) => {
+  const authority = await makeAuthority("CN=authority");
+  const [own, client, attacker] = await Promise.all(
+    ["CN=server", "CN=client", "CN=attacker"].map((subject) => issueCertificate(authority, subject)),
+  );
+  const held = Promise.withResolvers<void>();
+  const handle: RequestListener = async ({ url }, response) => {
+    if (url === "/held") await held.promise;
+    response.end(url === "/large" ? Buffer.alloc(1 << 22) : "alive");
+  };
+  const isPlain = scheme === "http";
+  const secured = { ...own, ca: authority.cert, requestCert: true };
+  const port = await listen(isPlain ? createServer(handle) : createTlsServer(secured, handle));
+  const ask = (path: string, who: object) => {
+    const options = { host: "127.0.0.1", port, path, agent: false as const, ca: authority.cert, ...who };
+    const asked = isPlain ? requestHttp(options) : requestHttps(options);
+    closers.push(() => asked.destroy());
+    return once(asked.on("error", () => {}).end(), "response");
+  };
+  const [one, many] = isPlain ? [{}, { localAddress: "127.0.0.2" }] : [client!, attacker!];
+  const first = ask("/held", one);
+  for (let i = 0; i < 3 * maxOpen; i++) await ask("/large", many);
+  expect((await ask("/", one))[0].statusCode).toBe(200);
+  held.resolve();
+  expect((await first)[0].statusCode).toBe(200);
+});
+
+test("an HTTP/2 session does not count as an idle connection", async () => {
+  const server = createHttp2Server((_, response) => void response.end("alive"));
+  const port = await listen(server);
+  const session = connectHttp2(`http://127.0.0.1:${port}`);
+  closers.push(() => session.destroy());
+  await once(session, "remoteSettings");
+  for (let i = 0; i < 3 * maxOpen; i++) await silent(port).catch(() => {});
+  const [headers] = await once(session.request({ ":path": "/" }).end(), "response");
+  expect(headers[":status"]).toBe(200);
+});
+
+test("a session that is not admitted is evicted like an idle connection", async () => {
+  const port = await listen(createHttp2Server(), { admits: () => false });
+  const session = connectHttp2(`http://127.0.0.1:${port}`);
+  closers.push(() => session.destroy());
+  await once(session, "remoteSettings");
+  const gone = once(session, "close");
+  for (let i = 0; i < maxOpen; i++) await silent(port);
+  await gone;
+});
+
+test("a connection without a request is closed after a timeout", async () => {
+  const port = await listen(createServer(answers), { firstRequestMs: 20 });
+  await once(await silent(port), "close");
+});

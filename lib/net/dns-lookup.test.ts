@@ -1,0 +1,28 @@
+import dns, { type LookupAddress } from "node:dns";
+import { expect, test, vi } from "vitest";
+import { lookup } from "./dns-lookup.ts";
+
+test("concurrent lookups of one name share a single query", async () => {
+  const answers: ((error: Error | null, found: LookupAddress[]) => void)[] = [];
+  const ask = (_name: string, _options: object, done: (typeof answers)[number]) => void answers.push(done);
+  const asked = vi.spyOn(dns, "lookup").mockImplementation(ask as never);
+  const find = (name: string, all: boolean) =>
+    new Promise((resolve) => lookup(name, { all }, (error, found, family) => resolve(error ?? [found, family])));
+  const lost = [find("lost.example", true), find("lost.example", false)];
+  const other = find("other.example", true);
+  expect(asked).toHaveBeenCalledTimes(2);
+  const address = { address: "10.0.0.7", family: 4 };
+  answers[1]?.(null, [address]);
+  expect(await other).toEqual([[address], undefined]);
+  answers[0]?.(null, [address]);
+  expect(await Promise.all(lost)).toEqual([
+    [[address], undefined],
+    ["10.0.0.7", 4],
+  ]);
+  // Machines move, so the next connection asks again.
+  const gone = new Error("not found");
+  const again = find("lost.example", true);
+  answers[2]?.(gone, []);
+  expect(await again).toBe(gone);
+  asked.mockRestore();
+});

@@ -1,0 +1,83 @@
+import { once } from "node:events";
+import { createServer, type ServerHttp2Session } from "node:http2";
+import { type AddressInfo, connect } from "node:net";
+import { expect, test } from "vitest";
+import { createSession } from "./http2-session.ts";
+
+test("reconnects after a server closes gracefully or abruptly", async () => {
+  const connections: ServerHttp2Session[] = [];
+  const server = createServer((_, response) => response.end());
+  server.on("session", (session) => connections.push(session));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const session = createSession(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, () => ({}));
+  const ask = async () => {
+    const stream = await session.request("POST", "/", {}, {});
+    const [headers] = await once(stream.resume().end(), "response");
+    await once(stream, "close");
+    return headers[":status"];
+  };
+  expect(await ask()).toBe(200);
+  expect(await ask()).toBe(200);
+  expect(connections).toHaveLength(1);
+  for (const leave of ["close", "destroy"] as const) {
+    const [now] = connections.slice(-1);
+    const gone = once(now!, "close");
+    now![leave]();
+    await gone;
+    await expect.poll(ask).toBe(200);
+  }
+  expect(connections).toHaveLength(3);
+  session.end();
+  server.close();
+  await once(server, "close");
+});
+
+test("a small answer does not wait for the rest of a large one", async () => {
+  const size = 8 << 20;
+  const server = createServer((request, response) => response.end(Buffer.alloc(request.url === "/large" ? size : 1)));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const session = createSession(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, () => ({}));
+  const large = (await session.request("GET", "/large", {}, {})).end();
+  let read = 0;
+  large.on("data", ({ length }: Buffer) => {
+    read += length;
+  });
+  await once(large, "data");
+  const small = (await session.request("GET", "/small", {}, {})).end();
+  await once(small.resume(), "end");
+  expect(read).toBeLessThan(size);
+  session.end();
+  server.close();
+  await once(server, "close");
+});
+
+test("the report of 10,000 single payments is sent without waiting for a round trip", async () => {
+  const server = createServer();
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const session = createSession(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, () => ({}));
+  const asked = once(server, "stream");
+  const unread = (await session.request("GET", "/", {}, {})).end();
+  const [stream] = await asked;
+  stream.respond();
+  await once(stream.end(Buffer.alloc(10_000 * 80)), "finish", { signal: AbortSignal.timeout(4_000) });
+  await once(unread.resume(), "end");
+  session.end();
+  server.close();
+  await once(server, "close");
+});
+
+test("a session that ends just as it connects does not crash the process", async () => {
+  const server = createServer();
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
+  const socket = connect(port, "127.0.0.1");
+  const session = createSession(`http://127.0.0.1:${port}`, () => ({ createConnection: () => socket }));
+  const asked = await session.request("GET", "/", {}, {});
+  const closed = once(asked, "close").catch(() => {});
+  socket.once("connect", () => session.end());
+  await closed;
+  // An exception in the session's own listener would come in this turn, outside the test.
+  await new Promise((resolve) => setImmediate(resolve));
+  server.close();
+  await once(server, "close");
+});

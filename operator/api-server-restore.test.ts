@@ -1,0 +1,58 @@
+/** Reconciliation after the API server was restored from a backup. */
+import { afterAll, expect, test } from "vitest";
+import { createSwarmFixture } from "./apply/testing/swarm-fixture.ts";
+import { clusterPlatform } from "./cluster/platform.ts";
+import { systemClock } from "./kube/clock.ts";
+import { configMaps, validatorSwarms } from "./kube/kinds.ts";
+import { type Kind, keyOf, type ObjectKey, readObject } from "./kube/objects.ts";
+import type { Writer } from "./kube/writer.ts";
+import { createReconciler } from "./reconciler.ts";
+import { createModelValidators, modelKey } from "./testing/model-validators.ts";
+
+const { fixture, spec, writer } = await createSwarmFixture("quickstart", configMaps);
+afterAll(() => fixture[Symbol.asyncDispose]());
+
+test("a new leadership term stops waiting for a write that the backup lacks", async () => {
+  const metadata = { name: "quickstart", namespace: "bank" };
+  const path = { resource: "validatorswarm.io/v1alpha1/validatorswarms", ...metadata };
+  fixture.server.objects.create(path, JSON.parse(JSON.stringify({ metadata, spec })), "kubectl");
+  const swarm = readObject(validatorSwarms, fixture.server.objects.get(path).body);
+  if (!swarm) throw new Error("the server has the swarm");
+  const model = createModelValidators(() => {});
+  let visits = 0;
+  const reports = (key: ObjectKey) => {
+    visits += 1;
+    return model.reports(key);
+  };
+  const reconcile = createReconciler({
+    platform: clusterPlatform("validator-swarm:test", "operators"),
+    validators: { ...model, reports },
+    clock: systemClock,
+    seesNodes: false,
+    keys: {
+      operator: async () => ({ kind: "ok", key: modelKey }),
+      institutions: async () => ({ kind: "ok", keys: new Map() }),
+      recovery: async () => ({ kind: "missing", reason: "nothing is restored here" }),
+    },
+  });
+  /** Reconciles the swarm with caches that show the backup regardless of writes. */
+  const visit = (by: Writer) =>
+    reconcile({
+      key: keyOf(swarm),
+      objects: {
+        get: (kind: Kind, key: ObjectKey) => (kind === validatorSwarms && key === keyOf(swarm) ? swarm : undefined),
+        list: () => [],
+        childrenOf: () => [],
+        hasReached: () => false,
+      },
+      writer: by,
+      events: { report: () => {}, flush: async () => {}, dropped: () => 0 },
+      signal: fixture.stop.signal,
+    });
+  await visit(writer);
+  await visit(writer);
+  expect(visits).toBe(1);
+  // Each term has a writer of its own.
+  await visit({ ...writer });
+  expect(visits).toBe(2);
+});

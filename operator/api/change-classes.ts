@@ -1,0 +1,186 @@
+/**
+ * The parameter table: the effect of changing each field of the spec. An unlisted field has the class of its nearest
+ * listed parent; a group is listed only if all its fields have the same class.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { parameterTable } from "../../protocol/consensus/parameters.ts";
+import type { ValidatorSwarmSpec } from "./spec/spec.ts";
+
+/**
+ * Effect of a change. `live`: no pod restarts. `rolling`: pods are replaced, one at a time or by a green fleet.
+ * `chain-governed`: a governance transaction, effective with an epoch. `immutable`: refused.
+ */
+export type ChangeClass = "live" | "rolling" | "chain-governed" | "immutable";
+
+/** A field that differs between two specs. */
+export interface Change {
+  /** Path without positions: `regions[].weight`. */
+  readonly field: string;
+  readonly class: ChangeClass;
+  /** A sentence that says what happens. */
+  readonly reason: string;
+}
+
+type Row = readonly [field: string, takes: ChangeClass, reason: string];
+
+const atStart = "Validators read it only when they start.";
+const nextPods = "Only new pods get it; running pods do not change.";
+const metadata = "Running pods get it too.";
+const resized = "Running pods are resized if the cluster and the node support it; others restart one at a time.";
+const announced = "Only the seat that announces them restarts.";
+const membership = "The validator set changes on chain, at most F power at a time.";
+const ownObject = "The operator updates a Service or NetworkPolicy; no validator restarts.";
+const restored = "Validators that still wait for their first state get it from there.";
+const operatorOnly = "Only the operator uses it; no validator restarts.";
+
+const rows: readonly Row[] = [
+  ["image", "rolling", "Every pod is replaced, to run the new image."],
+  ["protocolVersion", "chain-governed", "Governance activates the new rules at a chosen height."],
+  ["faultModel", "immutable", "The quorum of every signed block depends on it."],
+  ["replicas", "chain-governed", membership],
+  ["regions[].name", "chain-governed", membership],
+  ["regions[].weight", "chain-governed", membership],
+  ["regions[].zones", "chain-governed", "Residency is part of the validator set."],
+  ["regions[].nodeSelector", "live", nextPods],
+  ["regions[].affinity", "live", nextPods],
+  ["regions[].tolerations", "live", nextPods],
+  ["placement.surviveRegionLoss", "live", "The operator only checks the layout against it; no seat moves."],
+  ["placement.topologyKey", "live", nextPods],
+  ["genesis", "immutable", "The chain has started from it."],
+  ["authority.keySecretName", "live", "The operator signs with it from its next transaction on."],
+  ["authority.seatOwner", "chain-governed", "The validator set names the owner of each seat."],
+  ["members[].id", "chain-governed", membership],
+  ["members[].power", "chain-governed", membership],
+  ["members[].region", "chain-governed", membership],
+  ["members[].zones", "chain-governed", "Residency is part of the validator set."],
+  ["members[].blsKey", "chain-governed", "A seat changes hands on chain."],
+  ["members[].peerKey", "chain-governed", "A seat changes hands on chain."],
+  ["members[].proofOfPossession", "chain-governed", "It belongs to the key."],
+  ["members[].owner", "chain-governed", "The validator set names the owner of each seat."],
+  ["members[].addresses", "rolling", "Every validator's configuration contains them."],
+  ...parameterTable.map(
+    ({ name, scope }): Row =>
+      scope === "governed"
+        ? [`consensus.${name}`, "chain-governed", "It is chain state, equal on all members."]
+        : [
+            `consensus.${name}`,
+            "rolling",
+            "Each validator reads it from its configuration; validators may differ during the change.",
+          ],
+  ),
+  ["consensus.coverage.requiredRegions", "chain-governed", "What settlement waits for is chain state."],
+  ["rollout", "live", operatorOnly],
+  ["canary.seats", "rolling", "The pods of canary seats are replaced."],
+  ["canary.overrides", "rolling", "The pods of canary seats are replaced."],
+  ["canary.durationSeconds", "live", operatorOnly],
+  ["canary.analysis", "live", operatorOnly],
+  ["canary.description", "live", operatorOnly],
+  ["checkpoints", "live", "It applies from the next checkpoint on."],
+  ["restoreFrom.checkpoint", "live", restored],
+  ["restoreFrom.s3", "live", restored],
+  ["restoreFrom.recoverySecret", "immutable", "The chain has started from its statement."],
+  ["storage.size", "live", "Volumes are expanded in place; they never shrink."],
+  ["storage.storageClassName", "immutable", "Existing volumes keep their StorageClass."],
+  ["storage.retainPolicy", "live", operatorOnly],
+  ["resources", "live", resized],
+  ["podTemplate.labels", "live", metadata],
+  ["podTemplate.annotations", "live", metadata],
+  ["podTemplate.env", "rolling", atStart],
+  ["podTemplate.serviceAccountName", "live", nextPods],
+  ["podTemplate.priorityClassName", "live", nextPods],
+  ["podTemplate.terminationGracePeriodSeconds", "live", nextPods],
+  ["podTemplate.imagePullPolicy", "live", nextPods],
+  ["podTemplate.topologySpreadConstraints", "live", nextPods],
+  ["podTemplate.volumes", "live", nextPods],
+  ["podTemplate.sidecars", "live", nextPods],
+  ["imagePullSecrets", "live", nextPods],
+  ["exposure.type", "live", ownObject],
+  ["exposure.annotations", "live", ownObject],
+  ["exposure.port", "immutable", "Members connect to each other on this port."],
+  ["exposure.announce[].seat", "rolling", announced],
+  ["exposure.announce[].addresses", "rolling", announced],
+  ["gateway", "live", "Gateways are a StatefulSet of their own; no validator restarts."],
+  ["autoscaling", "live", operatorOnly],
+  ["disruption", "live", operatorOnly],
+  ["monitoring.logLevel", "rolling", atStart],
+  ["monitoring.prometheus", "live", operatorOnly],
+  ["monitoring.tracing", "rolling", atStart],
+  ["audit", "rolling", atStart],
+  ["tls", "live", "Validators and gateways load the new certificate while they run."],
+  ["security.runAsUser", "rolling", atStart],
+  ["security.fsGroup", "rolling", atStart],
+  ["security.networkPolicy", "live", ownObject],
+  ["paused", "live", operatorOnly],
+  ["hibernate", "live", "Pods stop, or start again on the same volumes; nothing else changes."],
+];
+
+/** The table, for documents and tests. */
+export const parameterClasses: readonly Change[] = rows.map(([field, kind, reason]) => ({
+  field,
+  class: kind,
+  reason,
+}));
+
+const byField = new Map(parameterClasses.map((row) => [row.field, row]));
+
+/** The row that covers a field of the spec; undefined when no row does, and for a group of several classes. */
+export function rowOf(field: string): Change | undefined {
+  for (let path = field; path !== ""; path = path.replace(/(\[\]|\.?[^.[\]]+)$/, "")) {
+    const row = byField.get(path);
+    if (row) return row;
+  }
+  return undefined;
+}
+
+/** Whether a change affects only future pods, such as where they may run and who pulls their image. */
+export const affectsOnlyNewPods = ({ reason }: Change): boolean => reason === nextPods;
+
+/** Class of a field for the reference; "" for a group of several classes. */
+export function classOf(field: string): ChangeClass | "" {
+  return rowOf(field)?.class ?? "";
+}
+
+/** Every row that a change touches, once each, in the table's order. */
+export function classifyChange(before: ValidatorSwarmSpec, now: ValidatorSwarmSpec): readonly Change[] {
+  const fields = new Set(diffFields(before, now, ""));
+  return parameterClasses.filter(({ field }) => [...fields].some((changed) => rowOf(changed)?.field === field));
+}
+
+/** Fields that identify the entries of lists, so that reordering a list changes no entry. */
+export const entryKeys: Readonly<Record<string, string>> = {
+  regions: "name",
+  members: "id",
+  "exposure.announce": "seat",
+};
+
+function diffFields(before: unknown, now: unknown, path: string): readonly string[] {
+  if (isDeepStrictEqual(before, now)) return [];
+  if (byField.has(path)) return [path];
+  if (Array.isArray(before) && Array.isArray(now)) return diffListEntries(before, now, path);
+  if (isObject(before) && isObject(now)) {
+    const names = new Set([...Object.keys(before), ...Object.keys(now)]);
+    return [...names].flatMap((name) => diffFields(before[name], now[name], path === "" ? name : `${path}.${name}`));
+  }
+  // The group exists on one side only, so each of its fields was added or removed.
+  return [before, now].flatMap((side) =>
+    isObject(side) ? Object.keys(side).flatMap((name) => diffFields(side[name], undefined, `${path}.${name}`)) : [],
+  );
+}
+
+function diffListEntries(before: readonly unknown[], now: readonly unknown[], path: string): readonly string[] {
+  const key = entryKeys[path] ?? "";
+  const named = (entries: readonly unknown[]) =>
+    new Map(entries.filter(isObject).map((entry): [unknown, Readonly<Record<string, unknown>>] => [entry[key], entry]));
+  const [old, next] = [named(before), named(now)];
+  const order = isDeepStrictEqual([...old.keys()], [...next.keys()]) ? [] : [`${path}[].${key}`];
+  return [
+    ...order,
+    ...[...next].flatMap(([name, entry]) => {
+      const earlier = old.get(name);
+      return earlier ? diffFields(earlier, entry, `${path}[]`) : [];
+    }),
+  ];
+}
+
+const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === "object" && value !== null && !Array.isArray(value);

@@ -1,0 +1,101 @@
+/** The planner's actions over a real HTTP API, after external edits to the operator's objects. */
+import { afterAll, expect, test } from "vitest";
+import { clusterPlatform } from "../cluster/platform.ts";
+import type { ObjectCache } from "../kube/informers.ts";
+import { configMaps, persistentVolumeClaims, podDisruptionBudgets, pods } from "../kube/kinds.ts";
+import type { Kind } from "../kube/objects.ts";
+import type { JsonObject } from "../kube/testing/field-ownership.ts";
+import { swarmOf } from "../objects/names.ts";
+import { readLock } from "../objects/state-config-maps.ts";
+import type { Action } from "../plan/actions.ts";
+import { revisionOf } from "../plan/revision.ts";
+import { createExpectations } from "./expectations.ts";
+import { type PerformContext, performAction } from "./perform-action.ts";
+import { updateRunningPods } from "./running-pods.ts";
+import { createSwarmFixture } from "./testing/swarm-fixture.ts";
+
+const namespace = "bank";
+const platform = clusterPlatform("validator-swarm:test", "operators");
+const { fixture, swarm, spec, writer, objects } = await createSwarmFixture("quickstart", podDisruptionBudgets);
+afterAll(() => fixture[Symbol.asyncDispose]());
+
+/** Like the operator's stores, it has only objects with the operator's labels. */
+const own: ObjectCache = {
+  ...objects,
+  get(kind, key) {
+    const found = objects.get(kind, key);
+    return found && swarmOf(found) !== undefined ? found : undefined;
+  },
+};
+const snapshot = { volumes: [] } as Partial<PerformContext["snapshot"]> as PerformContext["snapshot"];
+const context = { swarm, spec, snapshot, objects: own, writer, writes: createExpectations(), platform, now: () => 1 };
+const act = (action: Action) => performAction(action, context as Partial<PerformContext> as PerformContext);
+
+const find = (kind: Kind, name: string) => objects.get(kind, `${namespace}/${name}`);
+const why = { reason: "Tested", message: "A test." };
+const pathOf = (resource: string, name: string) => ({ resource, namespace, name });
+const edit = (resource: string, name: string, change: JsonObject) =>
+  fixture.server.objects.merge(pathOf(resource, name), change, "kubectl-edit");
+
+test("a disruption budget relaxed by hand for a drain is restored, and unmanaged ones are left alone", async () => {
+  const resource = "policy/v1/poddisruptionbudgets";
+  const keep = (budget: string, version: string) =>
+    act({ kind: "ensure-budget", budget, version, held: [], minAvailable: 3, ...why });
+  const specOf = (budget: string) => find(podDisruptionBudgets, budget)?.["spec"];
+  expect(await keep("quickstart", "")).toEqual({ kind: "done" });
+  const edits: readonly JsonObject[] = [{ minAvailable: 0 }, { minAvailable: null, maxUnavailable: 4 }];
+  for (const spec of edits) {
+    edit(resource, "quickstart", { spec });
+    const { resourceVersion = "" } = find(podDisruptionBudgets, "quickstart")?.metadata ?? {};
+    expect(await keep("quickstart", resourceVersion)).toEqual({ kind: "done" });
+    // A server refuses a budget with both numbers.
+    expect(specOf("quickstart")).toEqual({ minAvailable: 3, selector: expect.anything() });
+  }
+
+  fixture.server.objects.create(pathOf(resource, "other"), { spec: { minAvailable: 1 } }, "somebody");
+  expect(await keep("other", "")).toMatchObject({ kind: "refused", message: expect.stringContaining("conflict") });
+  expect(specOf("other")).toEqual({ minAvailable: 1 });
+});
+
+test("a disruption lock that was edited or restored from a backup can still be released", async () => {
+  const name = "quickstart-permit";
+  const claim = { id: "restart a", purpose: "restart", seats: [], identities: [], power: 0, podUid: "" } as const;
+  const take = (version: string) =>
+    act({ kind: "acquire-lock", claim: { ...claim, transaction: undefined }, version, ...why });
+  const seen = () => {
+    const found = find(configMaps, name);
+    return { version: found?.metadata.resourceVersion ?? "", permit: readLock(found).kind };
+  };
+  expect(await take("")).toEqual({ kind: "done" });
+  edit("/v1/configmaps", name, { data: { "permit.json": JSON.stringify({ ...claim, takenAt: 1 }) } });
+  expect(seen().permit).toBe("found");
+  expect(await act({ kind: "release-lock", id: claim.id, version: seen().version, ...why })).toEqual({ kind: "done" });
+  expect(seen().permit).toBe("none");
+  expect(await take(seen().version)).toEqual({ kind: "done" });
+  expect(seen().permit).toBe("found");
+});
+
+test("a validator's next pod starts even if its ConfigMap was edited or deleted", async () => {
+  const identity = { identity: "quickstart-eu-west-0-g1", seat: "quickstart-eu-west-0", generation: 1 };
+  const { identity: name } = identity;
+  const place = { region: "eu-west", zone: undefined, node: undefined };
+  const start = () => {
+    const volumeUid = find(persistentVolumeClaims, name)?.metadata.uid ?? "";
+    const revision = revisionOf(spec);
+    return act({ kind: "create-pod", ...identity, revision, restart: undefined, volumeUid, place, ...why });
+  };
+  await act({ kind: "create-volume", ...identity, place, ...why });
+  expect(await start()).toEqual({ kind: "done" });
+  const written = find(configMaps, name)?.["data"];
+
+  edit("/v1/configmaps", name, { data: { "config.json": "{}" } });
+  fixture.server.objects.remove(pathOf("/v1/pods", name), {});
+  await act({ kind: "release-pod", identity: name, uid: find(pods, name)?.metadata.uid ?? "", ...why });
+  expect(await start()).toEqual({ kind: "done" });
+  expect(find(configMaps, name)?.["data"]).toEqual(written);
+
+  // While the pod runs, a deleted one comes back: the pod could not start again once its node restarts.
+  fixture.server.objects.remove(pathOf("/v1/configmaps", name), {});
+  expect(await updateRunningPods({ ...context, genesis: undefined })).toEqual({ kind: "kept" });
+  expect(find(configMaps, name)?.["data"]).toEqual(written);
+});

@@ -1,0 +1,327 @@
+/**
+ * Performs the planner's actions: each becomes one or two writes with the preconditions it carries. This module decides
+ * nothing, and returns refusals of the API server or a validator unchanged.
+ */
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { buildGenesisDocument } from "../genesis-document.ts";
+import type { ObjectCache } from "../kube/informers.ts";
+import {
+  configMaps,
+  persistentVolumeClaims,
+  podDisruptionBudgets,
+  pods,
+  services,
+  swarmCheckpoints,
+  validatorSwarms,
+} from "../kube/kinds.ts";
+import { isRecord, type Kind, type KubeObject, keyOf, type StoredObject } from "../kube/objects.ts";
+import type { RemoveOptions, RemoveResult, WriteResult, Writer } from "../kube/writer.ts";
+import { budgetObject } from "../objects/disruption-budget.ts";
+import { genesisName, identityFinalizer, swarmFinalizer, swarmSubject } from "../objects/names.ts";
+import type { Platform } from "../objects/platform.ts";
+import { podObject } from "../objects/pod.ts";
+import { serviceObject } from "../objects/service.ts";
+import { genesisObject, lockObject } from "../objects/state-config-maps.ts";
+import { scheduledCheckpoint } from "../objects/swarm-checkpoint.ts";
+import { keyRecord, volumeObject } from "../objects/volume.ts";
+import type { Validators } from "../observe/validators.ts";
+import type { Action } from "../plan/actions.ts";
+import type { Budget, IdentityLabels, Snapshot } from "../plan/snapshot.ts";
+import type { Expectations } from "./expectations.ts";
+import type { InstitutionKeys, KeyResult, RecoveryRead } from "./keys.ts";
+import { buildConfiguration } from "./validator-config.ts";
+
+export interface PerformContext {
+  readonly swarm: StoredObject;
+  readonly spec: ValidatorSwarmSpec;
+  readonly snapshot: Snapshot;
+  /** The genesis document, once it is written. */
+  readonly genesis: Uint8Array | undefined;
+  readonly objects: ObjectCache;
+  readonly writer: Writer;
+  readonly writes: Expectations;
+  readonly validators: Validators;
+  readonly platform: Platform;
+  readonly operatorKey: KeyResult;
+  /**
+   * ed25519 public keys by BIC of the institutions whose keys the spec leaves out, or a sentence when they are missing.
+   */
+  readonly institutionKeys: () => Promise<InstitutionKeys>;
+  /** Reads the signed statement in this Secret. */
+  readonly recovery: (secret: string) => Promise<RecoveryRead>;
+  /** ms since the Unix epoch. */
+  readonly now: () => number;
+}
+
+export type ActionResult =
+  | { readonly kind: "done" }
+  /** Something has changed since the plan was made; the next plan takes that into account. */
+  | { readonly kind: "outdated"; readonly message: string }
+  /** Refused until a user changes something; the message is for an Event. */
+  | { readonly kind: "refused"; readonly message: string }
+  /** The outcome is unknown; a later reconcile retries from fresh objects. */
+  | { readonly kind: "failed"; readonly message: string; readonly retryAfterMs: number };
+
+const done: ActionResult = { kind: "done" };
+
+export async function performAction(action: Action, context: PerformContext): Promise<ActionResult> {
+  const { swarm, spec, snapshot, objects, writer, writes, validators, platform } = context;
+  const { name, namespace } = swarm.metadata;
+  const key = keyOf(swarm);
+  const keyed = (object: string) => (namespace === undefined ? object : `${namespace}/${object}`);
+
+  async function write(kind: Kind, result: Promise<WriteResult>): Promise<ActionResult> {
+    const written = await result;
+    if (written.kind !== "applied" && written.kind !== "unchanged") return fromWriteFailure(written);
+    writes.expectWrite(key, kind, written.object);
+    return done;
+  }
+
+  /** Deletes an object, if the stores still show the one that the action names. */
+  async function remove(kind: Kind, object: string, how: Removal): Promise<ActionResult> {
+    const found = objects.get(kind, keyed(object));
+    if (!found || (how.uid !== undefined && found.metadata.uid !== how.uid)) return done;
+    const { uid } = found.metadata;
+    const version = how.version === undefined ? {} : { resourceVersion: how.version };
+    const target = { name: object, ...(namespace === undefined ? {} : { namespace }), uid, ...version };
+    const removed = await writer.remove(kind, target, how.options);
+    if (removed.kind === "gone") return done;
+    if (removed.kind !== "applied") return fromWriteFailure(removed);
+    writes.expectDeletion(key, kind, found);
+    return done;
+  }
+
+  switch (action.kind) {
+    case "add-finalizer":
+    case "remove-finalizer":
+      return write(
+        validatorSwarms,
+        writer.setFinalizer(validatorSwarms, swarm, swarmFinalizer, action.kind === "add-finalizer"),
+      );
+    case "create-service":
+      return write(services, writer.apply(services, serviceObject(swarm, spec, action.service, action.role)));
+    case "delete-service":
+      return remove(services, action.service, {});
+
+    case "create-volume":
+      return write(
+        persistentVolumeClaims,
+        writer.create(persistentVolumeClaims, volumeObject(swarm, spec, labelsOf(action))),
+      );
+    case "delete-volume": {
+      // The configuration goes first, because nothing would lead to it once the volume is gone.
+      const configured = await remove(configMaps, action.identity, {});
+      return configured.kind === "done"
+        ? remove(persistentVolumeClaims, action.identity, { uid: action.uid })
+        : configured;
+    }
+    case "record-keys":
+      return write(
+        persistentVolumeClaims,
+        writer.apply(
+          persistentVolumeClaims,
+          annotationPatch(swarm, action.identity, action.uid, keyRecord(action.keys)),
+        ),
+      );
+
+    case "create-pod": {
+      const volume = objects.get(persistentVolumeClaims, keyed(action.identity));
+      if (volume?.metadata.uid !== action.volumeUid)
+        return { kind: "outdated", message: `the volume of ${action.identity} was replaced in the meantime` };
+      const identity = labelsOf(action);
+      const { revision, place, restart } = action;
+      const config = buildConfiguration(context, identity, revision, place.region);
+      if (config.kind === "refused") return config;
+      const configured = await write(configMaps, applyOwn(context, configMaps, config.object));
+      if (configured.kind !== "done") return configured;
+      const order = { swarm, spec: config.spec, identity, revision, place, restart };
+      return write(pods, writer.create(pods, podObject(order, platform)));
+    }
+    case "delete-pod":
+      return remove(pods, action.identity, { uid: action.uid, version: action.version });
+    case "release-pod":
+      return release(action.identity, action.uid);
+
+    case "ensure-budget":
+      return write(podDisruptionBudgets, applyBudget(context, action));
+    case "delete-budget":
+      return remove(podDisruptionBudgets, action.budget, { version: action.version });
+
+    case "write-genesis": {
+      const { operatorKey } = context;
+      if (operatorKey.kind === "missing") return { kind: "refused", message: operatorKey.reason };
+      const institutions = await context.institutionKeys();
+      if (institutions.kind === "missing") return { kind: "refused", message: institutions.reason };
+      const { restoreFrom } = spec;
+      const recovery = restoreFrom && (await context.recovery(restoreFrom.recoverySecret));
+      if (recovery?.kind === "missing") return { kind: "refused", message: recovery.reason };
+      const managed = new Set(action.set.members.flatMap((member) => (member.managed ? [member.id] : [])));
+      const made = buildGenesisDocument({
+        name,
+        spec,
+        members: action.members,
+        managed,
+        operatorKey: operatorKey.key.publicKey,
+        institutionKeys: institutions.keys,
+        ...(platform.tlsSecret(name) === undefined ? {} : { swarmSubject: swarmSubject(name, namespace ?? "default") }),
+        restored: recovery?.recovery,
+        time: context.now(),
+      });
+      if (made.kind === "invalid") return { kind: "refused", message: made.reason };
+      return write(configMaps, writer.create(configMaps, genesisObject(swarm, made.bytes, { set: action.set })));
+    }
+    case "delete-genesis":
+      return remove(configMaps, genesisName(name), {});
+    case "provide-genesis": {
+      const { genesis } = context;
+      if (!genesis) return { kind: "outdated", message: "there is no genesis any more" };
+      return fromCallResult(await validators.provideGenesis(key, action.identity, genesis));
+    }
+
+    case "request-checkpoint": {
+      const verify = spec.checkpoints?.verifyByRestore ?? true;
+      return write(
+        swarmCheckpoints,
+        writer.create(swarmCheckpoints, scheduledCheckpoint(swarm, { name: action.checkpoint, verify })),
+      );
+    }
+
+    case "acquire-lock": {
+      const held = { ...action.claim, takenAt: context.now(), submittedAt: undefined };
+      // An apply can also update, so a free lock is created first, without its data, which later applies own.
+      const { data: _, ...bare } = lockObject(swarm, "", undefined);
+      const free = action.version === "" ? await writer.create(configMaps, bare) : undefined;
+      if (free && free.kind !== "applied" && free.kind !== "unchanged") return fromWriteFailure(free);
+      const version = free ? free.object.metadata.resourceVersion : action.version;
+      return write(configMaps, applyLock(context, version, held));
+    }
+    case "release-lock":
+      return write(configMaps, applyLock(context, action.version, undefined));
+    case "submit-governance": {
+      const { permit } = snapshot;
+      if (context.operatorKey.kind === "missing") return { kind: "refused", message: context.operatorKey.reason };
+      if (permit?.transaction?.id !== action.transaction.id)
+        return { kind: "outdated", message: "the lock is held for another disruption" };
+      const { version: _, ...claim } = permit;
+      const held = { ...claim, submittedAt: context.now() };
+      const recordSubmission = () => write(configMaps, applyLock(context, action.version, held));
+      const submit = async () => fromCallResult(await validators.submit(key, action.transaction));
+      // The first time, `submittedAt` is written before the submission, so a lock without it was certainly never
+      // submitted. Later the submission comes first, so it is repeated even if the operator crashes in between.
+      const [first, second] =
+        permit.submittedAt === undefined ? [recordSubmission, submit] : [submit, recordSubmission];
+      const begun = await first();
+      return begun.kind === "done" ? second() : begun;
+    }
+  }
+
+  /**
+   * Releases a pod that has certainly stopped: first removes the operator's finalizer; if the object still exists in
+   * the next reconcile, deletes it without a grace period, because no kubelet is left to confirm termination.
+   */
+  async function release(identity: string, uid: string): Promise<ActionResult> {
+    const pod = objects.get(pods, keyed(identity));
+    if (pod?.metadata.uid !== uid) return done;
+    return pod.metadata.finalizers?.includes(identityFinalizer)
+      ? write(pods, writer.setFinalizer(pods, pod, identityFinalizer, false))
+      : remove(pods, identity, { uid, options: { gracePeriodSeconds: 0 } });
+  }
+}
+
+/**
+ * Applies an object that only the operator should write. If it is cached, it is the operator's own and the apply is
+ * forced: a conflict would block this and every later action forever.
+ */
+const applyOwn = ({ objects, writer }: PerformContext, kind: Kind, object: KubeObject) =>
+  writer.apply(kind, object, { force: objects.get(kind, keyOf(object)) !== undefined });
+
+/**
+ * Applies a disruption budget. A `maxUnavailable` set by another manager is removed first: an apply keeps other
+ * managers' fields, and the server rejects both together.
+ */
+async function applyBudget(context: PerformContext, budget: Budget): Promise<WriteResult> {
+  const { swarm, objects, writer } = context;
+  const apply = (version: string) =>
+    applyOwn(context, podDisruptionBudgets, budgetObject(swarm, { ...budget, version }));
+  const known = objects.get(podDisruptionBudgets, keyOf(budgetObject(swarm, budget)));
+  const spec = known?.["spec"];
+  if (!known || !isRecord(spec) || spec["maxUnavailable"] === undefined) return apply(budget.version);
+  const freed = await writer.merge(podDisruptionBudgets, known, {
+    metadata: { resourceVersion: budget.version },
+    spec: { maxUnavailable: null, minAvailable: budget.minAvailable },
+  });
+  return freed.kind === "applied" ? apply(freed.object.metadata.resourceVersion) : freed;
+}
+
+/**
+ * Force-applies the lock over the version that the planner saw. Otherwise other managers' fields would stay, and the
+ * lock could never be released.
+ */
+const applyLock = ({ swarm, writer }: PerformContext, version: string, held: Parameters<typeof lockObject>[2]) =>
+  writer.apply(configMaps, lockObject(swarm, version, held), { force: true });
+
+interface Removal {
+  readonly uid?: string;
+  readonly version?: string | undefined;
+  readonly options?: RemoveOptions;
+}
+
+const labelsOf = ({
+  identity,
+  seat,
+  generation,
+}: {
+  identity: string;
+  seat: string;
+  generation: number;
+}): IdentityLabels => ({
+  name: identity,
+  seat,
+  generation,
+});
+
+/** Sets these annotations alone, on the claim with exactly this uid. */
+function annotationPatch(
+  swarm: StoredObject,
+  name: string,
+  uid: string,
+  annotations: Readonly<Record<string, string>>,
+): KubeObject {
+  const { namespace } = swarm.metadata;
+  return {
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata: { name, ...(namespace === undefined ? {} : { namespace }), uid, annotations },
+  };
+}
+
+function fromCallResult(result: Awaited<ReturnType<Validators["submit"]>>): ActionResult {
+  switch (result.kind) {
+    case "done":
+      return done;
+    case "refused":
+      return { kind: "refused", message: result.reason };
+    case "failed":
+      return { kind: "failed", message: result.reason, retryAfterMs: 0 };
+  }
+}
+
+type Failure =
+  | Exclude<WriteResult, { readonly kind: "applied" | "unchanged" }>
+  | Exclude<RemoveResult, { readonly kind: "applied" }>;
+
+function fromWriteFailure(failure: Failure): ActionResult {
+  switch (failure.kind) {
+    case "conflict":
+      return failure.conflict.kind === "fields"
+        ? { kind: "refused", message: failure.message }
+        : { kind: "outdated", message: failure.message };
+    case "gone":
+      return { kind: "outdated", message: failure.message };
+    case "invalid":
+    case "forbidden":
+      return { kind: "refused", message: failure.message };
+    case "unavailable":
+      return { kind: "failed", message: failure.message, retryAfterMs: failure.retryAfterMs };
+  }
+}

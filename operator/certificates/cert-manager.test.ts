@@ -1,0 +1,117 @@
+/** The test creates the Secrets that cert-manager would issue. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
+import { parseValidatorSwarm } from "../api/validator-swarm.ts";
+import { systemClock } from "../kube/clock.ts";
+import { keyOf, type StoredObject, textAt } from "../kube/objects.ts";
+import { createFixture, type Fixture } from "../kube/testing/fixture.ts";
+import { statusReply } from "../kube/testing/object-storage.ts";
+import { createWriter } from "../kube/writer.ts";
+import { createCertificates } from "./swarm-certificates.ts";
+
+const namespace = "bank";
+const resource = "cert-manager.io/v1/certificates";
+const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
+if (parsed.kind === "invalid") throw new Error("no swarm");
+const swarm: StoredObject = {
+  apiVersion: "validatorswarm.io/v1alpha1",
+  kind: "ValidatorSwarm",
+  metadata: { name: "quickstart", namespace, uid: "u", resourceVersion: "1" },
+};
+const issuerRef = { name: "bank-ca", kind: "ClusterIssuer", group: "cert-manager.io" } as const;
+const spec = { ...parsed.swarm.spec, tls: { issuerRef } };
+
+let fixture: Fixture;
+beforeEach(async () => {
+  fixture = await createFixture();
+});
+afterEach(() => fixture[Symbol.asyncDispose]());
+
+function keep() {
+  const { api, stop } = fixture;
+  const secret = { namespace, name: "authority" };
+  const certificates = createCertificates({ api, clock: systemClock, signal: stop.signal, secret });
+  const writer = createWriter({ api, fieldManager: "operator", signal: stop.signal });
+  return { certificates, result: certificates.ensure(swarm, spec, writer) };
+}
+
+/** Creates the Secret with the operator's client certificate, and returns its files. */
+async function issueOwn() {
+  const authority = await makeAuthority("CN=bank");
+  const { cert, key } = await issueCertificate(authority, "CN=validator-swarm-operator");
+  const base64 = (text: string) => Buffer.from(text).toString("base64");
+  const data = { "ca.crt": base64(authority.cert), "tls.crt": base64(cert), "tls.key": base64(key) };
+  const metadata = { name: "quickstart-operator-tls" };
+  const path = { resource: "/v1/secrets", namespace, name: metadata.name };
+  fixture.server.objects.create(path, { apiVersion: "v1", kind: "Secret", metadata, data }, "cert-manager");
+  return { ca: authority.cert, cert, key };
+}
+
+/** Takes cert-manager's definitions away, with all Certificates. */
+function removeCertManager() {
+  const { objects, admission } = fixture.server;
+  for (const { metadata } of objects.list(resource, namespace))
+    objects.remove({ resource, namespace, name: textAt(metadata, "name") }, {});
+  admission((path) =>
+    path.resource === resource
+      ? statusReply(404, "NotFound", "the server could not find the requested resource")
+      : undefined,
+  );
+}
+
+test("requests all certificates, including the operator's, from the spec's issuer", async () => {
+  const own = "quickstart-operator-tls";
+  expect(await keep().result).toMatchObject({ kind: "refused", message: expect.stringContaining(own) });
+  const asked = fixture.server.objects.list(resource, namespace).map((each) => Object(each["spec"]));
+  const usages = ["digital signature", "server auth", "client auth"];
+  expect(asked.map((each) => [each.secretName, each.commonName, each.subject?.organizations, each.usages])).toEqual([
+    [own, "validator-swarm-operator", undefined, ["digital signature", "client auth"]],
+    ["quickstart-tls", "quickstart", [namespace], usages],
+  ]);
+  expect(asked.every((each) => JSON.stringify(each.issuerRef) === JSON.stringify(issuerRef))).toBe(true);
+
+  const files = await issueOwn();
+  const before = fixture.server.requests.length;
+  const { certificates, result } = keep();
+  expect(await result).toEqual({ kind: "kept" });
+  expect(certificates.credentials(keyOf(swarm))).toEqual(files);
+  expect(certificates.credentials("bank/another")).toEqual({});
+  // Existing Certificates are not written again, and the operator creates no authority of its own.
+  expect(fixture.server.requests.slice(before).map(({ verb }) => verb)).toEqual(["get", "get", "get"]);
+  expect(fixture.server.objects.list("/v1/secrets", namespace).map((each) => textAt(each["metadata"], "name"))).toEqual(
+    [own],
+  );
+});
+
+test("a malformed issued certificate is rejected", async () => {
+  const data = Object.fromEntries(["ca.crt", "tls.crt", "tls.key"].map((file) => [file, btoa("x")]));
+  const metadata = { name: "quickstart-operator-tls" };
+  const path = { resource: "/v1/secrets", namespace, name: metadata.name };
+  fixture.server.objects.create(path, { apiVersion: "v1", kind: "Secret", metadata, data }, "cert-manager");
+  const message = expect.stringContaining("Secret quickstart-operator-tls holds no certificate with its key");
+  expect(await keep().result).toMatchObject({ kind: "refused", message });
+});
+
+test("reports that cert-manager is missing", async () => {
+  removeCertManager();
+  expect(await keep().result).toMatchObject({
+    kind: "refused",
+    message: expect.stringContaining("spec.tls.issuerRef needs cert-manager, and it is not installed here"),
+  });
+});
+
+test("an edited Certificate is restored; issued certificates stay in use after cert-manager is removed", async () => {
+  const files = await issueOwn();
+  expect(await keep().result).toEqual({ kind: "kept" });
+  const path = { resource, namespace, name: "quickstart-tls" };
+  fixture.server.objects.merge(path, { spec: { dnsNames: ["elsewhere"] } }, "kubectl-edit");
+  expect(await keep().result).toEqual({ kind: "kept" });
+  expect(Object(fixture.server.objects.get(path).body["spec"]).dnsNames).toContain("quickstart-gateway");
+
+  removeCertManager();
+  const { certificates, result } = keep();
+  expect(await result).toMatchObject({ kind: "refused" });
+  expect(certificates.credentials(keyOf(swarm))).toEqual(files);
+});

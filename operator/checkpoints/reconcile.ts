@@ -1,0 +1,238 @@
+/**
+ * Reconciles a swarm's checkpoints: observe, plan, update the statuses, act. A failure here does not block the rest of
+ * the swarm's reconcile.
+ */
+import type { ValidatorSwarmStatus } from "../api/status.ts";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { contains, sameJson } from "../apply/compare.ts";
+import type { Expectations } from "../apply/expectations.ts";
+import { type EnsureResult, ensured } from "../apply/gateways.ts";
+import { removeObject } from "../apply/remove-object.ts";
+import { isSmaller, sizeOf } from "../apply/volumes.ts";
+import type { EventRecorder } from "../kube/event-recorder.ts";
+import type { ObjectCache } from "../kube/informers.ts";
+import { persistentVolumeClaims, pods, swarmCheckpoints } from "../kube/kinds.ts";
+import { type Kind, type KubeObject, keyOf, type ObjectKey, type StoredObject } from "../kube/objects.ts";
+import type { WriteResult, Writer } from "../kube/writer.ts";
+import { isAbandoned, runName, runObjects } from "../objects/checkpoint-run.ts";
+import { checkpointLabel, checkpointVolume } from "../objects/names.ts";
+import type { Platform } from "../objects/platform.ts";
+import { scheduledCheckpoint } from "../objects/swarm-checkpoint.ts";
+import { type CheckpointAction, type CheckpointPlan, planCheckpoints } from "../plan/checkpoints.ts";
+import type { IdentityLabels } from "../plan/snapshot.ts";
+import { type ObservedCheckpoints, observeCheckpoints, policyOf } from "./observe.ts";
+
+export interface CheckpointsInput {
+  readonly swarm: StoredObject;
+  readonly spec: ValidatorSwarmSpec;
+  readonly objects: ObjectCache;
+  /** "" before genesis. */
+  readonly chainId: string;
+  /** Newest proven height of the chain. */
+  readonly height: number;
+  /** Why no run may start now; "" when one may. */
+  readonly held: string;
+  /** The swarm's status before this reconcile. */
+  readonly before: ValidatorSwarmStatus | undefined;
+}
+
+export interface PlannedCheckpoints {
+  readonly observed: ObservedCheckpoints;
+  readonly plan: CheckpointPlan;
+  /** Newest complete checkpoint; the last one known when none is left. */
+  readonly last: ValidatorSwarmStatus["lastCheckpoint"];
+}
+
+export function planSwarmCheckpoints(order: CheckpointsInput, now: number): PlannedCheckpoints {
+  const { swarm, spec, objects, before } = order;
+  const observed = observeCheckpoints(swarm, spec, objects);
+  const { name, generation = 0, creationTimestamp = "" } = swarm.metadata;
+  const plan = planCheckpoints(
+    {
+      swarm: name,
+      createdAt: Date.parse(creationTimestamp) || 0,
+      generation,
+      chainId: order.chainId,
+      height: order.height,
+      held: order.held,
+      policy: policyOf(spec),
+      checkpoints: observed.checkpoints.map(({ seen }) => seen),
+      runs: observed.runs,
+      conditions: before?.conditions ?? [],
+    },
+    now,
+  );
+  return { observed, plan, last: lastOf(plan) ?? before?.lastCheckpoint };
+}
+
+function lastOf({ last }: CheckpointPlan): ValidatorSwarmStatus["lastCheckpoint"] {
+  if (!last) return undefined;
+  const { height, epoch, stateRoot, completedAt } = last.status;
+  if (height === undefined || epoch === undefined || stateRoot === undefined || completedAt === undefined)
+    return undefined;
+  return { name: last.name, height, epoch, stateRoot, completedAt, verified: last.verified };
+}
+
+export interface CheckpointsContext {
+  readonly order: CheckpointsInput;
+  readonly planned: PlannedCheckpoints;
+  readonly platform: Platform;
+  /** Key of the swarm. */
+  readonly key: ObjectKey;
+  readonly validators: readonly IdentityLabels[];
+  readonly writer: Writer;
+  readonly writes: Expectations;
+  readonly events: EventRecorder;
+}
+
+/** How long a run asks validators for a checkpoint, ms; after that the status shows the obstacle. */
+const readTimeoutMs = 900_000;
+
+export async function reconcileCheckpoints(context: CheckpointsContext): Promise<EnsureResult> {
+  const { order, planned, key, writer, writes, events } = context;
+  const { checkpoints } = planned.observed;
+  const objectOf = (name: string) => checkpoints.find(({ seen }) => seen.name === name);
+
+  for (const [name, status] of planned.plan.statuses) {
+    const found = objectOf(name);
+    if (!found || sameJson(found.seen.status, status)) continue;
+    const { apiVersion: version, kind, metadata } = found.object;
+    const { namespace, uid, resourceVersion } = metadata;
+    const target = { name, ...(namespace === undefined ? {} : { namespace }), uid, resourceVersion };
+    const object = { apiVersion: version, kind, metadata: target, status };
+    const result = handleWrite(swarmCheckpoints, await writer.applyStatus(swarmCheckpoints, object, { force: true }));
+    // Actions wait until their statuses are written.
+    if (result.kind !== "kept") return result;
+  }
+  for (const action of planned.plan.actions) {
+    const result = await act(action);
+    if (result.kind !== "kept") return result;
+    const about = "checkpoint" in action ? objectOf(action.checkpoint)?.object : undefined;
+    events.report(about ?? order.swarm, {
+      type: "Normal",
+      reason: `Checkpoint${action.kind[0]?.toUpperCase()}${action.kind.slice(1)}`,
+      action: "ReconcileCheckpoints",
+      note: action.message,
+    });
+  }
+  return ensured;
+
+  async function act(action: CheckpointAction): Promise<EnsureResult> {
+    switch (action.kind) {
+      case "create":
+        return create(swarmCheckpoints, scheduledCheckpoint(order.swarm, action));
+      case "start":
+        return start(action);
+      case "end":
+        return remove(pods, action.pod, action.podUid);
+      case "delete":
+        return remove(swarmCheckpoints, action.checkpoint, action.uid);
+    }
+  }
+
+  async function start({
+    checkpoint: name,
+    command,
+  }: Extract<CheckpointAction, { kind: "start" }>): Promise<EnsureResult> {
+    const found = objectOf(name);
+    if (!found?.destination) return ensured;
+    const { object: owner, spec: asked, destination, seen } = found;
+    const { manifest, manifestDigest } = seen.status ?? {};
+    const retention = order.spec.checkpoints?.retention ?? 0;
+    const run = {
+      swarm: order.swarm,
+      spec: order.spec,
+      name: runName("checkpoint", name),
+      owner,
+      labels: { [checkpointLabel]: owner.metadata.uid },
+      destination,
+      claim: checkpointVolume(order.swarm.metadata.name),
+      command,
+      settings: {
+        chainId: order.chainId,
+        height: asked.height ?? 0,
+        notBelow: asked.height === undefined ? (planned.plan.last?.status.height ?? 0) : 0,
+        verify: asked.verifyByRestore,
+        timeout: readTimeoutMs,
+        // A destination of its own keeps all of its checkpoints.
+        retention: asked.destination === undefined ? retention + (seen.scheduled ? 0 : 1) : 0,
+        // Retention applies only to scheduled checkpoints: manual ones are neither deleted nor counted. Only this run's
+        // checkpoint has no manifest yet.
+        spare: checkpoints.flatMap((each) => (!each.seen.scheduled && each.seen.status?.manifest) || []),
+        ...(command === "verify" ? { manifest, manifestDigest, notBelow: 0 } : {}),
+      },
+      validators: context.validators,
+    };
+    for (const { kind, object } of runObjects(run, context.platform)) {
+      const known = order.objects.get(kind, keyOf(object));
+      if (known && contains(known, object)) continue;
+      const result =
+        kind === pods
+          ? await create(kind, object)
+          : handleWrite(kind, await applyRunObject(writer, kind, object, known));
+      if (result.kind !== "kept") return result;
+    }
+    return ensured;
+  }
+
+  async function create(kind: Kind, object: KubeObject): Promise<EnsureResult> {
+    const result = await writer.create(kind, object);
+    if (result.kind === "conflict" && result.conflict.kind === "exists") return ensured;
+    return handleWrite(kind, result);
+  }
+
+  async function remove(kind: Kind, name: string, uid: string): Promise<EnsureResult> {
+    const { namespace } = order.swarm.metadata;
+    const found = order.objects.get(
+      kind,
+      keyOf({ metadata: { name, ...(namespace === undefined ? {} : { namespace }) } }),
+    );
+    if (found?.metadata.uid !== uid) return ensured;
+    const options = { propagation: "Background", ...(isAbandoned(found) && { gracePeriodSeconds: 0 }) } as const;
+    return removeObject({ writer, writes, key }, kind, found, options);
+  }
+
+  function handleWrite(kind: Kind, result: WriteResult): EnsureResult {
+    if (result.kind === "applied" || result.kind === "unchanged") {
+      writes.expectWrite(key, kind, result.object);
+      return ensured;
+    }
+    if (result.kind === "unavailable") return { kind: "failed", retryAfterMs: result.retryAfterMs };
+    // The object changed or was deleted since it was read, so the next reconcile starts from fresh objects.
+    if (result.kind === "conflict" || result.kind === "gone") return retryNow;
+    return { kind: "refused", message: `${kind.kind}: ${result.message}` };
+  }
+}
+
+const retryNow: EnsureResult = { kind: "failed", retryAfterMs: 0 };
+
+/**
+ * Writes a run's ConfigMap or volume. An existing volume can only grow: the server would reject a smaller size or
+ * another StorageClass, which would block every run.
+ */
+async function applyRunObject(
+  writer: Writer,
+  kind: Kind,
+  object: KubeObject,
+  known?: StoredObject,
+): Promise<WriteResult> {
+  if (!known || kind !== persistentVolumeClaims) return writer.apply(kind, object, { force: true });
+  const size = sizeOf(object);
+  if (!isSmaller(known, size)) return { kind: "unchanged", object: known };
+  const grown = await writer.merge(kind, known, { spec: { resources: { requests: { storage: size } } } });
+  // If the StorageClass does not allow expansion, the current volume is used until it is full.
+  return grown.kind === "forbidden" ? { kind: "unchanged", object: known } : grown;
+}
+
+/** Adds what the checkpoints contribute to the swarm's status. */
+export function withCheckpoints(
+  status: ValidatorSwarmStatus,
+  { plan: { fresh }, last }: Pick<PlannedCheckpoints, "plan" | "last">,
+  notRestored: { readonly reason: string; readonly message: string } | undefined,
+): ValidatorSwarmStatus {
+  const conditions = status.conditions.map((each) => {
+    if (each.type === "Ready" && each.status === "False" && notRestored) return { ...each, ...notRestored };
+    return each.type === fresh.type ? fresh : each;
+  });
+  return { ...status, conditions, ...(last && { lastCheckpoint: last }) };
+}

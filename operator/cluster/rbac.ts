@@ -1,0 +1,110 @@
+/**
+ * The operator's RBAC permissions: the minimum that its requests need, each with its reason. The manifests are
+ * generated from them.
+ */
+import {
+  certificates,
+  configMaps,
+  deployments,
+  events,
+  leases,
+  networkPolicies,
+  nodes,
+  persistentVolumeClaims,
+  podDisruptionBudgets,
+  pods,
+  secrets,
+  services,
+  statefulSets,
+  swarmCheckpoints,
+  validatorSwarms,
+} from "../kube/kinds.ts";
+import type { Kind } from "../kube/objects.ts";
+
+export type Verb = "get" | "list" | "watch" | "create" | "update" | "patch" | "delete";
+
+export interface Permission {
+  readonly kind: Kind;
+  readonly subresource?: string;
+  readonly verbs: readonly Verb[];
+  readonly why: string;
+}
+
+/** Converts permissions to the rules of a Role. */
+export const toPolicyRules = (permissions: readonly Permission[]) =>
+  permissions.map(({ kind, subresource, verbs }) => ({
+    apiGroups: [kind.group],
+    resources: [subresource === undefined ? kind.plural : `${kind.plural}/${subresource}`],
+    verbs,
+  }));
+
+const watched = ["list", "watch"] as const;
+/**
+ * Server-side apply needs `patch`, and also `create` for objects that do not exist yet. OpenShift admits an object that
+ * names its owner only from an account that may also delete it.
+ */
+const owned = ["create", "patch", "delete"] as const;
+const applied = [...watched, ...owned] as const;
+
+/** Permissions where swarms run: cluster-wide or in each given namespace. */
+export const swarmPermissions: readonly Permission[] = [
+  { kind: validatorSwarms, verbs: [...watched, "patch"], why: "To read swarms, and to set their finalizer." },
+  { kind: validatorSwarms, subresource: "status", verbs: ["patch"], why: "To report the state of swarms." },
+  {
+    kind: swarmCheckpoints,
+    verbs: [...watched, "create", "delete"],
+    why: "To make the checkpoints that people and `spec.checkpoints` ask for, and delete those beyond its retention.",
+  },
+  { kind: swarmCheckpoints, subresource: "status", verbs: ["patch"], why: "To report the state of checkpoints." },
+  { kind: pods, verbs: applied, why: "To run validators, one pod for each identity." },
+  { kind: pods, subresource: "resize", verbs: ["patch"], why: "To resize running validators." },
+  {
+    kind: persistentVolumeClaims,
+    verbs: applied,
+    why: "To keep validators' volumes, on which their public keys are recorded, to let gateways' volumes grow, and to delete both with their swarm if the spec says so.",
+  },
+  {
+    kind: podDisruptionBudgets,
+    verbs: applied,
+    why: "To limit how many validators and gateways may be evicted at once.",
+  },
+  {
+    kind: configMaps,
+    verbs: applied,
+    why: "To store configurations, the genesis document, the disruption lock and previous revisions of the spec.",
+  },
+  { kind: services, verbs: applied, why: "To let members and clients find validators." },
+  {
+    kind: deployments,
+    verbs: applied,
+    why: "To run a gateway of a release that is being proven, and to remove the gateways of operators that had no StatefulSet.",
+  },
+  { kind: statefulSets, verbs: applied, why: "To run gateways, each with a volume of its own." },
+  { kind: networkPolicies, verbs: applied, why: "To limit who can connect to validators." },
+  {
+    kind: secrets,
+    verbs: ["get", ...owned],
+    why: "To read a swarm's operator key and write its pods' certificate, each by name. The operator never lists Secrets.",
+  },
+  {
+    kind: certificates,
+    verbs: ["get", ...owned],
+    why: "To request certificates from cert-manager, for swarms whose `tls.issuerRef` names an issuer.",
+  },
+  {
+    kind: events,
+    verbs: ["create", "patch"],
+    why: "To report what the operator does; repeated events are counted as a series.",
+  },
+];
+
+/** Permissions on cluster-scoped objects; a namespace-scoped operator works without them. */
+export const clusterPermissions: readonly Permission[] = [
+  { kind: nodes, verbs: watched, why: "To see which nodes are gone, cordoned or out of service, and their zones." },
+];
+
+/** Permissions in the operator's own namespace. */
+export const ownNamespacePermissions: readonly Permission[] = [
+  { kind: leases, verbs: ["get", "create", "update"], why: "For leader election." },
+  { kind: secrets, verbs: ["get", "create"], why: "To keep the key of the authority that issues certificates." },
+];

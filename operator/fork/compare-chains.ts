@@ -1,0 +1,93 @@
+/** Compares the proven final blocks of members with each other and with those of checkpoints. */
+
+import type { TrustAnchor } from "../../protocol/ledger/proof.ts";
+import { type Finality, verifyFinality } from "../../protocol/ledger/proof-finality.ts";
+import { fetchText } from "../observe/samples/source.ts";
+import { blocksOf, evaluateChains, type Holder, type Verdict } from "./bisect.ts";
+
+/**
+ * A member's answer as JSON, or why there is none; the reason completes a sentence that begins with the member's name.
+ */
+type BlockResponse =
+  | { readonly kind: "shown"; readonly document: unknown }
+  | { readonly kind: "failed"; readonly reason: string };
+
+export interface Member {
+  readonly name: string;
+  /** Asks for the final block at a height; 0 means the newest. */
+  readonly show: (height: number) => Promise<BlockResponse>;
+}
+
+export interface Comparison {
+  readonly verdict: Verdict;
+  /** Members that showed no final block, or an unproven one, and are ignored. */
+  readonly uncounted: readonly { readonly name: string; readonly reason: string }[];
+}
+
+/** Compares the chains; `anchor` is the trusted genesis. */
+export async function compareChains(
+  members: readonly Member[],
+  checkpoints: readonly Holder[],
+  anchor: TrustAnchor,
+): Promise<Comparison> {
+  const uncounted: { readonly name: string; readonly reason: string }[] = [];
+  const holders = new Map(checkpoints.map((holder) => [holder.name, holder]));
+
+  async function fetchProof({ show }: Member, height: number): Promise<Finality | string> {
+    const shown = await show(height);
+    if (shown.kind === "failed") return shown.reason;
+    const proof = verifyFinality(shown.document, anchor);
+    return proof.kind === "final" ? proof : `shows a block that is not proven final: ${proof.reason}`;
+  }
+
+  const newest = await Promise.all(members.map((member) => fetchProof(member, 0)));
+  for (const [i, { name }] of members.entries()) {
+    const proof = newest[i] ?? "";
+    if (typeof proof === "string") uncounted.push({ name, reason: proof });
+    else holders.set(name, { name, blocks: blocksOf(proof), lost: 0 });
+  }
+  for (;;) {
+    const step = evaluateChains([...holders.values()]);
+    if (step.kind !== "ask")
+      return { verdict: step, uncounted: [...uncounted, ...findUncovered(step, [...holders.values()])] };
+    await Promise.all(
+      step.questions.map(async ({ name, height }) => {
+        const member = members.find((each) => each.name === name);
+        const proof = member ? await fetchProof(member, height) : "";
+        const holder = holders.get(name) as Holder;
+        const blocks = new Map([...holder.blocks, ...(typeof proof === "string" ? [] : blocksOf(proof))]);
+        // A member that does not show a block has neither this one nor any older one.
+        const lost = blocks.has(height) ? holder.lost : Math.max(holder.lost, height);
+        holders.set(name, { name, blocks, lost });
+      }),
+    );
+  }
+}
+
+/**
+ * Holders that the verdict does not cover: in a fork, members that have not reached it or no longer have its blocks.
+ */
+function findUncovered(verdict: Verdict, holders: readonly Holder[]): Comparison["uncounted"] {
+  const forked = verdict.kind === "forked";
+  const compared = forked ? verdict.sides.flatMap((side) => side.holders) : verdict.holders;
+  const reason = forked ? "shows no block of that height" : "shows no block of a height that another shows";
+  return holders
+    .filter(({ name, lost }) => !compared.includes(name) && !(forked && lost === Number.POSITIVE_INFINITY))
+    .map(({ name }) => ({ name, reason }));
+}
+
+/** A member that is asked through its metrics port. */
+export function createHttpMember(name: string, url: string, signal: AbortSignal): Member {
+  return {
+    name,
+    async show(height) {
+      const fetched = await fetchText(`${url}/final-block?height=${height}`, {}, signal);
+      if (fetched.kind === "failed") return fetched;
+      try {
+        return { kind: "shown", document: JSON.parse(fetched.text) };
+      } catch {
+        return { kind: "failed", reason: "answers with something else than a final block" };
+      }
+    },
+  };
+}

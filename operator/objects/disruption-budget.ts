@@ -1,0 +1,44 @@
+/**
+ * PodDisruptionBudgets of a swarm's validators. Each covers either the seats that the swarm cannot do without, or all
+ * others.
+ */
+
+import { arrayAt, isRecord, type KubeObject, numberAt, type StoredObject, textAt } from "../kube/objects.ts";
+import { controllerReference } from "../kube/owner-reference.ts";
+import type { Budget } from "../plan/snapshot.ts";
+import { seatLabel, swarmLabels } from "./names.ts";
+
+export function budgetObject(swarm: StoredObject, { budget, version, held, minAvailable }: Budget): KubeObject {
+  const { name, namespace } = swarm.metadata;
+  const labels = swarmLabels(name, "validator");
+  const operator = budget === name ? "NotIn" : "In";
+  return {
+    apiVersion: "policy/v1",
+    kind: "PodDisruptionBudget",
+    metadata: {
+      name: budget,
+      ...(namespace === undefined ? {} : { namespace }),
+      ...(version === "" ? {} : { resourceVersion: version }),
+      labels,
+      ownerReferences: [controllerReference(swarm)],
+    },
+    spec: {
+      minAvailable,
+      selector: {
+        matchLabels: labels,
+        ...(held.length > 0 ? { matchExpressions: [{ key: seatLabel, operator, values: held }] } : {}),
+      },
+    },
+  };
+}
+
+export function readBudget({ metadata, spec }: StoredObject): Budget {
+  const selector = isRecord(spec) ? spec["selector"] : undefined;
+  const seats = arrayAt(selector, "matchExpressions").find((each) => textAt(each, "key") === seatLabel);
+  return {
+    budget: metadata.name,
+    version: metadata.resourceVersion,
+    held: arrayAt(seats, "values").map(String),
+    minAvailable: numberAt(spec, "minAvailable") ?? 0,
+  };
+}

@@ -1,0 +1,152 @@
+/** Every field of a spec must influence a pod or another object, the plan, or the genesis. */
+import { expect, test } from "vitest";
+import { blsSigner } from "../../protocol/crypto/bls.ts";
+import { kinds } from "../api/crd/definitions.ts";
+import { fieldsOf } from "../api/crd/reference-docs.ts";
+import type { StructuralSchema } from "../api/crd/structural-schema.ts";
+import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
+import { fullSpec } from "../api/testing/full-swarm.ts";
+import { withEdits } from "../api/testing/invalid-specs.ts";
+import { policyOf } from "../checkpoints/observe.ts";
+import { clusterPlatform } from "../cluster/platform.ts";
+import { buildGenesisDocument } from "../genesis-document.ts";
+import type { StoredObject } from "../kube/objects.ts";
+import { desiredOf } from "../plan/api-conversion.ts";
+import { specOfRevision } from "../plan/revision.ts";
+import type { MemberChange } from "../plan/transactions.ts";
+import { runObjects } from "./checkpoint-run.ts";
+import { gatewayObjects } from "./gateway.ts";
+import { networkPolicyObject } from "./network-policy.ts";
+import { podObject } from "./pod.ts";
+import { seatServiceObject, serviceObject } from "./service.ts";
+import { configObject } from "./validator-config.ts";
+import { volumeObject } from "./volume.ts";
+
+/** Fields whose effect no object shows, each with the place that covers it. */
+const elsewhere: Readonly<Record<string, string>> = {
+  "genesis.institutions[].name": "For people.",
+  "canary.description": "For people.",
+  autoscaling: "operator/api/testing/invalid-rules.ts: it bounds `replicas`.",
+  "authority.keySecretName": "e2e/api/reconcile.ts",
+  restoreFrom: "e2e/rollouts/restore.ts",
+  "monitoring.prometheus": "e2e/rollouts/canary.ts",
+  "tls.issuerRef": "operator/certificates/cert-manager.test.ts",
+  "tls.selfManaged": "operator/certificates/swarm-certificates.test.ts",
+  "disruption.allowSettlementPause": "operator/plan/disruption-lock.ts",
+};
+
+const platform = clusterPlatform("validator:0", "operators");
+const swarm: StoredObject = {
+  apiVersion: "validatorswarm.io/v1alpha1",
+  kind: "ValidatorSwarm",
+  metadata: { name: "quickstart", namespace: "bank", uid: "u", resourceVersion: "1" },
+};
+
+const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
+function keysOf(seed: number) {
+  const signer = blsSigner(new Uint8Array(32).fill(seed));
+  const peerKey = new Uint8Array(32).fill(seed);
+  const keys = { blsKey: hex(signer.publicKey), peerKey: hex(peerKey) };
+  return { keys, proofOfPossession: hex(signer.provePossession(peerKey)) };
+}
+const [region] = fullSpec.regions;
+const identity = { name: `quickstart-${region?.name}-0-g1`, seat: `quickstart-${region?.name}-0`, generation: 1 };
+const own: MemberChange = { id: identity.seat, power: 1, region: region?.name ?? "", zones: [], ...keysOf(1) };
+const { keys: otherKeys, proofOfPossession } = keysOf(2);
+/** Only the first region is used, because each seat's proof would be verified again for every field. */
+const spec: ValidatorSwarmSpec = {
+  ...fullSpec,
+  gateway: { ...fullSpec.gateway, topologySpreadConstraints: fullSpec.podTemplate.topologySpreadConstraints },
+  consensus: { ...fullSpec.consensus, coverage: { requiredRegions: { [own.region]: 1 } } },
+  members: fullSpec.members.map((each) => ({ ...each, ...otherKeys, proofOfPossession })),
+};
+
+function effects(of: ValidatorSwarmSpec): string {
+  const { podRevision: _, canary, ...desired } = desiredOf("quickstart", of);
+  const place = { region: region?.name ?? "", zone: "a", node: undefined };
+  const pods = [of, specOfRevision(of, canary?.revision ?? "", undefined) ?? of].flatMap((each) => [
+    podObject({ swarm, spec: each, identity, revision: "", place }, platform),
+    configObject({ swarm, spec: each, identity, region: place.region, others: [], genesis: undefined }, platform),
+  ]);
+  const others = of.members.map(
+    ({ blsKey, peerKey, ...member }): MemberChange => ({ ...member, keys: { blsKey, peerKey } }),
+  );
+  const genesis = buildGenesisDocument({
+    name: "quickstart",
+    spec: of,
+    members: [own, ...others],
+    managed: new Set([own.id]),
+    operatorKey: "aa".repeat(32),
+    institutionKeys: new Map(),
+    time: 1,
+  });
+  const run = {
+    ...{ swarm, spec: of, name: "run", owner: swarm, labels: {}, claim: "claim", settings: {}, validators: [] },
+    ...{ command: "take" as const, destination: of.checkpoints?.destination ?? {} },
+  };
+  return JSON.stringify([
+    desired,
+    [canary?.seats, canary?.duration, canary?.analysis],
+    pods,
+    genesis.kind === "ok" ? JSON.parse(Buffer.from(genesis.bytes).toString()) : genesis.reason,
+    gatewayObjects(
+      { swarm, spec: of, validators: [], protocolVersion: 7, serving: { revision: "", spec: of }, green: undefined },
+      platform,
+    ),
+    [
+      networkPolicyObject(swarm, of, "operators"),
+      serviceObject(swarm, of, "peers", "peers"),
+      seatServiceObject(swarm, of, identity),
+    ],
+    volumeObject(swarm, of, identity),
+    [policyOf(of), of.checkpoints?.retention, runObjects(run, platform)],
+  ]);
+}
+
+/** Returns another value of the same type. */
+function another({ type, enum: words, items, ...schema }: StructuralSchema, value: unknown): unknown {
+  if (words) return words.find((word) => word !== value);
+  if (schema["x-kubernetes-int-or-string"]) return "7";
+  if (schema["x-kubernetes-preserve-unknown-fields"]) return { podAffinity: {} };
+  switch (type) {
+    case "boolean":
+      return value !== true;
+    case "integer":
+      return Number(value ?? 1) + 1;
+    case "array":
+      return [...((value as readonly unknown[] | undefined) ?? []), "another"];
+    case "object":
+      return { ...Object(value), another: schema.additionalProperties?.type === "integer" ? 1 : "another" };
+    default:
+      return `${value ?? ""}7`;
+  }
+}
+
+const schema = kinds[0]!.schema.properties!["spec"]!;
+const fields = fieldsOf(schema);
+const leaves = fields.filter(
+  ({ path }) =>
+    !fields.some((other) => /^(\[\])?\./.test(other.path.slice(path.length)) && other.path.startsWith(path)),
+);
+const isElsewhere = (path: string) =>
+  Object.keys(elsewhere).some((each) => path === each || path.startsWith(`${each}.`));
+
+test("every field has an effect", () => {
+  const before = effects(spec);
+  // Without a valid genesis, fields that only influence the genesis would seem to have no effect.
+  expect(before).toContain("chainName");
+  expect(leaves.length).toBeGreaterThan(150);
+  const vain = leaves
+    .filter(({ path }) => !isElsewhere(path))
+    .filter(({ path, schema: leaf }) => {
+      const at = path.replaceAll("[]", ".0");
+      const value = at.split(".").reduce<unknown>((each, name) => Object(each)[name], spec);
+      return effects(withEdits(spec, { [at]: another(leaf, value) }) as ValidatorSwarmSpec) === before;
+    });
+  expect(vain.map(({ path }) => path)).toEqual([]);
+});
+
+test("every field listed as covered elsewhere exists", () => {
+  const paths = fields.map(({ path }) => path);
+  expect(Object.keys(elsewhere).filter((path) => !paths.includes(path))).toEqual([]);
+});

@@ -1,0 +1,214 @@
+/**
+ * The operator's state outside the status, all in ConfigMaps: the chain's genesis, the disruption lock, and spec
+ * revisions. Genesis and lock are read through schemas; a corrupt one is reported and stops reconciliation of that
+ * swarm.
+ */
+import { z } from "zod";
+import { parseStored } from "../api/common.ts";
+import { type Explanation, explanationData, explanationName } from "../api/explanation.ts";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { arrayAt, isRecord, type KubeObject, numberAt, type StoredObject, textAt } from "../kube/objects.ts";
+import { controllerReference } from "../kube/owner-reference.ts";
+import { revisionOf, revisionText } from "../plan/revision.ts";
+import type { Disruption, DisruptionLock, GenesisRecord } from "../plan/snapshot.ts";
+import { auditedCommandsName, genesisName, lockName, revisionName, swarmLabels } from "./names.ts";
+
+const text = () => z.string().max(1_024);
+const names = () => z.array(text()).max(1_100).readonly();
+const count = () => z.int().min(0);
+const keys = { blsKey: z.string().length(96), peerKey: z.string().length(64) };
+const allKeys = z.strictObject({ ...keys, proofOfPossession: z.string().length(192) });
+const values = () => z.record(text(), z.union([z.number(), z.string()]));
+
+const set = z.strictObject({
+  epoch: count(),
+  members: z
+    .array(z.strictObject({ id: text(), power: count(), region: text(), ...keys, managed: z.boolean() }))
+    .max(1_024),
+  learners: z.array(z.strictObject({ id: text(), peerKey: keys.peerKey })).max(1_024),
+  parameters: values(),
+  requiredRegions: z.record(text(), count()),
+  degradedRegions: names(),
+});
+
+const body = z.discriminatedUnion("kind", [
+  z.strictObject({
+    kind: z.literal("set-members"),
+    members: z
+      .array(
+        z.strictObject({
+          id: text(),
+          power: count(),
+          region: text(),
+          zones: names(),
+          keys: z.strictObject(keys),
+          proofOfPossession: allKeys.shape.proofOfPossession.optional(),
+        }),
+      )
+      .max(1_024),
+    requiredRegions: z.record(text(), count()),
+  }),
+  z.strictObject({
+    kind: z.literal("rotate-seat"),
+    seat: text(),
+    currentKey: keys.blsKey,
+    keys: allKeys,
+    keepAs: text().optional(),
+  }),
+  z.strictObject({
+    kind: z.literal("change-learners"),
+    admit: z.array(z.strictObject({ seat: text(), learner: text(), peerKey: keys.peerKey })).max(1_024),
+    dismiss: names(),
+  }),
+  z.strictObject({ kind: z.literal("set-parameters"), parameters: values() }),
+  z.strictObject({ kind: z.literal("activate-protocol"), version: count(), height: count() }),
+]);
+
+const lockSchema = z.strictObject({
+  id: text(),
+  // Former releases also had permits for drains; they end like those for restarts.
+  purpose: z.preprocess(
+    (purpose) => (purpose === "drain" ? "restart" : purpose),
+    z.enum(["restart", "membership", "parameters"]),
+  ),
+  seats: names(),
+  identities: names(),
+  power: count(),
+  podUid: text(),
+  transaction: z.strictObject({ id: text(), epoch: count(), body }).optional(),
+  takenAt: count(),
+  submittedAt: count().optional(),
+});
+
+/** A record that is there, is not there, or cannot be read. */
+export type ReadResult<T> =
+  | { readonly kind: "found"; readonly value: T }
+  | { readonly kind: "none" }
+  /** A sentence that names the object. */
+  | { readonly kind: "damaged"; readonly message: string };
+
+function parseEntry(object: StoredObject, key: string): unknown {
+  try {
+    return JSON.parse(textAt(object["data"], key));
+  } catch {
+    return undefined;
+  }
+}
+
+function buildConfigMap(swarm: StoredObject, name: string, data: Readonly<Record<string, string>>): KubeObject {
+  const { namespace } = swarm.metadata;
+  return {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: {
+      name,
+      ...(namespace === undefined ? {} : { namespace }),
+      labels: swarmLabels(swarm.metadata.name, "validator"),
+    },
+    data,
+  };
+}
+
+/**
+ * Builds the genesis object. It is immutable and has no owner, because retained volumes need it after the swarm is
+ * deleted.
+ */
+export function genesisObject(swarm: StoredObject, document: Uint8Array, record: GenesisRecord): KubeObject {
+  // The protocol version and residency zones are left out: the document names them, and older operators must be able to
+  // read this record.
+  const { protocol: _, ...first } = record.set;
+  const set = { ...first, members: first.members.map(({ zones: __, ...member }) => member) };
+  const data = { "genesis.json": Buffer.from(document).toString("utf8"), "set.json": JSON.stringify(set) };
+  return { ...buildConfigMap(swarm, genesisName(swarm.metadata.name), data), immutable: true };
+}
+
+/** Reads the planner's record and the document's bytes. */
+export function readGenesis(
+  object: StoredObject | undefined,
+): ReadResult<{ readonly record: GenesisRecord; readonly document: Uint8Array }> {
+  if (!object) return { kind: "none" };
+  const parsed = parseStored(set, parseEntry(object, "set.json"));
+  const document = textAt(object["data"], "genesis.json");
+  if (!parsed.success || document === "")
+    return {
+      kind: "damaged",
+      message: `ConfigMap ${object.metadata.name} no longer contains the chain's genesis document. Restore it from a backup.`,
+    };
+  const content = parseEntry(object, "genesis.json");
+  const version = numberAt(content, "protocolVersion") ?? 1;
+  const zones = new Map(arrayAt(content, "members").map((member) => [textAt(member, "id"), arrayAt(member, "zones")]));
+  const members = parsed.data.members.map((member) => ({ ...member, zones: (zones.get(member.id) ?? []).map(String) }));
+  const isRestored = isRecord(content) && content["restored"] !== undefined;
+  const known = isRestored ? undefined : arrayAt(content, "zones").map(String);
+  const record = { set: { ...parsed.data, members, protocol: { version } }, zones: known };
+  return { kind: "found", value: { record, document: Buffer.from(document, "utf8") } };
+}
+
+/**
+ * Builds the disruption lock's ConfigMap, held or free. `version` is the resourceVersion that it replaces, "" when it
+ * does not exist yet.
+ */
+export function lockObject(
+  swarm: StoredObject,
+  version: string,
+  held: (Disruption & Pick<DisruptionLock, "takenAt" | "submittedAt">) | undefined,
+): KubeObject {
+  const object = buildConfigMap(swarm, lockName(swarm.metadata.name), {
+    "permit.json": held ? JSON.stringify(held) : "",
+  });
+  const ownerReferences = [controllerReference(swarm)];
+  const precondition = version === "" ? {} : { resourceVersion: version };
+  return { ...object, metadata: { ...object.metadata, ...precondition, ownerReferences } };
+}
+
+export function readLock(object: StoredObject | undefined): ReadResult<DisruptionLock> {
+  if (!object || textAt(object["data"], "permit.json") === "") return { kind: "none" };
+  const parsed = parseStored(lockSchema, parseEntry(object, "permit.json"));
+  if (!parsed.success)
+    return {
+      kind: "damaged",
+      message: `ConfigMap ${object.metadata.name} no longer contains a disruption lock. Find out what was under way, then delete it.`,
+    };
+  const { transaction, submittedAt, ...rest } = parsed.data;
+  return {
+    kind: "found",
+    value: {
+      ...rest,
+      transaction: transaction && { ...transaction, body: readBody(transaction.body) },
+      submittedAt,
+      version: object.metadata.resourceVersion,
+    },
+  };
+}
+
+function readBody(parsed: z.infer<typeof body>): NonNullable<DisruptionLock["transaction"]>["body"] {
+  if (parsed.kind !== "set-members") return parsed;
+  const members = parsed.members.map(({ proofOfPossession, ...member }) => ({ ...member, proofOfPossession }));
+  return { ...parsed, members };
+}
+
+const revisionKey = "revision.json";
+
+/** Builds the record of the spec's revision. It is immutable, because its name is the digest of its content. */
+export function revisionObject(swarm: StoredObject, spec: ValidatorSwarmSpec): KubeObject {
+  const name = revisionName(swarm.metadata.name, revisionOf(spec));
+  const object = buildConfigMap(swarm, name, { [revisionKey]: revisionText(spec) });
+  const ownerReferences = [controllerReference(swarm)];
+  return { ...object, metadata: { ...object.metadata, ownerReferences }, immutable: true };
+}
+
+/** The text for `specOfRevision`; undefined when the object is not a record of a revision. */
+export const readRevision = (object: StoredObject | undefined): string | undefined =>
+  textAt(object?.["data"], revisionKey) || undefined;
+
+/** Builds the record of the user commands in validators' audit trails: each one's text by its kind. */
+export function auditedCommandsObject(swarm: StoredObject, commands: Readonly<Record<string, string>>): KubeObject {
+  const object = buildConfigMap(swarm, auditedCommandsName(swarm.metadata.name), commands);
+  return { ...object, metadata: { ...object.metadata, ownerReferences: [controllerReference(swarm)] } };
+}
+
+/** Builds the explanation of the plan for `swarm explain`. */
+export function explanationObject(swarm: StoredObject, explanation: Explanation): KubeObject {
+  const object = buildConfigMap(swarm, explanationName(swarm.metadata.name), explanationData(explanation));
+  return { ...object, metadata: { ...object.metadata, ownerReferences: [controllerReference(swarm)] } };
+}

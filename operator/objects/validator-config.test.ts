@@ -1,0 +1,70 @@
+import { generateKeyPairSync } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { parseConfig } from "../../validator/config.ts";
+import { gateway } from "../api/spec/access.ts";
+import { parseValidatorSwarm } from "../api/validator-swarm.ts";
+import { type StoredObject, textAt } from "../kube/objects.ts";
+import type { Platform } from "./platform.ts";
+import { configObject } from "./validator-config.ts";
+
+const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
+if (parsed.kind !== "ok") throw new Error(JSON.stringify(parsed.problems));
+const { spec } = parsed.swarm;
+const identity = { name: "quickstart-eu-west-0-g1", seat: "quickstart-eu-west-0", generation: 1 };
+const swarm: StoredObject = {
+  apiVersion: "validatorswarm.io/v1alpha1",
+  kind: "ValidatorSwarm",
+  metadata: { name: "quickstart", uid: "1", resourceVersion: "1" },
+};
+const platform: Platform = {
+  image: "",
+  bindAddress: "127.0.0.1",
+  portsOf: () => ({ p2p: 1, rpc: 2, metrics: 3 }),
+  peerAddress: () => "/ip4/127.0.0.1/tcp/1",
+  rpcUrl: () => "",
+  gatewayPorts: () => ({ clients: 4, metrics: 5 }),
+  tlsSecret: () => undefined,
+  trustsCallers: true,
+};
+
+function configOf(asked: Partial<typeof spec>, on = platform) {
+  const order = {
+    swarm,
+    spec: { ...spec, ...asked },
+    identity,
+    region: "eu-west",
+    genesis: undefined,
+    others: [],
+  };
+  const result = parseConfig(textAt(configObject(order, on)["data"], "config.json"));
+  if (result.kind === "invalid") throw new Error(result.problems.join("\n"));
+  return result.config;
+}
+
+test("a validator accepts its configuration", () => {
+  expect(configOf({ protocolVersion: 1 })).not.toHaveProperty("rehearseProtocol");
+  expect(configOf({ protocolVersion: 2 }).rehearseProtocol).toBe(2);
+});
+
+test("as many gateways as a spec can ask for may watch a validator, though all have one certificate", () => {
+  const most = 50;
+  expect(gateway.safeParse({ replicas: most + 1 }).success).toBe(false);
+  // For a new institution, each follows the chain a second time.
+  expect(configOf({}).rpc.limits.watchers / 4).toBeGreaterThanOrEqual(2 * most);
+});
+
+test("audit trails use the swarm's auditor key, or the devnet's if it names none", () => {
+  const keyOf = () => {
+    const { publicKey } = generateKeyPairSync("rsa", { modulusLength: 2_048 });
+    return publicKey.export({ type: "spki", format: "pem" }).toString();
+  };
+  const [own, machines] = [keyOf(), keyOf()];
+  const onMachine = { ...platform, auditorKey: machines };
+  expect(configOf({}).audit.auditorKey).toBeUndefined();
+  expect(configOf({}, onMachine).audit.auditorKey).toBe(machines);
+  const audit = { gigabytes: 3 };
+  expect(configOf({ audit }, onMachine).audit).toEqual({ auditorKey: machines, bytes: 3e9 });
+  expect(configOf({ audit: { ...audit, auditorKey: own } }, onMachine).audit.auditorKey).toBe(own);
+});

@@ -1,0 +1,127 @@
+/**
+ * Builds the configuration file of one validator (validator/config.ts, docs/reference/configuration.md), in a ConfigMap named
+ * after its identity.
+ */
+
+import { parameterTable } from "../../protocol/consensus/parameters.ts";
+import { parseStored } from "../api/common.ts";
+import { announcedAddresses } from "../api/rules/seat-names.ts";
+import { region as regionSchema } from "../api/spec/regions.ts";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { isRecord, type KubeObject, type StoredObject } from "../kube/objects.ts";
+import { controllerReference } from "../kube/owner-reference.ts";
+import type { IdentityLabels } from "../plan/snapshot.ts";
+import { relativePath, tlsFilesOf } from "./mounts.ts";
+import { checkpointSubject, identityLabels, operatorSubject, regionAnnotation, swarmSubject } from "./names.ts";
+import type { Platform } from "./platform.ts";
+
+export interface ConfigInput {
+  readonly swarm: StoredObject;
+  readonly spec: ValidatorSwarmSpec;
+  readonly identity: IdentityLabels;
+  readonly region: string;
+  /** The chain's genesis document, whose parameters need not be repeated; undefined before it is written. */
+  readonly genesis: Uint8Array | undefined;
+  /** Every identity that has a volume. An identity knows and dials those that existed before it started. */
+  readonly others: readonly IdentityLabels[];
+}
+
+export function configObject(input: ConfigInput, platform: Platform): KubeObject {
+  const { swarm, spec, identity, region } = input;
+  const { name, namespace } = swarm.metadata;
+  return {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: {
+      name: identity.name,
+      ...(namespace === undefined ? {} : { namespace }),
+      labels: identityLabels(name, identity),
+      annotations: { [regionAnnotation]: JSON.stringify(spec.regions.find((each) => each.name === region) ?? null) },
+      ownerReferences: [controllerReference(swarm)],
+    },
+    data: { "config.json": `${JSON.stringify(validatorConfig(input, platform), undefined, 2)}\n` },
+  };
+}
+
+/**
+ * Adds the region that this configuration was made for, if the spec has removed it, because its seats are removed one
+ * by one.
+ */
+export function withFormerRegion(spec: ValidatorSwarmSpec, region: string, config: StoredObject | undefined) {
+  if (spec.regions.some(({ name }) => name === region)) return spec;
+  const former = parseStored(regionSchema, tryParseJson(config?.metadata.annotations?.[regionAnnotation] ?? "null"));
+  return former.success ? { ...spec, regions: [...spec.regions, former.data] } : spec;
+}
+
+function tryParseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+function validatorConfig({ swarm, spec, identity, region, genesis, others }: ConfigInput, platform: Platform): object {
+  const ports = platform.portsOf(identity.name, spec.exposure.port);
+  const { name, namespace = "" } = swarm.metadata;
+  const addressOf = (to: string) =>
+    platform.peerAddress(identity.name, { identity: to, swarm: name, namespace }, spec.exposure.port);
+  // A seat is dialled at the addresses of all its identities; the key decides which of them is the member.
+  const addresses = new Map<string, string[]>();
+  const add = (peer: string, address: string) => addresses.set(peer, [...(addresses.get(peer) ?? []), address]);
+  for (const other of others) {
+    if (other.name === identity.name) continue;
+    const address = addressOf(other.name);
+    if (other.seat !== identity.seat) add(other.seat, address);
+    add(other.name, address);
+  }
+  for (const { id, addresses: own } of spec.members) for (const address of own) add(id, address);
+  // Older releases do not know rolling parameters in this file, so they are written only where they differ from the
+  // chain's.
+  const began = genesis && tryParseJson(new TextDecoder().decode(genesis));
+  const chain = isRecord(began) && isRecord(began["parameters"]) ? began["parameters"] : spec.consensus;
+  const own = parameterTable
+    .filter(({ scope, name }) => scope === "local" || (scope === "rolling" && chain[name] !== spec.consensus[name]))
+    .map((row) => row.name);
+  return {
+    seat: identity.seat,
+    region,
+    dataDir: relativePath("data"),
+    p2p: {
+      listen: [`/ip4/${platform.bindAddress}/tcp/${ports.p2p}`],
+      announce: announcedAddresses(spec, name, identity.seat),
+    },
+    peers: [...addresses].map(([seat, list]) => ({ seat, addresses: list })),
+    rpc: {
+      host: platform.bindAddress,
+      port: ports.rpc,
+      ...(platform.tlsSecret(name) === undefined ? {} : { tls: rpcTls(name, namespace) }),
+    },
+    metrics: { host: platform.bindAddress, port: ports.metrics },
+    log: { level: spec.monitoring.logLevel },
+    // Older releases do not know this field, so it is written only when the spec asks for a later protocol version than
+    // the first.
+    ...(spec.protocolVersion > 1 ? { rehearseProtocol: spec.protocolVersion } : {}),
+    ...auditOf(spec, platform),
+    parameters: Object.fromEntries(own.map((parameter) => [parameter, spec.consensus[parameter]])),
+  };
+}
+
+/** Older releases do not know this field, so it is written only where it is asked for. */
+function auditOf({ audit }: ValidatorSwarmSpec, platform: Platform) {
+  const auditorKey = audit?.auditorKey ?? platform.auditorKey;
+  if (!audit && auditorKey === undefined) return {};
+  return { audit: { auditorKey, ...(audit && { bytes: audit.gigabytes * 1e9 }) } };
+}
+
+function rpcTls(swarm: string, namespace: string) {
+  const { ca, cert, key } = tlsFilesOf("tls");
+  return {
+    cert,
+    key,
+    clientCa: ca,
+    operators: [operatorSubject],
+    gateways: [swarmSubject(swarm, namespace)],
+    backups: [checkpointSubject(swarm, namespace)],
+  };
+}

@@ -1,0 +1,332 @@
+import { sha256 } from "@noble/hashes/sha2.js";
+import { bytesToHex } from "@noble/hashes/utils.js";
+import { describe, expect, test } from "vitest";
+import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import type { SeatIndex } from "../../protocol/consensus/types.ts";
+import { epoch, zeroDigest } from "../../protocol/consensus/types.ts";
+import { checkAuthorization } from "../../protocol/ledger/authorization.ts";
+import type { Genesis, GenesisDocument } from "../../protocol/ledger/genesis.ts";
+import { parseGenesis } from "../../protocol/ledger/genesis.ts";
+import { buildTransaction, parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
+import { genesisSet } from "../../protocol/ledger/proof-report.ts";
+import { systemClock } from "../kube/clock.ts";
+import type { Report } from "../plan/snapshot.ts";
+import type { Transaction, TransactionBody } from "../plan/transactions.ts";
+import {
+  createGovernanceClient,
+  type SignedTransaction,
+  type SigningFailure,
+  signTransaction,
+} from "./governance-client.ts";
+import type { LightClient, TrackedTransaction } from "./reports/light-client.ts";
+
+const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));
+const keyOf = (fill: number) => bytesToHex(signerOf(fill).publicKey);
+const hexOf = (byte: number, length: number) => byte.toString(16).padStart(2, "0").repeat(length);
+const operator = 1;
+const stranger = 9;
+
+interface ChainOptions {
+  readonly owners?: readonly Partial<Pick<GenesisDocument["members"][number], "owner" | "delegate">>[];
+  readonly learners?: GenesisDocument["learners"];
+  readonly governance?: GenesisDocument["governance"];
+  readonly sequence?: number;
+}
+
+/** Proven knowledge of a chain with four seats in epoch 0. */
+function chain(options: ChainOptions = {}): LightClient & { readonly genesis: Genesis } {
+  const parsed = parseGenesis({
+    chainName: "test",
+    time: 1,
+    members: [0, 1, 2, 3].map((i) => ({
+      id: `seat-${i}`,
+      power: 1,
+      region: `region-${i}`,
+      blsKey: hexOf(i + 1, 48),
+      peerKey: hexOf(i + 1, 32),
+      proofOfPossession: hexOf(i + 1, 96),
+      ...options.owners?.[i],
+    })),
+    learners: options.learners ?? [],
+    governance: options.governance ?? { threshold: 1, keys: [keyOf(8), keyOf(operator)] },
+  });
+  if (parsed.kind === "refused") throw new Error(parsed.reasons.join());
+  const { genesis, chainId } = parsed;
+  const never = { verifyCertificate: () => false, provesPossession: () => false };
+  const newest = genesisSet(genesis, chainId, never);
+  const { hash, height, time, root } = newest.config.anchor;
+  const header = {
+    ...{ chainId, epoch: newest.config.epoch, height, time, root, rootHeight: height, parent: hash },
+    ...{ view: 1, parentView: 0, proposer: 0 as SeatIndex, closing: false, bodyHash: zeroDigest, reveal: undefined },
+  } as NonNullable<ReturnType<LightClient["governance"]>>["header"];
+  return {
+    genesis,
+    chainId,
+    newest,
+    setOf: (at) => (at === 0 ? newest : undefined),
+    governance: () => ({ governance: { ...genesis.governance, sequence: options.sequence ?? 5 }, header }),
+    coverage: () => ({ modeSeq: 0, degraded: [] }),
+    outcomes: () => [],
+    verifyReport: () => ({ kind: "nothing" }),
+    checked: () => 0,
+  };
+}
+
+const transactionOf = (body: TransactionBody, at = 0): Transaction => ({ id: `${at} ${body.kind}`, epoch: at, body });
+const admit = (seat: string): TransactionBody => ({
+  kind: "change-learners",
+  admit: [{ seat, learner: `${seat}-g2`, peerKey: hexOf(77, 32) }],
+  dismiss: [],
+});
+const keys = { blsKey: hexOf(55, 48), peerKey: hexOf(55, 32), proofOfPossession: hexOf(55, 96) };
+const rotate: TransactionBody = { kind: "rotate-seat", seat: "seat-1", currentKey: hexOf(2, 48), keys };
+
+function sign(
+  known: LightClient,
+  transaction: Transaction,
+  who = operator,
+  back = 0,
+): SignedTransaction | SigningFailure {
+  const { sign: signBytes } = signerOf(who);
+  return signTransaction(transaction, known, keyOf(who), (bytes) => signBytes(bytes), back);
+}
+
+/** The transaction as the chain parses it, with the chain's verdict on its signatures. */
+function read(known: LightClient & { readonly genesis: Genesis }, signed: SignedTransaction | SigningFailure) {
+  if (signed.kind !== "signed") throw new Error(`${signed.kind}: ${signed.message}`);
+  const parsed = parseTransaction(signed.bytes);
+  if (parsed.kind === "refused") throw new Error(parsed.error.reason);
+  const { authority, sequence, action } = parsed.value;
+  const signers = { governance: { ...known.genesis.governance, sequence }, set: known.newest.set };
+  return {
+    authority,
+    sequence,
+    action,
+    refusal: checkAuthorization(signers, known.chainId, parsed.value, verifyEd25519),
+  };
+}
+
+describe("signing authority", () => {
+  const cases = [
+    { name: "as the seat's delegate", owner: { owner: keyOf(3), delegate: keyOf(operator) }, authority: "seat" },
+    { name: "as the seat's owner", owner: { owner: keyOf(operator) }, authority: "seat" },
+    {
+      name: "in the governance set's, when the seat is another's",
+      owner: { owner: keyOf(3) },
+      authority: "governance",
+    },
+    { name: "in the governance set's, when the seat is nobody's", owner: {}, authority: "governance" },
+  ];
+  test.each(cases)("$name", ({ owner, authority }) => {
+    const known = chain({ owners: [{}, owner] });
+    const found = read(known, sign(known, transactionOf(rotate)));
+    expect(found).toMatchObject({ authority, sequence: authority === "seat" ? 0 : 5, refusal: "" });
+    expect(found.action).toMatchObject({ kind: "rotate-seat", epoch: 0, seat: "seat-1", blsKey: keys.blsKey });
+  });
+
+  test("refuses to sign without a sufficient key", () => {
+    expect(sign(chain(), transactionOf(rotate), stranger)).toMatchObject({ kind: "no-authority" });
+    const two = chain({ governance: { threshold: 2, keys: [keyOf(8), keyOf(operator)] } });
+    expect(sign(two, transactionOf(rotate))).toEqual({
+      kind: "no-authority",
+      message: '"0 rotate-seat" needs 2 keys of the governance set; the operator holds one.',
+    });
+    expect(sign({ ...chain(), governance: () => undefined }, transactionOf(rotate))).toMatchObject({
+      kind: "unknown-chain",
+    });
+  });
+});
+
+describe("transaction contents", () => {
+  test("a learner of an existing seat is admitted by the seat; one of a future seat is added to the learner list", () => {
+    const learners = [{ id: "other", peerKey: hexOf(66, 32) }];
+    const known = chain({ learners });
+    expect(read(known, sign(known, transactionOf(admit("seat-2")))).action).toMatchObject({
+      kind: "change-learners",
+      admit: [{ seat: "seat-2", learner: "seat-2-g2" }],
+    });
+    expect(read(known, sign(known, transactionOf(admit("seat-4")))).action).toEqual({
+      kind: "set-learners",
+      learners: [...learners, { id: "seat-4-g2", peerKey: hexOf(77, 32) }],
+    });
+  });
+
+  test("a learner is dismissed the way it was admitted, and only if it exists", () => {
+    const learners = [
+      { id: "free", peerKey: hexOf(66, 32) },
+      { id: "seat-0-g2", peerKey: hexOf(67, 32), seat: "seat-0" },
+    ];
+    const known = chain({ learners });
+    const dismiss = (learner: string) =>
+      sign(known, transactionOf({ kind: "change-learners", admit: [], dismiss: [learner] }));
+    expect(read(known, dismiss("free")).action).toEqual({ kind: "set-learners", learners: [learners[1]] });
+    expect(read(known, dismiss("seat-0-g2")).action).toMatchObject({
+      kind: "change-learners",
+      dismiss: [{ seat: "seat-0", learner: "seat-0-g2" }],
+    });
+    expect(dismiss("nobody")).toMatchObject({ kind: "not-possible" });
+  });
+
+  test("remaining members keep their proof of possession, and a new member supplies its own", () => {
+    const known = chain();
+    const stays = known.newest.set.members.map(({ id, power, region, blsKey, peerKey }) => {
+      return { id, power, region, zones: [], keys: { blsKey, peerKey }, proofOfPossession: undefined };
+    });
+    const comes = { id: "seat-4", power: 1, region: "region-0", zones: [], keys };
+    const body = (proofOfPossession: string | undefined): TransactionBody => ({
+      kind: "set-members",
+      members: [...stays, { ...comes, proofOfPossession }],
+      requiredRegions: { "region-0": 1 },
+    });
+    const { action } = read(known, sign(known, transactionOf(body(keys.proofOfPossession))));
+    if (action.kind !== "set-members") throw new Error(action.kind);
+    expect(action.members.map((member) => member.proofOfPossession)).toEqual([1, 2, 3, 4, 55].map((i) => hexOf(i, 96)));
+    expect(action.requiredRegions).toEqual({ "region-0": 1 });
+    expect(sign(known, transactionOf(body(undefined)))).toMatchObject({ kind: "not-possible" });
+  });
+
+  test("nothing is signed outside the transaction's epoch", () => {
+    expect(sign(chain(), transactionOf(rotate, 1))).toMatchObject({ kind: "other-epoch" });
+    const later = {
+      ...chain(),
+      newest: { ...chain().newest, config: { ...chain().newest.config, epoch: epoch(1) } },
+    };
+    expect(sign(later, transactionOf(rotate))).toMatchObject({ kind: "other-epoch" });
+  });
+});
+
+describe("the governance client", () => {
+  const seed = new Uint8Array(32).fill(operator);
+
+  function world(known: () => LightClient | undefined) {
+    const submitted: Uint8Array[] = [];
+    let followed: readonly TrackedTransaction[] = [];
+    const governor = createGovernanceClient(seed, {
+      lightClient: known,
+      refresh: async () => {},
+      submitGovernance: async (bytes) => {
+        submitted.push(bytes);
+        return submitted.length > 1 ? { kind: "done" } : { kind: "failed", reason: "no validator answers" };
+      },
+      follow: (each) => {
+        followed = each;
+      },
+    });
+    return { governor, submitted, followed: () => followed };
+  }
+
+  test("resubmits the same bytes, and tracks them from the first submission", async () => {
+    const { governor, submitted, followed } = world(() => chain());
+    expect(await governor.submit(transactionOf(rotate))).toEqual({
+      kind: "not-taken",
+      message: "no validator answers",
+    });
+    expect(await governor.submit(transactionOf(rotate))).toMatchObject({ kind: "submitted" });
+    expect(Buffer.from(submitted[0]!)).toEqual(Buffer.from(submitted[1]!));
+    expect(followed()).toHaveLength(1);
+    governor.follow(undefined);
+    expect(followed()).toEqual([]);
+  });
+
+  test("a new operator tracks its predecessor's submission, whether or not it was granted meanwhile", async () => {
+    const first = world(() => chain({ sequence: 5 }));
+    await first.governor.submit(transactionOf(rotate));
+    for (const sequence of [5, 6]) {
+      const { governor, followed } = world(() => chain({ sequence }));
+      governor.follow(transactionOf(rotate));
+      const hashes = followed().map(({ hash }) => bytesToHex(hash));
+      expect(hashes).toContain(bytesToHex(first.followed()[0]!.hash));
+    }
+  });
+
+  test("reports a refusal to the planner only while it lacks the keys to sign", async () => {
+    let threshold = 2;
+    const { governor } = world(() => chain({ governance: { threshold, keys: [keyOf(8), keyOf(operator)] } }));
+    const outcomes = () =>
+      governor.withSigningFailures([{ outcomes: { kind: "verified", value: [] } } as unknown as Report]);
+    await governor.submit(transactionOf(rotate));
+    const reason = expect.stringMatching(/ needs 2 keys of the governance set; the operator holds one$/);
+    expect(outcomes()).toEqual([
+      { outcomes: { kind: "verified", value: [{ id: "0 rotate-seat", outcome: "refused", reason }] } },
+    ]);
+    threshold = 1;
+    await governor.submit(transactionOf(rotate));
+    expect(outcomes()).toEqual([{ outcomes: { kind: "verified", value: [] } }]);
+  });
+
+  test("submits nothing before the chain is known", async () => {
+    const { governor, submitted } = world(() => undefined);
+    expect(await governor.submit(transactionOf(rotate))).toMatchObject({ kind: "unknown-chain" });
+    expect(submitted).toEqual([]);
+  });
+});
+
+describe("a user-signed transaction", () => {
+  const seed = new Uint8Array(32).fill(operator);
+  const funded = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: "100" } as const;
+  const signedBy = (who: number, { chainId } = chain()) =>
+    buildTransaction(chainId, 5, funded, [{ key: 1, sign: signerOf(who).sign }]).bytes;
+
+  function world(known: () => LightClient | undefined) {
+    let now = 0;
+    const taken: Uint8Array[] = [];
+    let followed: readonly TrackedTransaction[] = [];
+    const reporters = {
+      knowledge: known,
+      refresh: async () => {},
+      submitGovernance: async (bytes: Uint8Array) => {
+        taken.push(bytes);
+        return { kind: "done" } as const;
+      },
+      follow: (each: readonly TrackedTransaction[]) => {
+        followed = each;
+      },
+    };
+    const governor = createGovernanceClient(seed, reporters, { ...systemClock, monotonic: () => now });
+    const advance = (ms: number) => {
+      now += ms;
+    };
+    return { governor, advance, taken, followed: () => followed };
+  }
+
+  test("is resubmitted periodically until it has an outcome, and tracked alongside the operator's own", async () => {
+    const bytes = signedBy(operator);
+    const id = bytesToHex(sha256(bytes));
+    let known: LightClient | undefined;
+    const { governor, advance, taken, followed } = world(() => known);
+    expect(await governor.relay(bytes)).toMatchObject({ id, outcome: "Pending" });
+    known = chain();
+    for (const after of [0, 1_000, 4_000]) {
+      advance(after);
+      expect(await governor.relay(bytes)).toEqual({ id, outcome: "Pending", message: "" });
+    }
+    expect(taken).toEqual([bytes, bytes]);
+    await governor.submit(transactionOf(rotate));
+    expect(followed()).toHaveLength(2);
+    known = { ...chain({ sequence: 6 }), outcomes: () => [{ id, outcome: "granted", reason: "" }] };
+    expect(await governor.relay(bytes)).toEqual({ id, outcome: "Granted", message: "" });
+    await governor.relay(undefined);
+    expect(followed()).toHaveLength(1);
+  });
+
+  test("that missed its sequence number is overtaken after the proof timeout", async () => {
+    const { governor, advance, taken } = world(() => chain({ sequence: 6 }));
+    expect(await governor.relay(signedBy(operator))).toMatchObject({ outcome: "Pending" });
+    advance(30_000);
+    expect(await governor.relay(signedBy(operator))).toMatchObject({ outcome: "Overtaken" });
+    expect(taken).toEqual([]);
+  });
+
+  test("that changed the governance keys is not refused by the new keys while its outcome is pending", async () => {
+    const now = chain({ sequence: 6, governance: { threshold: 1, keys: [keyOf(stranger)] } });
+    const { governor } = world(() => now);
+    expect(await governor.relay(signedBy(operator, now))).toMatchObject({ outcome: "Pending" });
+  });
+
+  test("that has the wrong key or is malformed is refused and not submitted", async () => {
+    const { governor, taken } = world(() => chain());
+    expect(await governor.relay(signedBy(stranger))).toMatchObject({ outcome: "Refused" });
+    expect(await governor.relay(Buffer.from("anything"))).toMatchObject({ outcome: "Refused" });
+    expect(taken).toEqual([]);
+  });
+});

@@ -1,0 +1,232 @@
+/**
+ * Turns the planner's request into a signed governance transaction and submits it to validators. The epoch, the seats'
+ * owners and the governance sequence come only from certified state.
+ */
+import { sha256 } from "@noble/hashes/sha2.js";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { seatsOf } from "../../protocol/ledger/authorization.ts";
+import {
+  type ActionDocument,
+  buildOperatorTransaction,
+  buildSeatTransaction,
+  buildTransaction,
+  delegateKey,
+  ownerKey,
+} from "../../protocol/ledger/governance-transaction.ts";
+import type { TrustedSet } from "../../protocol/ledger/proof-report.ts";
+import { type Clock, systemClock } from "../kube/clock.ts";
+import type { Report, TransactionOutcome } from "../plan/snapshot.ts";
+import type { MemberChange, Transaction, TransactionBody } from "../plan/transactions.ts";
+import { createGovernanceRelay, type GovernanceRelay } from "./governance-relay.ts";
+import type { LightClient, TrackedTransaction } from "./reports/light-client.ts";
+import type { ReportCollector } from "./reports/report-collector.ts";
+
+/** Why a transaction was not signed; `message` is human-readable. */
+export type SigningFailure =
+  /** The chain is in another epoch, as far as proven. */
+  | { readonly kind: "other-epoch"; readonly message: string }
+  /** The chain's sets and governance are not proven yet. */
+  | { readonly kind: "unknown-chain"; readonly message: string }
+  /** The transaction needs keys that the operator does not hold. */
+  | { readonly kind: "no-authority"; readonly message: string }
+  /** The transaction names something that is not on the chain, or lacks something that the chain requires. */
+  | { readonly kind: "not-possible"; readonly message: string };
+
+export interface SignedTransaction extends TrackedTransaction {
+  readonly kind: "signed";
+  readonly bytes: Uint8Array;
+}
+
+export type SubmitResult =
+  /** A validator accepted the transaction, whose outcome is followed by its hash. */
+  | { readonly kind: "submitted"; readonly hash: Uint8Array }
+  | SigningFailure
+  /** No validator accepted it. */
+  | { readonly kind: "not-taken"; readonly message: string };
+
+export interface GovernanceClient {
+  /** ed25519 public key, hexadecimal. */
+  readonly publicKey: string;
+  /**
+   * Signs a transaction and submits it to validators. Repeating it gives the same bytes as long as it can still be
+   * granted.
+   */
+  readonly submit: (transaction: Transaction) => Promise<SubmitResult>;
+  /**
+   * Adds the refusal of a transaction that this key cannot sign. The chain never reports it, so the disruption lock
+   * would otherwise be held until another institution ends the epoch.
+   */
+  readonly withSigningFailures: (reports: readonly Report[]) => readonly Report[];
+  /** Follows the outcome of a transaction that this or an earlier operator submitted; undefined stops following. */
+  readonly follow: (transaction: Transaction | undefined) => void;
+  /** Submits a user-signed transaction. */
+  readonly relay: GovernanceRelay["relay"];
+}
+
+const refuse = <Kind extends SigningFailure["kind"]>(kind: Kind, message: string) => ({ kind, message }) as const;
+
+/** `seed` is the 32-byte seed of the operator's ed25519 key. */
+export function createGovernanceClient(
+  seed: Uint8Array,
+  reporters: Pick<ReportCollector, "lightClient" | "refresh" | "submitGovernance" | "follow">,
+  clock: Clock = systemClock,
+): GovernanceClient {
+  const signer = ed25519Signer(seed);
+  const publicKey = Buffer.from(signer.publicKey).toString("hex");
+  const sign = (bytes: Uint8Array) => signer.sign(bytes);
+  /** All submitted or possible encodings of one transaction, newest last. */
+  let followed: readonly TrackedTransaction[] = [];
+  let unsigned: readonly TransactionOutcome[] = [];
+  const followAll = () => reporters.follow([...followed, ...userRelay.followed()]);
+  const userRelay = createGovernanceRelay(reporters, clock, followAll);
+
+  /** There are only a few candidates, because sequences grow only with executed transactions. */
+  function add(signed: TrackedTransaction): void {
+    const others = followed.filter(({ id, hash }) => id === signed.id && Buffer.compare(hash, signed.hash) !== 0);
+    followed = [...others.slice(-maxTracked + 1), { id: signed.id, hash: signed.hash }];
+    followAll();
+  }
+
+  return {
+    publicKey,
+    async submit(transaction) {
+      await reporters.refresh();
+      const known = reporters.lightClient();
+      if (!known) return refuse("unknown-chain", "The chain has no genesis yet.");
+      const signed = signTransaction(transaction, known, publicKey, sign);
+      unsigned = refusalOf(transaction, signed);
+      if (signed.kind !== "signed") return signed;
+      add(signed);
+      const result = await reporters.submitGovernance(signed.bytes);
+      if (result.kind === "failed") return { kind: "not-taken", message: result.reason };
+      return { kind: "submitted", hash: signed.hash };
+    },
+    withSigningFailures: (reports) => reports.map((report) => withOutcomes(report, unsigned)),
+    follow(transaction) {
+      if (!transaction) {
+        if (followed.length === 0) return;
+        followed = [];
+        followAll();
+        return;
+      }
+      if (followed.some(({ id }) => id === transaction.id)) return;
+      const known = reporters.lightClient();
+      // The transaction carries the chain's sequence at its signing, and a transaction may have been executed since.
+      for (const back of [0, 1]) {
+        const signed = known && signTransaction(transaction, known, publicKey, sign, back);
+        if (signed?.kind === "signed") add(signed);
+      }
+    },
+    relay: userRelay.relay,
+  };
+}
+
+const maxTracked = 8;
+
+/** The refusal of a transaction that cannot be signed, however often that is tried. */
+function refusalOf({ id }: Transaction, signed: SignedTransaction | SigningFailure): readonly TransactionOutcome[] {
+  if (signed.kind !== "no-authority" && signed.kind !== "not-possible") return [];
+  return [{ id, outcome: "refused", reason: signed.message.replace(/\.$/, "") }];
+}
+
+function withOutcomes(report: Report, more: readonly TransactionOutcome[]): Report {
+  const { outcomes } = report;
+  if (outcomes.kind !== "verified" || more.length === 0) return report;
+  return { ...report, outcomes: { kind: "verified", value: [...more, ...outcomes.value] } };
+}
+
+/**
+ * Signs a transaction; its bytes depend only on the request and certified state. The operator signs an action on a seat
+ * as the seat's owner or delegate, if it is that; anything else as one of the chain's operators, or for the governance
+ * set if its key alone suffices. `back` is the number of governance transactions executed since the first signing; 0
+ * for a transaction that is still to be granted.
+ */
+export function signTransaction(
+  { id, epoch, body }: Transaction,
+  known: Pick<LightClient, "chainId" | "newest" | "setOf" | "governance">,
+  publicKey: string,
+  sign: (bytes: Uint8Array) => Uint8Array,
+  back = 0,
+): SignedTransaction | SigningFailure {
+  const newest = known.newest.config.epoch;
+  const trusted = back > 0 ? known.setOf(epoch) : known.newest;
+  if (!trusted || (back === 0 && newest !== epoch))
+    return refuse("other-epoch", `"${id}" is for epoch ${epoch}, the chain is in ${newest}.`);
+  const action = actionOf(body, epoch, trusted);
+  if (action.kind === "not-possible") return action;
+
+  const owners = seatsOf(action)?.map((seat) => trusted.set.owners[seat]) ?? [];
+  const all = (as: "owner" | "delegate") => owners.length > 0 && owners.every((seat) => seat?.[as] === publicKey);
+  const key = all("owner") ? ownerKey : all("delegate") ? delegateKey : undefined;
+  const signed = (bytes: Uint8Array): SignedTransaction => ({ kind: "signed", id, bytes, hash: sha256(bytes) });
+  if (key !== undefined) return signed(buildSeatTransaction(known.chainId, action, { key, sign }).bytes);
+
+  const proven = known.governance();
+  if (!proven) return refuse("unknown-chain", "No validator has proven the governance set yet.");
+  const { threshold, keys, sequence, operators = [] } = proven.governance;
+  const operator = operators.indexOf(publicKey);
+  if (operator >= 0)
+    return signed(buildOperatorTransaction(known.chainId, epoch, action, { key: operator, sign }).bytes);
+  const own = keys.indexOf(publicKey);
+  if (own < 0) return refuse("no-authority", `"${id}" needs the governance set, and the operator's key is not in it.`);
+  if (threshold > 1)
+    return refuse("no-authority", `"${id}" needs ${threshold} keys of the governance set; the operator holds one.`);
+  if (sequence < back) return refuse("not-possible", "No transaction was executed before it.");
+  return signed(buildTransaction(known.chainId, sequence - back, action, [{ key: own, sign }]).bytes);
+}
+
+/**
+ * Builds the chain's action. Actions on a seat name the epoch; those of the governance set are valid until another
+ * transaction has taken their sequence.
+ */
+function actionOf(
+  body: TransactionBody,
+  epoch: number,
+  { set }: TrustedSet,
+): ActionDocument | Extract<SigningFailure, { kind: "not-possible" }> {
+  switch (body.kind) {
+    case "set-members": {
+      const members = body.members.map((member) => memberOf(member, set));
+      const unproven = members.find(({ proofOfPossession }) => proofOfPossession === "");
+      if (unproven) return refuse("not-possible", `${unproven.id} brings a new key without a proof of possession.`);
+      return { kind: "set-members", members, requiredRegions: { ...body.requiredRegions } };
+    }
+    case "rotate-seat": {
+      const { seat, currentKey, keys, keepAs } = body;
+      const kept = keepAs === undefined ? {} : { keepAs };
+      return { kind: "rotate-seat", epoch, seat, currentKey, ...keys, ...kept };
+    }
+    case "change-learners": {
+      const dismissed = body.dismiss.map((id) => set.learners.find((learner) => learner.id === id));
+      const unknown = body.dismiss.find((_, i) => dismissed[i] === undefined);
+      if (unknown !== undefined) return refuse("not-possible", `The chain has no learner ${unknown}.`);
+      const admit = body.admit.map((each) => ({ ...each }));
+      const dismiss = dismissed.flatMap((each) =>
+        each?.seat === undefined ? [] : [{ seat: each.seat, learner: each.id }],
+      );
+      const seats = new Set(set.members.map(({ id }) => id));
+      if (admit.every(({ seat }) => seats.has(seat)) && dismiss.length === dismissed.length)
+        return { kind: "change-learners", epoch, admit, dismiss };
+      // A future seat has no name on the chain yet, so only the governance set can admit its learner.
+      const remaining = set.learners.filter((learner) => !body.dismiss.includes(learner.id));
+      const admitted = admit.map(({ seat, learner: id, peerKey }) => ({
+        id,
+        peerKey,
+        ...(seats.has(seat) ? { seat } : {}),
+      }));
+      return { kind: "set-learners", learners: [...remaining, ...admitted] };
+    }
+    case "set-parameters":
+      return { kind: "set-parameters", parameters: { ...body.parameters } };
+    case "activate-protocol":
+      return { ...body };
+  }
+}
+
+/** Members that stay keep their proof of possession. */
+function memberOf({ id, power, region, zones, keys, proofOfPossession }: MemberChange, set: TrustedSet["set"]) {
+  const index = set.members.findIndex(({ blsKey }) => blsKey === keys.blsKey);
+  const proof = set.possession[index] ?? proofOfPossession ?? "";
+  const { blsKey, peerKey } = keys;
+  return { id, power, region, zones: [...zones], blsKey, peerKey, proofOfPossession: proof };
+}

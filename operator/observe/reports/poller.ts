@@ -1,0 +1,134 @@
+/**
+ * Requests chain reports in rounds, and stores what each pod has proven. A round is planned when a status shows
+ * something new.
+ */
+import type { Clock } from "../../kube/clock.ts";
+import { sanitizeText } from "./claimed-status.ts";
+import type { Connection } from "./connection.ts";
+import type { EpochTransition } from "./epoch-transition.ts";
+import type { LightClient, ReportVerification, TrackedTransaction } from "./light-client.ts";
+import type { PodState } from "./pod-report.ts";
+import { afterReport, backoffUntil, dueAt, type PollState } from "./poll-schedule.ts";
+import { withKnownShadow } from "./shadow-execution.ts";
+
+export interface Pod {
+  state: PodState;
+  readonly connection: Connection;
+  lastError: string;
+  /** Digest of the last announced report. */
+  notifiedDigest: string;
+  pollState: PollState;
+  polling: boolean;
+  /** Set when the connection is lost; the report expires soon after. */
+  expiry: { readonly cancel: () => void } | undefined;
+}
+
+export interface PollerOptions {
+  readonly clock: Clock;
+  /** Minimum interval between two rounds. */
+  readonly roundEveryMs: number;
+  readonly pods: ReadonlyMap<string, Pod>;
+  readonly knowledge: () => LightClient | undefined;
+  readonly turn: EpochTransition;
+  /** Called when a pod's report may have changed. */
+  readonly onReport: (pod: Pod) => void;
+  /** Called when a pod has shown a change of governance. */
+  readonly onGovernance: (pod: Pod) => void;
+}
+
+export function createPoller(options: PollerOptions) {
+  const { clock, roundEveryMs, pods, knowledge, turn } = options;
+  let followed: readonly TrackedTransaction[] = [];
+  /** Number of changes to the followed transactions. */
+  let followings = 0;
+  let lastRound = Number.NEGATIVE_INFINITY;
+  /** The next planned round, monotonic ms. */
+  let planned: { readonly at: number; readonly cancel: () => void } | undefined;
+  let closed = false;
+
+  /** Plans the next round if there is anything to learn. */
+  function plan(): void {
+    const known = knowledge();
+    if (closed || !known) return;
+    const resolved = new Set(known.outcomes().map(({ id }) => id));
+    const awaited = followed.some(({ id }) => !resolved.has(id));
+    const learning = [...pods.values()].some(({ state }) => state.status?.role === "learner");
+    const due = [...pods.values()].flatMap(({ polling, pollState, state: { status } }) =>
+      polling || !status ? [] : (dueAt(pollState, status, { learning, awaited, followings }) ?? []),
+    );
+    // Rounds are more frequent while an epoch changes, because the planner sees no changes until it is over.
+    const intervalMs = turn.isUnderWay ? roundEveryMs / 4 : roundEveryMs;
+    const at = Math.max(Math.min(...due), lastRound + intervalMs);
+    if (due.length === 0 || (planned && planned.at <= at)) return;
+    planned?.cancel();
+    const cancel = clock.after(Math.max(0, at - clock.monotonic()), () => {
+      planned = undefined;
+      void round();
+    });
+    planned = { at, cancel };
+  }
+
+  /** Starts a round at once; resolves when every pod has answered or failed. */
+  async function round(): Promise<void> {
+    lastRound = clock.monotonic();
+    // All pods are polled together for comparable heights, except those backing off after invalid reports.
+    const eligible = [...pods.values()].filter((pod) => {
+      const { state, polling, pollState } = pod;
+      return (
+        state.status && !polling && backoffUntil(pollState) <= lastRound && !(turn.isUnderWay && turn.hasTurned(pod))
+      );
+    });
+    await Promise.all(eligible.map(pollPod));
+    plan();
+  }
+
+  async function pollPod(pod: Pod): Promise<void> {
+    const known = knowledge();
+    const { status } = pod.state;
+    if (!known || !status) return;
+    pod.polling = true;
+    pod.pollState = { ...pod.pollState, polledAt: clock.monotonic() };
+    const [wanted, then] = [followed, followings];
+    let result: ReportVerification | undefined;
+    const governed = known.governance()?.governance;
+    try {
+      const hashes = wanted.slice(0, 16).map(({ hash }) => hash);
+      result = known.verifyReport(await pod.connection.chainReport(known.newest.config.epoch, hashes), wanted);
+    } catch (error) {
+      pod.lastError = `it gave no chain report: ${sanitizeText(error instanceof Error ? error.message : String(error))}`;
+    } finally {
+      pod.polling = false;
+    }
+    if (known.governance()?.governance !== governed) options.onGovernance(pod);
+    if (pods.get(pod.state.target.identity) !== pod || !pod.state.status) return;
+    pod.pollState = afterReport(pod.pollState, status, result, then);
+    if (result && storeReport(pod, result)) options.onReport(pod);
+  }
+
+  return {
+    follow(transactions: readonly TrackedTransaction[]) {
+      const same = (a: TrackedTransaction, b: TrackedTransaction | undefined) =>
+        a.id === b?.id && Buffer.compare(a.hash, b.hash) === 0;
+      if (transactions.length === followed.length && transactions.every((each, i) => same(each, followed[i]))) return;
+      followed = transactions;
+      followings += 1;
+      plan();
+    },
+    plan,
+    round,
+    close() {
+      closed = true;
+      planned?.cancel();
+    },
+  };
+}
+
+/** Stores a report. Returns false when it proves nothing new; what the pod has proven before stays valid. */
+function storeReport(pod: Pod, result: ReportVerification): boolean {
+  if (result.kind === "nothing" && pod.state.examined.kind === "proven") return false;
+  const examined = withKnownShadow(result, pod.state.examined);
+  if (examined.kind === "refused") pod.lastError = examined.reason;
+  else if (pod.state.keys.kind === "verified") pod.lastError = "";
+  pod.state = { ...pod.state, examined };
+  return true;
+}

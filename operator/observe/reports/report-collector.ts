@@ -1,0 +1,233 @@
+/**
+ * Reports of a swarm's validators. Each pod sends its status over one connection. Chain reports, which contain the
+ * proofs, are requested from all pods in one round when a status shows something new; so heights are comparable, and an
+ * idle swarm costs next to nothing.
+ */
+import { type Clock, systemClock } from "../../kube/clock.ts";
+import type { Report } from "../../plan/snapshot.ts";
+import { sanitizeText } from "./claimed-status.ts";
+import {
+  type AuditedCommand,
+  type Connection,
+  type ConnectionHandlers,
+  type Credentials,
+  connect,
+  type ReportTarget,
+} from "./connection.ts";
+import { createEpochTransition } from "./epoch-transition.ts";
+import { type LightClient, openLightClient, type TrackedTransaction } from "./light-client.ts";
+import { digestOf, initialPodState, reportOf } from "./pod-report.ts";
+import { initialPollState } from "./poll-schedule.ts";
+import { createPoller, type Pod } from "./poller.ts";
+
+export interface ReportCollectorOptions {
+  /** The operator's ed25519 public key, hexadecimal; it decides which seats are managed. */
+  readonly operatorKey: string;
+  /** Called after a change that the planner acts on; never from within a call of this module. */
+  readonly onChange: (identity: string) => void;
+  /** Credentials for `https` connections, requested for each one because certificates are renewed. */
+  readonly credentials?: Credentials | undefined;
+  readonly clock?: Clock;
+  readonly random?: () => number;
+  /** Minimum interval between two statuses of one pod, and between two rounds of chain reports. */
+  readonly statusEveryMs?: number;
+  readonly roundEveryMs?: number;
+  /** Maximum delay between two attempts to reach a pod. */
+  readonly retryMs?: number;
+}
+
+export type CallResult = { readonly kind: "done" } | { readonly kind: "failed"; readonly reason: string };
+
+export interface ReportCollector {
+  /**
+   * Sets the pods to ask from now on, and closes connections to others. A pod with another uid or url is another pod.
+   */
+  readonly setTargets: (targets: readonly ReportTarget[]) => void;
+  /**
+   * Sets the trust anchor. Repeating the same document changes nothing. Returns "", or a sentence when the document is
+   * invalid.
+   */
+  readonly setGenesis: (document: string) => string;
+  /** Sets the transactions whose outcomes are awaited. */
+  readonly follow: (transactions: readonly TrackedTransaction[]) => void;
+  readonly report: (identity: string) => Report | undefined;
+  /**
+   * A consistent set of reports. While members enter a new epoch these are the previous ones, for up to
+   * `maxTransitionMs`.
+   */
+  readonly reports: () => readonly Report[];
+  /** Why the identity has no report, or no proven one; "" when all is well. */
+  readonly lastError: (identity: string) => string;
+  /** The chain's light client; undefined before genesis. */
+  readonly lightClient: () => LightClient | undefined;
+  /** Starts a round at once, whatever the statuses say; resolves when every pod has answered or failed. */
+  readonly refresh: () => Promise<void>;
+  readonly provideGenesis: (identity: string, document: Uint8Array) => Promise<CallResult>;
+  /** Submits a governance transaction to every validator that answers; `done` when one of them accepted it. */
+  readonly submitGovernance: (transaction: Uint8Array) => Promise<CallResult>;
+  /** Records the command in the trail of every validator that responds; `done` when one of them did. */
+  readonly noteOrder: (order: AuditedCommand) => Promise<CallResult>;
+  readonly close: () => Promise<void>;
+}
+
+/** How long a pod that does not answer keeps its last report, ms, because a connection may be lost and come back. */
+const graceMs = 5_000;
+/** A pod's error until the first connection attempt has ended. */
+export const untried = "it has not answered yet";
+
+export function createReportCollector(options: ReportCollectorOptions): ReportCollector {
+  const { operatorKey, clock = systemClock, random = Math.random, credentials } = options;
+  const { statusEveryMs = 1_000, roundEveryMs = 3_000, retryMs = 4_000 } = options;
+  const pods = new Map<string, Pod>();
+  const closings = new Set<Promise<void>>();
+  let knowledge: LightClient | undefined;
+  let document = "";
+  let closed = false;
+  const reportsNow = () => [...pods.values()].flatMap(({ state }) => reportOf(state, knowledge, operatorKey) ?? []);
+
+  const turn = createEpochTransition({
+    clock,
+    pods,
+    provenEpoch: () => knowledge?.newest.config.epoch ?? 0,
+    reportsNow,
+    onTimeout() {
+      const [identity] = pods.keys();
+      if (!closed && identity !== undefined) options.onChange(identity);
+    },
+  });
+  const rounds = createPoller({
+    clock,
+    roundEveryMs,
+    pods,
+    knowledge: () => knowledge,
+    turn,
+    onReport: notifyIfChanged,
+    onGovernance: notify,
+  });
+
+  function notifyIfChanged(pod: Pod): void {
+    const digest = digestOf(reportOf(pod.state, knowledge, operatorKey));
+    if (digest === pod.notifiedDigest) return;
+    pod.notifiedDigest = digest;
+    notify(pod);
+  }
+
+  function notify({ state }: Pod): void {
+    queueMicrotask(() => {
+      if (!closed) options.onChange(state.target.identity);
+    });
+  }
+
+  function open(target: ReportTarget): Pod {
+    /** Keys proven on the present connection; the pod's own state may expire while the connection is being opened. */
+    let proven = initialPodState.keys;
+    const handlers: ConnectionHandlers = {
+      onConnected(keys) {
+        proven = keys;
+        pod.state = { ...pod.state, keys };
+        pod.lastError = keys.kind === "verified" ? "" : "it does not prove that it holds its keys";
+      },
+      onStatus(status) {
+        pod.expiry?.cancel();
+        pod.expiry = undefined;
+        if (status.role === "validator") turn.onEpochClaimed(status.epoch);
+        pod.state = { ...pod.state, keys: proven, status, receivedAt: clock.wall() };
+        notifyIfChanged(pod);
+        rounds.plan();
+      },
+      onDisconnected(reason) {
+        pod.lastError = reason;
+        if (pod.expiry) return;
+        const cancel = clock.after(graceMs, () => {
+          pod.state = { target, ...initialPodState };
+          // Disconnecting must not clear a pod's record of invalid reports.
+          pod.pollState = { ...initialPollState, refusals: pod.pollState.refusals };
+          notifyIfChanged(pod);
+        });
+        pod.expiry = { cancel };
+      },
+    };
+    const pod: Pod = {
+      state: { target, ...initialPodState },
+      connection: connect(target, handlers, { clock, random, statusEveryMs, retryMs, credentials }),
+      lastError: untried,
+      notifiedDigest: "",
+      pollState: initialPollState,
+      polling: false,
+      expiry: undefined,
+    };
+    return pod;
+  }
+
+  function disconnect(identity: string, pod: Pod): void {
+    pod.expiry?.cancel();
+    pods.delete(identity);
+    const closing = pod.connection.close().finally(() => closings.delete(closing));
+    closings.add(closing);
+  }
+
+  return {
+    setTargets(targets) {
+      const wanted = new Map(targets.map((target) => [target.identity, target]));
+      for (const [identity, pod] of [...pods]) {
+        const { podUid, url } = wanted.get(identity) ?? {};
+        if (podUid !== pod.state.target.podUid || url !== pod.state.target.url) disconnect(identity, pod);
+      }
+      for (const [identity, target] of wanted) if (!pods.has(identity)) pods.set(identity, open(target));
+    },
+    setGenesis(text) {
+      if (text === document) return "";
+      const opened = openLightClient(text);
+      if (opened.kind === "invalid") return opened.reason;
+      document = text;
+      ({ knowledge } = opened);
+      for (const pod of pods.values()) pod.pollState = initialPollState;
+      rounds.plan();
+      return "";
+    },
+    report: (identity) => {
+      const pod = pods.get(identity);
+      return pod && reportOf(pod.state, knowledge, operatorKey);
+    },
+    follow: rounds.follow,
+    reports: turn.reports,
+    lastError: (identity) => pods.get(identity)?.lastError ?? "it has no pod",
+    lightClient: () => knowledge,
+    refresh: rounds.round,
+    provideGenesis: (identity, genesis) => provide(identity, pods.get(identity), genesis),
+    submitGovernance: (transaction) => callAll(pods.values(), (each) => each.submitGovernance(transaction)),
+    noteOrder: (order) => callAll(pods.values(), (each) => each.noteOrder(order)),
+    async close() {
+      closed = true;
+      rounds.close();
+      turn.cancel();
+      for (const [identity, pod] of [...pods]) disconnect(identity, pod);
+      await Promise.all(closings);
+    },
+  };
+}
+
+async function provide(identity: string, pod: Pod | undefined, genesis: Uint8Array): Promise<CallResult> {
+  return pod ? call(pod.connection.provideGenesis(genesis)) : { kind: "failed", reason: `${identity} has no pod` };
+}
+
+/**
+ * Calls every validator that answers; `done` when one of the calls succeeded. When none answers it calls learners: an
+ * institution's only seat may be down, while its former holder still reaches the others.
+ */
+async function callAll(pods: Iterable<Pod>, use: (connection: Connection) => Promise<void>): Promise<CallResult> {
+  const found = Map.groupBy(pods, ({ state }) => state.status?.role);
+  const recipients = found.get("validator") ?? found.get("learner") ?? [];
+  const results = await Promise.all(recipients.map((pod) => call(use(pod.connection))));
+  const accepted = results.find(({ kind }) => kind === "done");
+  return accepted ?? results[0] ?? { kind: "failed", reason: "no validator answers" };
+}
+
+async function call(work: Promise<void>): Promise<CallResult> {
+  try {
+    await work;
+    return { kind: "done" };
+  } catch (error) {
+    return { kind: "failed", reason: sanitizeText(error instanceof Error ? error.message : String(error)) };
+  }
+}

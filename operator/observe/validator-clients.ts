@@ -1,0 +1,162 @@
+/**
+ * Connects the reconciler to every swarm's validators: creates a report collector and a governance client for each
+ * swarm when it is first seen.
+ */
+
+import { createForkWatch, type ForkWatch } from "../fork/watch.ts";
+import { type Clock, systemClock } from "../kube/clock.ts";
+import type { ObjectKey } from "../kube/objects.ts";
+import { createGovernanceClient, type GovernanceClient } from "./governance-client.ts";
+import type { Credentials, ReportTarget } from "./reports/connection.ts";
+import { createReportCollector, type ReportCollector, untried } from "./reports/report-collector.ts";
+import { readEndpoints } from "./samples/endpoints.ts";
+import { prometheusSource } from "./samples/prometheus.ts";
+import { createSampler, type Sampler, type SamplerConfig } from "./samples/sampler.ts";
+import type { CallResult, SampleWatch, Subscription, Validators, ValidatorTarget } from "./validators.ts";
+
+export interface ValidatorClientsOptions {
+  /** Called when a swarm's reports have changed in a way that the planner acts on. */
+  readonly onChange: (swarm: ObjectKey) => void;
+  /** Credentials for connections to other machines. */
+  readonly credentials?: ((swarm: ObjectKey) => ReturnType<Credentials>) | undefined;
+  readonly clock?: Clock;
+  readonly random?: () => number;
+  /** As in `ReportCollectorOptions`. */
+  readonly statusEveryMs?: number;
+  readonly roundEveryMs?: number;
+  readonly retryMs?: number;
+}
+
+export interface ValidatorClients extends Validators {
+  /** Closes every connection. */
+  readonly close: () => Promise<void>;
+}
+
+interface SwarmClients {
+  readonly key: string;
+  readonly reporters: ReportCollector;
+  readonly governor: GovernanceClient;
+  readonly sampler: Sampler;
+  readonly forks: ForkWatch;
+  /** Time when each validator last accepted its genesis, by identity, ms since the Unix epoch. */
+  readonly provided: Map<string, number>;
+}
+
+export function createValidatorClients(options: ValidatorClientsOptions): ValidatorClients {
+  const { onChange, clock = systemClock, credentials, ...shared } = options;
+  const swarms = new Map<ObjectKey, SwarmClients>();
+  const closings = new Set<Promise<void>>();
+
+  function forget(swarm: ObjectKey): void {
+    const followed = swarms.get(swarm);
+    if (!followed) return;
+    swarms.delete(swarm);
+    const closing = Promise.all([followed.reporters.close(), followed.sampler.close(), followed.forks.close()])
+      .then(() => {})
+      .finally(() => closings.delete(closing));
+    closings.add(closing);
+  }
+
+  function getOrCreateClients(swarm: ObjectKey, { key }: Subscription): SwarmClients {
+    const known = swarms.get(swarm);
+    if (known?.key === key.publicKey) return known;
+    // The operator's key decides which seats are managed, so a changed key starts over.
+    forget(swarm);
+    const reporters = createReportCollector({
+      ...shared,
+      clock,
+      credentials: credentials && (() => credentials(swarm)),
+      operatorKey: key.publicKey,
+      onChange: () => onChange(swarm),
+    });
+    const governor = createGovernanceClient(key.seed, reporters, clock);
+    const sampler = createSampler(clock, () => onChange(swarm));
+    const forks = createForkWatch(clock);
+    const followed = { key: key.publicKey, reporters, governor, sampler, forks, provided: new Map<string, number>() };
+    swarms.set(swarm, followed);
+    return followed;
+  }
+
+  return {
+    follow(swarm, interest) {
+      const { reporters, governor, sampler, forks } = getOrCreateClients(swarm, interest);
+      const { genesis, targets, transaction, watch } = interest;
+      if (genesis) {
+        const document = Buffer.from(genesis).toString("utf8");
+        reporters.setGenesis(document);
+        forks.follow(document, targets);
+      }
+      reporters.setTargets(targets.map((target) => reportTarget(target, credentials !== undefined)));
+      governor.follow(transaction);
+      sampler.measure(watch && { every: watch.every, targets, ...sourceOf(watch) });
+    },
+    samples: (swarm) => swarms.get(swarm)?.sampler.samples() ?? { windows: [], problem: "" },
+    forkedAt: (swarm) => swarms.get(swarm)?.forks.forkedAt(),
+    reports: (swarm) => reportsOf(swarms.get(swarm)),
+    lastError: (swarm, identity) => lastErrorOf(swarms.get(swarm)?.reporters, identity),
+    async provideGenesis(swarm, identity, document) {
+      const followed = swarms.get(swarm);
+      if (!followed) return notConnected;
+      const { reporters, provided } = followed;
+      // A report from before the document was accepted does not show whether it took effect.
+      const reportedAt = reporters.report(identity)?.observedAt ?? 0;
+      if (reportedAt <= (provided.get(identity) ?? Number.NEGATIVE_INFINITY)) return { kind: "done" };
+      const result = await reporters.provideGenesis(identity, document);
+      if (result.kind === "done") provided.set(identity, clock.wall());
+      return result;
+    },
+    async submit(swarm, transaction): Promise<CallResult> {
+      const result = await swarms.get(swarm)?.governor.submit(transaction);
+      if (!result) return notConnected;
+      switch (result.kind) {
+        case "submitted":
+          return { kind: "done" };
+        case "no-authority":
+        case "not-possible":
+          return { kind: "refused", reason: result.message };
+        case "other-epoch":
+        case "unknown-chain":
+        case "not-taken":
+          return { kind: "failed", reason: result.message };
+      }
+    },
+    async govern(swarm, transaction) {
+      const followed = swarms.get(swarm);
+      const outcome = await followed?.governor.relay(transaction);
+      return { governance: followed?.reporters.lightClient()?.governance()?.governance, transaction: outcome };
+    },
+    noteOrder: async (swarm, order) => swarms.get(swarm)?.reporters.noteOrder(order) ?? notConnected,
+    forget,
+    async close() {
+      for (const swarm of [...swarms.keys()]) forget(swarm);
+      await Promise.all(closings);
+    },
+  };
+}
+
+const reportsOf = (followed: SwarmClients | undefined) =>
+  followed?.governor.withSigningFailures(followed.reporters.reports()) ?? [];
+
+function lastErrorOf(reporters: ReportCollector | undefined, identity: string): string {
+  const trouble = reporters?.lastError(identity) ?? "";
+  return trouble === untried ? "" : trouble;
+}
+
+const notConnected: CallResult = { kind: "failed", reason: "Its validators are not followed yet." };
+
+function sourceOf({ prometheus }: SampleWatch): Pick<SamplerConfig, "source" | "sourceName"> {
+  if (!prometheus) return { source: readEndpoints, sourceName: "" };
+  const { url, namespace } = prometheus;
+  return { source: prometheusSource(url, namespace), sourceName: `${namespace} ${url}` };
+}
+
+/**
+ * Connections are unencrypted on the loopback address when the operator has no credentials, because validators use no
+ * certificates there (validator/config.ts).
+ */
+function reportTarget({ identity, podUid, address, servername }: ValidatorTarget, secured: boolean): ReportTarget {
+  const plain = !secured && /^(127\.|\[::1\])/.test(address);
+  return plain
+    ? { identity, podUid, url: `http://${address}` }
+    : { identity, podUid, url: `https://${address}`, servername };
+}

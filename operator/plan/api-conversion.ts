@@ -1,0 +1,228 @@
+/** Translates between the API's types and the planner's: the spec, and the status in both directions. */
+import { parameterTable } from "../../protocol/consensus/parameters.ts";
+import { canonicalSeatName, seatPrefix } from "../api/rules/seat-names.ts";
+import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
+import type { ValidatorSwarmStatus } from "../api/status.ts";
+import { serializeFindings } from "./analysis-status.ts";
+import {
+  deserializeFailedRollout,
+  deserializeRolloutState,
+  serializeFailedRollout,
+  serializeRolloutState,
+  serializeRolloutStatus,
+} from "./blue-green/api-conversion.ts";
+import type { GreenRollout } from "./blue-green/rollout-state.ts";
+import type { CanaryStatus } from "./canary.ts";
+import type { Desired } from "./desired-state.ts";
+import { canaryOf, placingsOf, resourcesOf, revisionOf } from "./revision.ts";
+import type { CanaryTrial, DisruptionLock, PlannerState, Snapshot } from "./snapshot.ts";
+import type { SwarmStatus } from "./status.ts";
+import { formatTime, parseTime } from "./time.ts";
+
+/** State outside the spec that the planner's input depends on. */
+interface SpecContext {
+  /** Names of the seats that the swarm has had. */
+  readonly seats?: readonly string[];
+  /** Identities that a person has marked for replacement. */
+  readonly replaced?: readonly string[];
+  /** The last request to restart every pod. */
+  readonly restart?: string | undefined;
+  readonly order?: Desired["rollout"]["order"];
+}
+
+/** Extracts what the planner needs from a spec. */
+export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecContext = {}): Desired {
+  const { rollout } = spec;
+  const governed = parameterTable.filter(({ scope }) => scope === "governed").map((row) => row.name);
+  const required = spec.consensus.coverage.requiredRegions;
+  const regions = [
+    ...new Set([...spec.regions.map((region) => region.name), ...spec.members.map(({ region }) => region)]),
+  ];
+  const prefix = seatPrefix(name, known.seats ?? []);
+  const announced = spec.exposure.announce.map(({ seat, addresses }) => [
+    canonicalSeatName(prefix, name, seat),
+    addresses.join(" "),
+  ]);
+  return {
+    name,
+    seatPrefix: prefix,
+    faultModel: spec.faultModel,
+    replicas: spec.replicas,
+    regions: spec.regions.map((region) => ({ name: region.name, weight: region.weight, zones: region.zones })),
+    surviveRegionLoss: spec.placement.surviveRegionLoss,
+    members: spec.members,
+    parameters: Object.fromEntries(governed.map((parameter) => [parameter, spec.consensus[parameter]])),
+    requiredRegions: required ?? Object.fromEntries(regions.map((region) => [region, 1])),
+    protocolVersion: spec.protocolVersion,
+    podRevision: revisionOf(spec),
+    announced: Object.fromEntries(announced),
+    resources: resourcesOf(spec),
+    placing: placingsOf(spec),
+    rollout: {
+      strategy: rollout.strategy,
+      ...rollout.shadow,
+      auto: rollout.promotion.auto,
+      stepPower: rollout.promotion.stepPower,
+      analysis: rollout.promotion.analysis,
+      rollbackWindow: rollout.rollbackWindowSeconds * 1_000,
+      deadline: rollout.deadlineSeconds * 1_000,
+      order: known.order,
+    },
+    canary: canaryOf(spec),
+    allowSettlementPause: spec.disruption.allowSettlementPause,
+    retainPolicy: spec.storage.retainPolicy,
+    paused: spec.paused,
+    hibernate: spec.hibernate,
+    replaced: known.replaced ?? [],
+    restart: known.restart,
+    maintenanceWindows: spec.disruption.maintenanceWindows.map(({ schedule, durationSeconds }) => ({
+      schedule,
+      duration: durationSeconds * 1_000,
+    })),
+    identityTimeout: spec.disruption.identityTimeoutSeconds * 1_000,
+  };
+}
+
+/**
+ * Reads the planner's persisted state from the status; undefined before the first reconcile. `nameOf` maps a recorded
+ * revision to its current name.
+ */
+export function memoryOf(
+  status: ValidatorSwarmStatus | undefined,
+  nameOf = (revision: string) => revision,
+): PlannerState | undefined {
+  const memory = status?.memory;
+  if (!memory) return undefined;
+  const { seats, lost, epoch, refused, canary, revision, rollout, failedRollout } = memory;
+  return {
+    seats,
+    lost: lost.map((each) => ({ ...each, since: parseTime(each.since) })),
+    epoch,
+    refused: refused && { ...refused, at: parseTime(refused.at) },
+    ...(canary ? { canary: deserializeTrial(canary) } : {}),
+    ...(revision === undefined ? {} : { revision: nameOf(revision) }),
+    ...(rollout ? { rollout: renamed(deserializeRolloutState(rollout), nameOf) } : {}),
+    ...(failedRollout
+      ? { failedRollout: { ...deserializeFailedRollout(failedRollout), revision: nameOf(failedRollout.revision) } }
+      : {}),
+  };
+}
+
+const renamed = (rollout: GreenRollout, nameOf: (revision: string) => string): GreenRollout => ({
+  ...rollout,
+  from: nameOf(rollout.from),
+  to: nameOf(rollout.to),
+});
+
+type WrittenTrial = NonNullable<NonNullable<ValidatorSwarmStatus["memory"]>["canary"]>;
+
+const deserializeTrial = ({ chosenAt, since, idleSince, outcome, ...rest }: WrittenTrial): CanaryTrial => ({
+  ...rest,
+  chosenAt: parseTime(chosenAt),
+  since: since === undefined ? undefined : parseTime(since),
+  ...(idleSince === undefined ? {} : { idleSince: parseTime(idleSince) }),
+  outcome: outcome && { ...outcome, at: parseTime(outcome.at) },
+});
+
+const serializeTrial = ({
+  chosenAt,
+  since,
+  idleSince,
+  outcome,
+  seats,
+  tallies,
+  ...rest
+}: CanaryTrial): WrittenTrial => ({
+  ...rest,
+  seats: [...seats],
+  tallies: [...tallies],
+  chosenAt: formatTime(chosenAt),
+  ...(since === undefined ? {} : { since: formatTime(since) }),
+  ...(idleSince === undefined ? {} : { idleSince: formatTime(idleSince) }),
+  ...(outcome ? { outcome: { ...outcome, at: formatTime(outcome.at), message: outcome.message.slice(0, 1_024) } } : {}),
+});
+
+function serializeCanary({ seats, since, until, verdict, message, waitingFor, ...rest }: CanaryStatus) {
+  return {
+    ...rest,
+    seats: [...seats],
+    ...(since === undefined ? {} : { since: formatTime(since) }),
+    ...(until === undefined ? {} : { until: formatTime(until) }),
+    analysis: serializeFindings(verdict.findings),
+    message: message.slice(0, 1_024),
+    waitingFor: waitingFor.slice(0, 1_024),
+  };
+}
+
+/** Converts the status to the API's form. Other concerns add the fields they own (`chainId`, checkpoints). */
+export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: string): ValidatorSwarmStatus {
+  const { memory, power, seats, conditions } = status;
+  const { permit } = snapshot;
+  const change = permit?.transaction;
+  return {
+    observedGeneration: status.observedGeneration,
+    conditions: [...conditions],
+    replicas: status.replicas,
+    selector,
+    chainId: "",
+    epoch: status.epoch,
+    ...(snapshot.genesis ? { power: { ...pick(power), faultBudgetLeft: power.budgetLeft } } : {}),
+    seats: seats.map(({ seat, region, power: held, role, voting, identity, generation, replacedAt }) => ({
+      name: seat,
+      region,
+      power: held,
+      role,
+      voting,
+      identity,
+      generation,
+      ...(replacedAt === undefined ? {} : { replacedAt }),
+    })),
+    ...(permit ? { permit: serializeLock(permit) } : {}),
+    ...(permit && change
+      ? {
+          membershipChange: {
+            id: change.id.slice(0, 253),
+            kind: change.body.kind,
+            epoch: change.epoch,
+            seats: [...permit.seats],
+            powerMoved: permit.power,
+            ...(permit.submittedAt === undefined ? {} : { submittedAt: formatTime(permit.submittedAt) }),
+          },
+        }
+      : {}),
+    ...(status.canary ? { canary: serializeCanary(status.canary) } : {}),
+    ...(status.rollout ? { rollout: serializeRolloutStatus(status.rollout) } : {}),
+    memory: {
+      ...(memory.canary ? { canary: serializeTrial(memory.canary) } : {}),
+      ...(memory.revision === undefined ? {} : { revision: memory.revision }),
+      ...(memory.rollout ? { rollout: serializeRolloutState(memory.rollout) } : {}),
+      ...(memory.failedRollout ? { failedRollout: serializeFailedRollout(memory.failedRollout) } : {}),
+      seats: [...memory.seats],
+      lost: memory.lost.map((each) => ({ ...each, since: formatTime(each.since) })),
+      epoch: memory.epoch,
+      ...(memory.refused
+        ? {
+            refused: {
+              ...memory.refused,
+              identities: [...memory.refused.identities],
+              at: formatTime(memory.refused.at),
+            },
+          }
+        : {}),
+    },
+  };
+}
+
+const pick = ({ total, available, fault }: SwarmStatus["power"]) => ({ total, available, fault });
+
+function serializeLock({ id, purpose, seats, identities, power, podUid, takenAt }: DisruptionLock) {
+  return {
+    id: id.slice(0, 253),
+    purpose,
+    seats: [...seats],
+    identities: [...identities],
+    power,
+    ...(podUid === "" ? {} : { podUid }),
+    takenAt: formatTime(takenAt),
+  };
+}

@@ -1,0 +1,18 @@
+import { expect, test } from "vitest";
+import { exitCodes } from "../../../validator/config.ts";
+import type { Pod } from "../snapshot.ts";
+import { hasCrashed } from "./green-health.ts";
+
+const ended = (exitCode: number, reason = "Error") => hasCrashed({ lastEnd: { exitCode, reason } } as Pod);
+
+test("a green that joins a chain by a later epoch's checkpoint ends once by design, and has not crashed", () => {
+  expect(ended(exitCodes.moved.code)).toBe(false);
+  expect(ended(exitCodes.stopped.code, "Completed")).toBe(false);
+  expect([exitCodes.crashed.code, exitCodes.usage.code, exitCodes.volume.code, 70].map((code) => ended(code))).toEqual([
+    true,
+    true,
+    true,
+    true,
+  ]);
+  expect(ended(137, "OOMKilled")).toBe(true);
+});

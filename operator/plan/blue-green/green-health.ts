@@ -1,0 +1,259 @@
+/** Evaluates the green identities: what they have proven, which faults implicate their release, and for how long. */
+import type { Chain } from "../chain-state.ts";
+import { type Facts, type Identity, isGivenUp, type Seat } from "../derived-facts.ts";
+import { heightOf } from "../membership.ts";
+import type { LossReason, Pod, Shadow } from "../snapshot.ts";
+import {
+  type BlueGreenPair,
+  blueName,
+  type GreenRollout,
+  greenName,
+  type ShadowEvidence,
+  type UnhealthyGreen,
+} from "./rollout-state.ts";
+
+/** A seat of the rollout with its two identities, as far as they exist. */
+export interface GreenSeat {
+  readonly pair: BlueGreenPair;
+  readonly seat: Seat;
+  readonly green: Identity | undefined;
+  readonly blue: Identity | undefined;
+  /** Whether the green identity holds the seat. */
+  readonly moved: boolean;
+  readonly power: number;
+}
+
+/** The rollout's seats that the spec still asks for. */
+export function greenSeats({ seats }: Facts, rollout: GreenRollout): readonly GreenSeat[] {
+  return rollout.seats.flatMap((pair) => {
+    const seat = seats.find(({ id }) => id === pair.seat);
+    if (!seat?.plan || !seat.member) return [];
+    const named = (name: string) => seat.identities.find((each) => each.name === name);
+    const green = named(greenName(pair));
+    const moved = seat.holder !== undefined && seat.holder === green;
+    return [{ pair, seat, green, blue: named(blueName(pair)), moved, power: seat.member.power }];
+  });
+}
+
+/** Losses that no release can cause. */
+const infrastructureLosses: readonly LossReason[] = ["volume-gone", "node-unreachable", "unscheduled", "replaced"];
+
+/** Whether a green is down for a reason other than its release: its node, its volume or a user's command. */
+const isExcused = ({ desired }: Facts, green: Identity | undefined): boolean =>
+  green === undefined ||
+  desired.replaced.includes(green.name) ||
+  (green.loss
+    ? infrastructureLosses.includes(green.loss.why)
+    : green.pod?.state !== "running" || !green.pod.started || green.pod.deleting);
+
+/** Leaves out greens that are excused, once the release is promoted: they come back, or others take their seats. */
+const stayingSeats = (facts: Facts, rollout: GreenRollout): readonly GreenSeat[] =>
+  greenSeats(facts, rollout).filter(({ green }) => rollout.stage !== "Promoted" || !isExcused(facts, green));
+
+/** Why a rollout is rolled back. `again`: the release is not at fault, so it is retried. */
+export interface Fault {
+  readonly reason: string;
+  readonly message: string;
+  readonly again: boolean;
+}
+const fault = (reason: string, message: string, again = false): Fault => ({ reason, message, again });
+
+/**
+ * How long a green member may be silent, ms. A quorum's reports prove the silence at once; only a restart excuses it.
+ */
+const silentTimeoutMs = 3_000;
+/**
+ * Added to the identity timeout when a green is silent after the promotion or a hibernation, or its pod is not running:
+ * it may restart on another node, or start late.
+ */
+const restartGraceMs = 60_000;
+/** How long a learner that had caught up may stand still, ms: its machine may be busy. */
+const stalledTimeoutMs = 30_000;
+/** Blocks that a green may be behind: a lost message explains one or two, and a quiet chain takes long to make many. */
+const maxLagBlocks = 8;
+const timeoutsMs = { silent: silentTimeoutMs, behind: stalledTimeoutMs };
+
+/** Greens that are silent, behind or unreported, each with the time when that was first seen. */
+export function findUnhealthyGreens(facts: Facts, chain: Chain, rollout: GreenRollout): readonly UnhealthyGreen[] {
+  return stayingSeats(facts, rollout).flatMap(({ green, seat, moved }): readonly UnhealthyGreen[] => {
+    const why = green && whyUnhealthy(chain, rollout, green, seat, moved);
+    if (!green || !why) return [];
+    const before = rollout.unwell.find(({ identity }) => identity === green.name);
+    // A learner that still advances will catch up, however slow its machine is, so each new height resets its deadline.
+    const height = why === "behind" ? heightOf(green.report) : undefined;
+    const since = before?.why === why && before.height === height ? before.since : facts.now;
+    return [{ identity: green.name, why, since, ...(height === undefined ? {} : { height }) }];
+  });
+}
+
+function whyUnhealthy(
+  chain: Chain,
+  { followed }: GreenRollout,
+  green: Identity,
+  seat: Seat,
+  moved: boolean,
+): UnhealthyGreen["why"] | undefined {
+  // A new leader among the operators has not received every report yet, but the pod's state stands in the API.
+  // Readiness says nothing here: learners are never ready.
+  const unheard = green.pod?.state === "running" ? undefined : "unreported";
+  if (moved) {
+    const voting = chain.voting.get(seat.id);
+    return voting === "yes" ? undefined : voting === "no" ? "silent" : unheard;
+  }
+  if (!followed.includes(green.name)) return undefined;
+  const height = heightOf(green.report);
+  if (height < 0) return unheard;
+  return height < chain.height - maxLagBlocks ? "behind" : undefined;
+}
+
+/** The first fault that speaks against the release, or against going on with it. */
+export function findReleaseFault(facts: Facts, chain: Chain, rollout: GreenRollout): Fault | undefined {
+  const greens = greenSeats(facts, rollout).flatMap(({ green }) => green ?? []);
+  const staying = stayingSeats(facts, rollout);
+  return (
+    firstFault(greens, (green) => checkStateRoot(facts, green)) ??
+    firstFault(greens, checkCrashed) ??
+    firstFault(staying, ({ green }) => green && checkLost(green)) ??
+    firstFault(staying, checkVanished) ??
+    firstFault(rollout.unwell, (each) => checkUnhealthyTimeout(facts, chain, rollout, each)) ??
+    checkDeadline(facts, rollout)
+  );
+}
+
+function firstFault<T>(all: readonly T[], check: (each: T) => Fault | undefined): Fault | undefined {
+  for (const each of all) {
+    const found = check(each);
+    if (found) return found;
+  }
+  return undefined;
+}
+
+/** How long to wait for a quarantined green's next chain report, which shows both state roots, ms. */
+const evidenceTimeoutMs = 5_000;
+
+function checkStateRoot({ now }: Facts, { name, report, loss }: Identity): Fault | undefined {
+  const mismatch = shadowOf(report)?.mismatch;
+  if (mismatch)
+    return fault(
+      "StateRootMismatch",
+      `${name} computed another state than the chain certified: height ${mismatch.height}, expected ${mismatch.expected}, computed ${mismatch.computed}.`,
+    );
+  if (loss?.why === "quarantined" && now - loss.since >= evidenceTimeoutMs)
+    return fault(
+      "GreenQuarantined",
+      `${name} quarantined itself: its state differs from the certified one. See its log.`,
+    );
+  return undefined;
+}
+
+/** Whether the release ended by itself. A process that was killed from outside may come back. */
+export const hasCrashed = ({ lastEnd }: Pick<Pod, "lastEnd">): boolean =>
+  lastEnd !== undefined && (lastEnd.reason === "OOMKilled" || !benignExitCodes.includes(lastEnd.exitCode));
+/**
+ * Exit codes that do not speak against a release: success; `moved`, of a newcomer that took a checkpoint of a later
+ * epoch and continues from there once restarted (docs/reference/configuration.md); SIGKILL; SIGTERM; and the kubelet's code for
+ * an unknown end.
+ */
+const benignExitCodes: readonly number[] = [0, 7, 137, 143, 255];
+
+function checkCrashed({ name, pod }: Identity): Fault | undefined {
+  if (!pod || !hasCrashed(pod)) return undefined;
+  const { lastEnd } = pod;
+  return lastEnd?.reason === "OOMKilled"
+    ? fault("GreenOutOfMemory", `${name} used more memory than resources.limits.memory allows and was ended.`)
+    : fault("GreenCrashed", `${name} ended by itself with exit code ${lastEnd?.exitCode}. See its log.`);
+}
+
+const checkLost = ({ name, loss }: Identity): Fault | undefined =>
+  loss?.due ? fault("GreenLost", `${name} is lost: ${loss.why.replaceAll("-", " ")}.`, true) : undefined;
+
+/** The fault of a green identity that was made and has neither pod nor volume any more. */
+function checkVanished({ pair, seat: { memory }, green }: GreenSeat): Fault | undefined {
+  const made =
+    memory !== undefined && (memory.generation > pair.green || (memory.generation === pair.green && memory.made));
+  return made && !green ? fault("GreenLost", `${greenName(pair)} no longer exists.`, true) : undefined;
+}
+
+function checkUnhealthyTimeout(
+  facts: Facts,
+  chain: Chain,
+  { stage, followed }: GreenRollout,
+  { identity, why, since }: UnhealthyGreen,
+): Fault | undefined {
+  const { now, desired, identities } = facts;
+  const isAway = why === "silent" && (stage === "Promoted" || !followed.includes(identity));
+  const limit = why === "unreported" || isAway ? desired.identityTimeout + restartGraceMs : timeoutsMs[why];
+  if (now - since < limit) return undefined;
+  const seconds = `${limit / 1_000} s`;
+  const again = isExcused(
+    facts,
+    identities.find(({ name }) => name === identity),
+  );
+  switch (why) {
+    case "silent":
+      return fault(
+        "GreenSilent",
+        `${identity} holds its seat, but a quorum has received no vote from it for ${seconds}.`,
+        again,
+      );
+    case "behind":
+      return fault(
+        "GreenStalled",
+        `${identity} has stood still for ${seconds}, more than ${maxLagBlocks} blocks behind height ${chain.height}.`,
+      );
+    case "unreported":
+      return fault("GreenUnreachable", `The pod of ${identity} has not run for ${seconds}.`, again);
+  }
+}
+
+function checkDeadline({ now, desired }: Facts, { stage, began, heldSince = now }: GreenRollout): Fault | undefined {
+  if ((stage !== "Starting" && stage !== "Shadowing") || heldSince - began < desired.rollout.deadline) return undefined;
+  return fault(
+    "DeadlineExceeded",
+    `The green fleet was not ready for promotion ${desired.rollout.deadline / 1_000} s after it began (rollout.deadlineSeconds).`,
+  );
+}
+
+export const shadowOf = (report: Identity["report"]): Shadow | undefined =>
+  report?.shadow?.kind === "verified" ? report.shadow.value : undefined;
+
+/** The fewest blocks and payments that any green has proven; undefined while one has proven nothing. */
+export function minShadowEvidence(greens: readonly (Identity | undefined)[]): ShadowEvidence | undefined {
+  const shadows = greens.map((green) => shadowOf(green?.report));
+  if (shadows.length === 0 || shadows.includes(undefined)) return undefined;
+  const minOf = (of: (shadow: Shadow) => number) => Math.min(...shadows.map((each) => (each ? of(each) : 0)));
+  return { blocks: minOf(({ blocks }) => blocks), payments: minOf(({ payments }) => payments) };
+}
+
+/**
+ * Smallest rate of defective payments, per million and rounded up, that this many payments without a defect exclude
+ * with 95 % confidence.
+ */
+export function excludedPerMillion(payments: number): number {
+  return payments < 1 ? 1_000_000 : Math.ceil(1e6 * -Math.expm1(Math.log(0.05) / payments));
+}
+
+/** The fault when greens have crashed and no quorum is left: no seat can be rotated back on chain any more. */
+export function findQuorumLossFault(facts: Facts, chain: Chain, rollout: GreenRollout): Fault | undefined {
+  if (chain.available >= chain.quorum) return undefined;
+  const down = greenSeats(facts, rollout).filter(
+    ({ green, moved }) => moved && green?.pod !== undefined && !green.pod.ready && hasCrashed(green.pod),
+  );
+  const power = down.reduce((sum, each) => sum + each.power, 0);
+  // Counts other members that are down. A member that has only not been heard for a moment may still vote.
+  const gone = (id: string) => {
+    const seat = facts.seats.find((each) => each.id === id);
+    return chain.voting.get(id) === "no" || (seat !== undefined && (!seat.holder || isGivenUp(seat.holder)));
+  };
+  const others = chain.current.members
+    .filter(({ id }) => gone(id) && down.every(({ seat }) => seat.id !== id))
+    .reduce((sum, member) => sum + member.power, 0);
+  if (power === 0 || power + others <= chain.fault) return undefined;
+  const names = down.map(({ green }) => green?.name).join(", ");
+  const held =
+    others === 0 ? `hold ${power} power` : `hold ${power} power, while other seats with ${others} power are down`;
+  return fault(
+    "GreenFleetCrashed",
+    `${names} ended by themselves and ${held}, above F = ${chain.fault}: the chain has stopped, and no payment is lost. They are started again with the former revision on their own volumes.`,
+  );
+}

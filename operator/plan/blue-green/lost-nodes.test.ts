@@ -1,0 +1,80 @@
+/** How a rollout handles nodes that are lost at an unlucky moment. */
+import { expect, test } from "vitest";
+import { converge } from "../model-checker/converge.ts";
+import { planFor } from "../model-checker/operator.ts";
+import { runningWorld, scenariosOf } from "../model-checker/scenarios.ts";
+import { copyWorld, editRegion, now, type Scenario, tick, type World } from "../model-checker/world.ts";
+import { createWorldCache } from "../model-checker/world-cache.ts";
+
+function scenarioOf(name: string): Scenario {
+  const scene = scenariosOf(4).find((each) => each.name === name);
+  if (!scene) throw new Error(`there is no scene ${name}`);
+  return scene;
+}
+
+/** Every world from this one, with another spec, until nothing is left to do. */
+function traceFrom(world: World, spec: number, scenario: Scenario): readonly World[] {
+  const outcome = converge({ ...copyWorld(world), spec }, createWorldCache(scenario), new Set());
+  if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
+  return outcome.worlds;
+}
+
+function first(worlds: readonly World[], isWanted: (world: World) => boolean): World {
+  const world = worlds.find(isWanted);
+  if (!world) throw new Error("it never comes to that");
+  return world;
+}
+
+const scene = scenarioOf("blue-green");
+const promoted = first(traceFrom(runningWorld(scene), 1, scene), ({ memory }) => memory?.rollout?.stage === "Promoted");
+
+test("in a rollback, a blue whose volume no node can mount gets the usual timeout", () => {
+  const world = copyWorld(
+    first(traceFrom(promoted, 0, scene), ({ memory }) => memory?.rollout?.stage === "RollingBack"),
+  );
+  const region = editRegion(world, 0);
+  const identity = "s-r0-0-g1";
+  region.processes = region.processes.filter((each) => each.identity !== identity);
+  for (const pod of region.pods) if (pod.name === identity) Object.assign(pod, { state: "unscheduled", node: "" });
+  const newestAfter = (ms: number) => {
+    const { memory } = world;
+    if (!memory) throw new Error("it is going back");
+    const lost = [{ identity, since: now - ms, why: "unscheduled" as const }];
+    const { seats } = planFor({ ...world, memory: { ...memory, lost } }, scene).status.memory;
+    return seats.find(({ seat }) => seat === "s-r0-0")?.generation;
+  };
+  expect([newestAfter(0), newestAfter(tick)]).toEqual([2, 3]);
+});
+
+test("the successor of a lost green never runs the former release on what the new one wrote", () => {
+  const successor = "s-r0-0-g3";
+  const world = copyWorld(promoted);
+  const region = editRegion(world, 0);
+  const lost = region.pods.find(({ name }) => name === "s-r0-0-g2")?.node;
+  for (const node of region.nodes) if (node.name === lost) node.state = "cut";
+  const podsOf = ({ regions }: World) => regions.flatMap(({ pods }) => pods.filter(({ name }) => name === successor));
+  const begun = first(traceFrom(world, 1, scene), (each) => podsOf(each).some(({ started }) => started));
+  expect(begun.memory?.rollout?.stage).toBe("Promoted");
+  const back = traceFrom(begun, 0, scene);
+  expect(new Set(back.flatMap(podsOf).map(({ revision }) => revision))).toEqual(new Set(["b"]));
+  const holders = back.at(-1)?.chain?.current.members.map(({ blsKey }) => blsKey.slice(-2));
+  expect(holders).toEqual(["g1", "g1", "g1", "g1"]);
+});
+
+test("a release is tried again once the cluster says that the green that fell silent was on a lost machine", () => {
+  const dying = scenarioOf("blue-green that dies of a seat");
+  const back = first(traceFrom(runningWorld(dying), 1, dying), ({ memory }) => memory?.failedRollout !== undefined);
+  const refusedFor = (reason: string, state: "up" | "dead") => {
+    const world = copyWorld(back);
+    const { memory } = world;
+    if (!memory?.failedRollout) throw new Error("it is not refused");
+    world.memory = { ...memory, failedRollout: { ...memory.failedRollout, reason } };
+    const region = editRegion(world, 0);
+    const green = region.pods.find(({ revision }) => revision === "b");
+    for (const node of region.nodes) if (node.name === green?.node) node.state = state;
+    return planFor(world, dying).status.memory.failedRollout?.reason;
+  };
+  expect(refusedFor("GreenSilent", "up")).toBe("GreenSilent");
+  expect(refusedFor("GreenCrashed", "dead")).toBe("GreenCrashed");
+  expect(refusedFor("GreenSilent", "dead")).toBeUndefined();
+});

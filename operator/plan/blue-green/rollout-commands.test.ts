@@ -1,0 +1,93 @@
+/** Users' rollout commands; each takes effect once. */
+import { expect, test } from "vitest";
+import type { Desired, DesiredRollout, RolloutCommand } from "../desired-state.ts";
+import { progressEvents } from "../model-checker/events.ts";
+import { observe } from "../model-checker/observe.ts";
+import { performPrefix, planFor } from "../model-checker/operator.ts";
+import { runningWorld, specOf } from "../model-checker/scenarios.ts";
+import { copyWorld, now, type Scenario, type World } from "../model-checker/world.ts";
+import { plan } from "../plan.ts";
+import type { PlannerState } from "../snapshot.ts";
+
+const four = specOf([2, 2, 2, 2], 4);
+const blueGreen = (podRevision: string, more: Partial<DesiredRollout> = {}) => ({
+  ...four,
+  podRevision,
+  rollout: { ...four.rollout, strategy: "BlueGreen" as const, ...more },
+});
+const command = (verb: RolloutCommand["word"], at: string) =>
+  blueGreen("b", { auto: false, order: { word: verb, revision: "b", at } });
+const scene: Scenario = {
+  name: "words",
+  specs: [
+    blueGreen("a"),
+    blueGreen("b", { auto: false }),
+    command("pause", "1"),
+    command("resume", "2"),
+    command("pause", "3"),
+    command("promote", "4"),
+    command("rollback", "5"),
+    command("rollback", "6"),
+  ],
+  nodes: 2,
+  deletes: false,
+  namespaced: false,
+};
+const [former, green, pausedOnce, resumed, pausedAgain, promoted, rolledBack, rolledBackAgain] = scene.specs.keys();
+
+/** The world after this many rounds of operator and model, with the given spec. */
+function after(rounds: number, before: World, spec = 0): World {
+  let world = copyWorld(before);
+  world.spec = spec;
+  for (let round = 0; round < rounds; round += 1) {
+    const planned = planFor(world, scene);
+    world = performPrefix(world, planned, planned.actions.length, scene, true).next;
+    world = progressEvents(world, scene)[0]?.next ?? world;
+  }
+  return world;
+}
+/** Enough rounds for everything that can happen without another command. */
+const settled = (before: World, spec?: number) => after(60, before, spec);
+const stageOf = ({ memory }: World) => memory?.rollout?.stage ?? memory?.failedRollout?.reason;
+
+test("a rollout is paused, resumed and paused again", () => {
+  const held = settled(after(1, runningWorld(scene), green), pausedOnce);
+  expect(stageOf(held)).toBe("Starting");
+  expect(planFor(held, scene).status.rollout).toMatchObject({ stage: "Starting", paused: true, until: undefined });
+  const further = after(1, held, resumed);
+  expect(stageOf(further)).toBe("Shadowing");
+  const again = settled(further, pausedAgain);
+  expect(stageOf(again)).toBe("Shadowing");
+  const { status } = planFor(settled(again, promoted), scene);
+  expect(status.rollout).toMatchObject({ stage: "Promoted", paused: false, updatedSeats: 4 });
+  expect(status.rollout?.until).toBe((status.rollout?.since ?? 0) + four.rollout.rollbackWindow);
+});
+
+test("paused time does not count towards a rollout's deadline", () => {
+  const held = settled(after(1, runningWorld(scene), green), pausedOnce);
+  const seen = observe(held, scene);
+  const { deadline } = four.rollout;
+  const later = (desired: Desired, memory: PlannerState | undefined, at: number): PlannerState => {
+    const reports = seen.reports.map((each) => ({ ...each, observedAt: at }));
+    return plan(desired, { ...seen, reports, memory }, at).status.memory;
+  };
+  const end = now + 3 * deadline;
+  const still = later(command("pause", "1"), held.memory, end);
+  expect(still.rollout).toMatchObject({ stage: "Starting", heldSince: now });
+  const goesOn = later(command("resume", "2"), still, end);
+  expect(goesOn.rollout).toMatchObject({ stage: "Shadowing", began: end });
+  expect(later(command("resume", "2"), goesOn, end + deadline).rollout).toMatchObject({
+    stage: "RollingBack",
+    failure: { reason: "DeadlineExceeded" },
+  });
+});
+
+test("a command for an earlier rollout of the same revision does not apply to the next", () => {
+  const waiting = settled(runningWorld(scene), green);
+  expect(stageOf(waiting)).toBe("AwaitingPromotion");
+  const back = settled(waiting, rolledBack);
+  expect(stageOf(back)).toBe("RolledBack");
+  const again = settled(settled(back, former), rolledBack);
+  expect(stageOf(again)).toBe("AwaitingPromotion");
+  expect(stageOf(settled(again, rolledBackAgain))).toBe("RolledBack");
+});

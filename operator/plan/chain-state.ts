@@ -1,0 +1,241 @@
+/**
+ * The known state of the chain: its sets, which members vote, and whether a quorum's reports are fresh. Sets count only
+ * once verified; claimed epochs and votes are weighted by power, so that Byzantine members with up to F power change
+ * nothing.
+ */
+
+import { power } from "../../protocol/consensus/types.ts";
+import { computeThresholds } from "../../protocol/consensus/voting-power.ts";
+import type { Desired } from "./desired-state.ts";
+import type { Pod, Report, SetMember, Snapshot, ValidatorSet, Volume } from "./snapshot.ts";
+
+/** Greatest age of a fresh report, ms. */
+export const maxReportAgeMs = 30_000;
+/** Maximum age of the newest final block of a live chain: an idle one may produce one a minute. */
+const maxBlockAgeMs = 60_000 + maxReportAgeMs;
+
+/**
+ * Whether a member votes. `unknown` counts as voting when its power is to be taken, and as missing when other power is.
+ */
+export type Voting = "yes" | "no" | "unknown";
+
+export interface Chain {
+  readonly epoch: number;
+  readonly current: ValidatorSet;
+  readonly pending: ValidatorSet | undefined;
+  /**
+   * `current`: no evidence contradicts the set. `outdated`: a newer epoch was seen before. `forked`: two certified sets
+   * of one epoch differ.
+   */
+  readonly state: "current" | "outdated" | "forked";
+  readonly total: number;
+  readonly fault: number;
+  readonly quorum: number;
+  /** Power of members whose fresh reports name this epoch, and of those run elsewhere whom all of them hear. */
+  readonly reporting: number;
+  /** Whether a quorum's reports are fresh and the state is `current`; voluntary disruptions need it. */
+  readonly trusted: boolean;
+  readonly voting: ReadonlyMap<string, Voting>;
+  /**
+   * Ids of members that at least one correct peer hears, whatever their own pods and kubelets say. Empty without a
+   * quorum of reports: views may stand still then, and the votes of the last ones say nothing about now.
+   */
+  readonly heard: ReadonlySet<string>;
+  /** Power of the members that certainly vote. */
+  readonly available: number;
+  /** Newest height proven by a fresh report. */
+  readonly height: number;
+  /** BLS keys in any set that is or may become current. */
+  readonly named: ReadonlySet<string>;
+}
+
+/** Reads the chain from the snapshot; undefined before genesis. */
+export function readChain(desired: Desired, snapshot: Snapshot, now: number): Chain | undefined {
+  const { genesis } = snapshot;
+  if (!genesis) return undefined;
+  const fresh = freshReports(snapshot, now);
+  const certified = snapshot.reports.flatMap(({ sets }) => (sets.kind === "verified" ? [sets.value] : []));
+  const views = [{ current: genesis.set, pending: undefined }, ...certified];
+  const newest = views.reduce((best, each) => (each.current.epoch > best.current.epoch ? each : best));
+  const current = withManagers(newest.current, desired, snapshot);
+  const pendings = views.filter((each) => each.current.epoch === current.epoch).map((each) => each.pending);
+  const pending = pendings.find((set) => set !== undefined);
+  const known = snapshot.memory?.epoch ?? 0;
+  const state = isForked(views) ? "forked" : current.epoch < known ? "outdated" : "current";
+
+  const { total, fault, quorum } = computeThresholds(
+    current.members.map((member) => ({ power: power(member.power) })),
+    desired.faultModel,
+  );
+  const own = (member: SetMember) => fresh.find((report) => provesKey(report, member.blsKey));
+  const here = current.members.flatMap((member): Reporter[] => {
+    const report = own(member);
+    if (!report || report.epoch !== current.epoch || report.role !== "validator") return [];
+    return [{ member, heard: report.heard, perhaps: report.heard }];
+  });
+  const reporters = [...here, ...externalReporters(current, fresh, snapshot, now)];
+  const reporting = sum(reporters.map(({ member }) => member));
+  // When more than F power hears a member, at least one correct member does. In the crash model no member lies, and one
+  // is enough.
+  const threshold = desired.faultModel === "Crash" ? 0 : fault;
+  const liveness = (member: SetMember) => livenessOf(member, reporters);
+  const isHeard = (member: SetMember) => liveness(member).by > threshold;
+  const heard = new Set(reporting >= quorum ? current.members.filter(isHeard).map(({ id }) => id) : []);
+  const voting = new Map(
+    current.members.map((member) => {
+      const silent = liveness(member).notBy >= quorum;
+      return [
+        member.id,
+        silent ? ("no" as const) : evaluateVoting(member, own(member), isHeard(member), heard, snapshot),
+      ];
+    }),
+  );
+  const heights = fresh.flatMap(({ height }) => (height.kind === "verified" ? [height.value] : []));
+  return {
+    epoch: current.epoch,
+    current,
+    pending,
+    state,
+    total,
+    fault,
+    quorum,
+    reporting,
+    trusted: state === "current" && reporting >= quorum,
+    voting,
+    heard,
+    available: sum(current.members.filter((member) => voting.get(member.id) === "yes")),
+    height: heights.filter(Number.isSafeInteger).reduce((max, each) => Math.max(max, each), 0),
+    named: new Set([current, ...pendings].flatMap((set) => set?.members.map((member) => member.blsKey) ?? [])),
+  };
+}
+
+/**
+ * Says which members are run here. The chain only knows whose keys act for them: a seat without an owner may be another
+ * institution's, and the delegate of a seat here may be getting another key.
+ */
+function withManagers({ members, ...set }: ValidatorSet, desired: Desired, { volumes }: Snapshot): ValidatorSet {
+  const isHere = ({ id, blsKey, managed }: SetMember) =>
+    desired.members.every((other) => other.id !== id) && (managed || volumeOf(volumes, blsKey) !== undefined);
+  return { ...set, members: members.map((member) => ({ ...member, managed: isHere(member) })) };
+}
+
+/** The members whose power the chain has taken for equivocation. No other member is without power. */
+export const convictedIn = ({ current }: Chain): readonly SetMember[] =>
+  current.members.filter((member) => member.power === 0);
+
+const sum = (members: readonly { readonly power: number }[]) =>
+  members.reduce((total, member) => total + member.power, 0);
+
+/** Fresh reports with verified keys, each from the pod that runs now. */
+export function freshReports(snapshot: Snapshot, now: number): readonly Report[] {
+  const pods = new Map(snapshot.pods.map((pod) => [pod.name, pod.uid]));
+  return snapshot.reports.filter(
+    (report) =>
+      report.keys.kind === "verified" &&
+      Math.abs(now - report.observedAt) <= maxReportAgeMs &&
+      pods.get(report.identity) === report.podUid,
+  );
+}
+
+export const provesKey = ({ keys }: Report, blsKey: string) => keys.kind === "verified" && keys.value.blsKey === blsKey;
+
+/** The volume that holds a member's key, by the keys recorded on it. */
+export function volumeOf(volumes: readonly Volume[], blsKey: string): Volume | undefined {
+  return volumes.find(({ keys }) => keys?.blsKey === blsKey);
+}
+
+/** A member that reports whose votes it receives, or for which the validators here do. */
+interface Reporter {
+  readonly member: SetMember;
+  /** Ids of the members that it hears. */
+  readonly heard: readonly string[];
+  /** Ids of the members that it may hear. */
+  readonly perhaps: readonly string[];
+}
+
+/**
+ * External members send no reports. The local validators stand in for those that they all hear. This spends no more
+ * power than may fail, because the seat to be taken down is one of these validators: if it is honest, the others vote;
+ * if it is Byzantine, its power was already lost.
+ */
+function externalReporters(
+  { epoch, members }: ValidatorSet,
+  fresh: readonly Report[],
+  { pods }: Snapshot,
+  now: number,
+): readonly Reporter[] {
+  const ready = new Set(pods.filter((pod) => pod.ready).map(({ uid }) => uid));
+  const isLive = ({ blockTime = 0 }: Report) => now - blockTime <= maxBlockAgeMs;
+  const following = fresh.filter((report) => report.epoch === epoch && isLive(report));
+  const voters = following.filter(({ role, voting, podUid }) => role === "validator" && voting && ready.has(podUid));
+  // While a green that holds the only seat is down, its blue still hears the others.
+  const observers = voters.length > 0 ? voters : following.filter(({ role }) => role === "learner");
+  const perhaps = observers.flatMap(({ heard }) => heard);
+  const heard = perhaps.filter((id) => observers.every((each) => each.heard.includes(id)));
+  return members
+    .filter(({ managed, id }) => !managed && heard.includes(id))
+    .map((member) => ({ member, heard, perhaps }));
+}
+
+/** Power of the other members that hear this member's votes, and of those that certainly do not. */
+function livenessOf(member: SetMember, all: readonly Reporter[]): { readonly by: number; readonly notBy: number } {
+  const others = all.filter((each) => each.member !== member);
+  const powerOf = (some: readonly Reporter[]) => sum(some.map((each) => each.member));
+  return {
+    by: powerOf(others.filter(({ heard }) => heard.includes(member.id))),
+    notBy: powerOf(others.filter(({ perhaps }) => !perhaps.includes(member.id))),
+  };
+}
+
+/**
+ * Whether a member votes that no quorum calls silent. `isHeard`: more than F power hears it, possibly in views that
+ * stand still.
+ */
+function evaluateVoting(
+  member: SetMember,
+  own: Report | undefined,
+  isHeard: boolean,
+  heard: Chain["heard"],
+  snapshot: Snapshot,
+): Voting {
+  const pod = podOf(member, snapshot);
+  if (pod === "absent" || (pod !== undefined && pod.state !== "running")) return "no";
+  // A pod that is being deleted may end at any moment.
+  if (pod?.deleting) return "unknown";
+  // A pod that can be asked has to confirm its vote itself: it may have restarted.
+  const canQuery = pod !== undefined && isNodeReachable(pod, snapshot);
+  if (!canQuery) return heard.has(member.id) ? "yes" : "unknown";
+  return isHeard && pod.ready && own?.voting === true && own.role === "validator" ? "yes" : "unknown";
+}
+
+/** The pod of a managed member; `absent` when its volume or the seat has no pod; undefined when that is unknown. */
+function podOf(member: SetMember, snapshot: Snapshot): Pod | "absent" | undefined {
+  if (!member.managed) return undefined;
+  const volume = volumeOf(snapshot.volumes, member.blsKey);
+  const byVolume = snapshot.pods.find((pod) => pod.name === volume?.name);
+  const byReport = snapshot.reports.find((report) => provesKey(report, member.blsKey));
+  const pod = byVolume ?? snapshot.pods.find((each) => each.uid === byReport?.podUid);
+  if (pod) return pod;
+  return volume || !snapshot.pods.some((each) => each.seat === member.id) ? "absent" : undefined;
+}
+
+/** Whether the pod's node answers. */
+export function isNodeReachable(pod: Pod, { nodes }: Snapshot): boolean {
+  if (pod.node === undefined) return true;
+  if (nodes === undefined) return !pod.nodeLost;
+  return nodes.find((node) => node.name === pod.node)?.reachable === true;
+}
+
+/**
+ * Whether two certified sets of one epoch differ. That is a fork or a broken verifier, and either way the operator must
+ * do nothing.
+ */
+function isForked(views: readonly { readonly current: ValidatorSet }[]): boolean {
+  const seen = new Map<number, string>();
+  return views.some(({ current }) => {
+    const shape = current.members.map((member) => `${member.id} ${member.power} ${member.blsKey}`).join();
+    const other = seen.get(current.epoch);
+    seen.set(current.epoch, other ?? shape);
+    return other !== undefined && other !== shape;
+  });
+}

@@ -1,0 +1,299 @@
+/**
+ * Derives facts from the snapshot: identities with their objects, seats with their holders, and losses with their
+ * timeouts.
+ */
+import { blueName, greenName, isBlue, isGreen, isSuccessor } from "./blue-green/rollout-state.ts";
+import { type Chain, convictedIn, freshReports, isNodeReachable, readChain } from "./chain-state.ts";
+import type { Desired } from "./desired-state.ts";
+import { type Layout, type SeatPlan, solveLayout } from "./placement.ts";
+import type {
+  LossReason,
+  PlannerState,
+  Pod,
+  PublicKeys,
+  Report,
+  SeatMemory,
+  SetMember,
+  Snapshot,
+  Volume,
+} from "./snapshot.ts";
+
+export interface Identity {
+  readonly name: string;
+  readonly seat: string;
+  readonly generation: number;
+  readonly volume: Volume | undefined;
+  readonly pod: Pod | undefined;
+  /** Report of its pod, not older than `maxReportAgeMs`. */
+  readonly report: Report | undefined;
+  /** Keys recorded on the volume; before there is one, those that its pod reports. */
+  readonly keys: PublicKeys | undefined;
+  readonly loss: Loss | undefined;
+  /** Whether a current or pending set names its key. */
+  readonly inSet: boolean;
+  /**
+   * Whether a set names it, a still executable transaction may do so, or the disruption lock is held for it. No object
+   * of a named identity is deleted.
+   */
+  readonly named: boolean;
+}
+
+export interface Loss {
+  readonly why: LossReason;
+  /** ms since the Unix epoch. */
+  readonly since: number;
+  /** Whether the identity is given up; from then on a new generation may take its seat. */
+  readonly due: boolean;
+}
+
+export interface Seat {
+  readonly id: string;
+  /** Undefined when the spec does not ask for this seat. */
+  readonly plan: SeatPlan | undefined;
+  /** Undefined when the seat is not in the current set. */
+  readonly member: SetMember | undefined;
+  /** The identity whose key the current set names; undefined when none of its objects is left. */
+  readonly holder: Identity | undefined;
+  readonly memory: SeatMemory | undefined;
+  /** Sorted by generation, ascending. */
+  readonly identities: readonly Identity[];
+  /** The identity that is to take the seat, unless it is lost itself. */
+  readonly candidate: Identity | undefined;
+  /** Whether the spec asks for the seat and its holder is lost for good. */
+  readonly orphaned: boolean;
+  /** Whether the seat needs a new identity. */
+  readonly needsIdentity: boolean;
+}
+
+export interface Facts {
+  readonly desired: Desired;
+  readonly snapshot: Snapshot;
+  readonly now: number;
+  readonly memory: PlannerState;
+  readonly layout: Layout;
+  readonly chain: Chain | undefined;
+  readonly identities: readonly Identity[];
+  readonly seats: readonly Seat[];
+}
+
+export const emptyMemory: PlannerState = { seats: [], lost: [], epoch: 0, refused: undefined };
+
+export function deriveFacts(desired: Desired, snapshot: Snapshot, now: number): Facts {
+  const memory = snapshot.memory ?? emptyMemory;
+  const layout = solveLayout(desired, snapshot.nodes);
+  const chain = readChain(desired, snapshot, now);
+  const collected = collectIdentities(desired, snapshot, memory, chain, now);
+  const identities = withAbandonedGreens(collected, memory, chain, now);
+  const plans = layout.kind === "placed" ? layout.seats : [];
+  const members = [chain?.current, chain?.pending].flatMap(
+    (set) => set?.members.filter(({ managed }) => managed) ?? [],
+  );
+  const ids = new Set([...plans, ...members].map(({ id }) => id).concat(identities.map(({ seat }) => seat)));
+  const seats = [...ids].toSorted(byName).map((id) => describeSeat(id, plans, chain, identities, memory));
+  return { desired, snapshot, now, memory, layout, chain, identities, seats: limitToOneReplacement(seats) };
+}
+
+/** Residency zones that regions of the spec name, and that the running chain never gets. */
+export function unknownZones({ desired, snapshot }: Facts): readonly string[] {
+  const { zones } = snapshot.genesis ?? {};
+  const named = new Set(desired.regions.flatMap((region) => region.zones));
+  return zones === undefined ? [] : [...named].filter((zone) => !zones.includes(zone));
+}
+
+export const byName = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0);
+
+function collectIdentities(
+  desired: Desired,
+  snapshot: Snapshot,
+  memory: PlannerState,
+  chain: Chain | undefined,
+  now: number,
+): readonly Identity[] {
+  const labels = new Map([...snapshot.pods, ...snapshot.volumes].map((object) => [object.name, object]));
+  const fresh = freshReports(snapshot, now);
+  const recorded = new Map(snapshot.volumes.flatMap(({ keys, name }) => (keys ? [[keys.blsKey, name] as const] : [])));
+  const held = new Set([
+    ...(snapshot.permit?.identities ?? []),
+    ...(memory.refused?.epoch === chain?.epoch ? (memory.refused?.identities ?? []) : []),
+  ]);
+  return [...labels.values()]
+    .map(({ name, seat, generation }): Identity => {
+      const volume = snapshot.volumes.find((each) => each.name === name);
+      const pod = snapshot.pods.find((each) => each.name === name);
+      const report = pod && fresh.find((each) => each.podUid === pod.uid);
+      const keys = volume ? volume.keys : keysOf(report);
+      const inSet = keys !== undefined && chain?.named.has(keys.blsKey) === true;
+      // Any other identity may wait for a node without limit: another one would wait as well.
+      const isAwaited = inSet || isBlue(memory, { seat, generation });
+      const why =
+        lossOf(volume, pod, report, snapshot, recorded) ??
+        (isAwaited && pod?.state === "unscheduled" ? "unscheduled" : undefined) ??
+        lastingLoss(name, report, inSet, memory) ??
+        (desired.replaced.includes(name) ? "replaced" : undefined);
+      const member = chain?.current.members.find(({ blsKey }) => blsKey === keys?.blsKey);
+      const votes = member !== undefined && chain?.voting.get(member.id) === "yes";
+      return {
+        name,
+        seat,
+        generation,
+        volume,
+        pod,
+        report,
+        keys,
+        loss: why && trackLoss(name, why, votes, desired, memory, now, snapshot, pod),
+        inSet,
+        named: inSet || held.has(name),
+      };
+    })
+    .toSorted((a, b) => byName(a.seat, b.seat) || a.generation - b.generation);
+}
+
+/** Whether the chain has taken the seat's power for equivocation. */
+export const isConvicted = ({ member }: Seat): boolean => member?.power === 0;
+
+/** Whether the identity is not waited for any more. One that is merely to be replaced serves until then. */
+export const isGivenUp = ({ loss }: Identity): boolean => loss?.due === true && loss.why !== "replaced";
+
+/**
+ * Marks greens of a rollout that goes back as lost: those whose blue is gone or barred, so that a new identity takes
+ * the seat, and those without a seat, which never get one. A convicted green waits for a person instead.
+ */
+function withAbandonedGreens(
+  identities: readonly Identity[],
+  memory: PlannerState,
+  chain: Chain | undefined,
+  now: number,
+): readonly Identity[] {
+  const { rollout, lost } = memory;
+  if (rollout?.stage !== "RollingBack") return identities;
+  const there = new Set(identities.filter((each) => !isGivenUp(each)).map(({ name }) => name));
+  const convicted = chain ? convictedIn(chain).map(({ id }) => id) : [];
+  const alone = rollout.seats.filter((pair) => pair.blueIneligible || !there.has(blueName(pair)));
+  const abandoned = new Set(alone.filter(({ seat }) => !convicted.includes(seat)).map(greenName));
+  return identities.map((each) => {
+    const isNew = isGreen(memory, each) || isSuccessor(memory, each);
+    if (!isNew || each.loss?.why === "volume-gone") return each;
+    // An operator that has just started knows only old sets, and would record a loss that the next snapshot disproves.
+    const without = chain?.trusted === true && !each.inSet && "rolled-back";
+    const why = without || (!each.loss && abandoned.has(each.name) && "replaced");
+    const since = lost.find(({ identity }) => identity === each.name)?.since ?? now;
+    return why ? { ...each, loss: { why, since, due: true } } : each;
+  });
+}
+
+/** Whether the identity is to run: a set names it, it is on its way into one, or it belongs to a rollout under way. */
+export function isKept({ seats, memory }: Facts, identity: Identity): boolean {
+  const warm = isGreen(memory, identity) || isBlue(memory, identity);
+  return identity.named || warm || seats.some(({ candidate }) => candidate?.name === identity.name);
+}
+
+export const keysOf = (report: Report | undefined): PublicKeys | undefined =>
+  report?.keys.kind === "verified" ? report.keys.value : undefined;
+
+function lossOf(
+  volume: Volume | undefined,
+  pod: Pod | undefined,
+  report: Report | undefined,
+  snapshot: Snapshot,
+  recorded: ReadonlyMap<string, string>,
+): LossReason | undefined {
+  // A volume that is being deleted goes with its pod, and the identity with it.
+  if (!volume || volume.state === "lost" || volume.deleting) return "volume-gone";
+  const reported = keysOf(report);
+  const holder = reported && (recorded.get(reported.blsKey) ?? volume.name);
+  if (reported && (holder !== volume.name || (volume.keys && volume.keys.blsKey !== reported.blsKey)))
+    return "keys-differ";
+  if (report?.role === "retired") return "retired";
+  if (report?.role === "quarantined") return "quarantined";
+  return pod?.state === "running" && !isNodeReachable(pod, snapshot) ? "node-unreachable" : undefined;
+}
+
+/** Loss that was reported before the pod ended and stays valid, unless a new report contradicts it. */
+function lastingLoss(
+  name: string,
+  report: Report | undefined,
+  inSet: boolean,
+  { lost }: PlannerState,
+): LossReason | undefined {
+  const why = lost.find(({ identity }) => identity === name)?.why;
+  const lasts =
+    why === "retired" ||
+    why === "keys-differ" ||
+    (why === "quarantined" && !report) ||
+    // A transaction that was already on its way seated the identity after all.
+    (why === "rolled-back" && !inSet);
+  return lasts ? why : undefined;
+}
+
+const transientLosses: readonly LossReason[] = ["node-unreachable", "unscheduled", "quarantined"];
+
+/** Starts or continues the countdown of a loss that may be temporary; any other loss is due at once. */
+function trackLoss(
+  name: string,
+  why: LossReason,
+  votes: boolean,
+  { identityTimeout, replaced }: Desired,
+  memory: PlannerState,
+  now: number,
+  { nodes }: Snapshot,
+  pod: Pod | undefined,
+): Loss | undefined {
+  // The countdown continues when the reason changes.
+  const remembered = memory.lost.find((each) => each.identity === name);
+  if (!transientLosses.includes(why)) return { why, since: remembered?.since ?? now, due: true };
+  // The operator cannot reach the node, but peers hear the identity vote: it is not lost. A person may still want
+  // another in its place.
+  if (why === "node-unreachable" && votes)
+    return replaced.includes(name) ? { why: "replaced", since: remembered?.since ?? now, due: true } : undefined;
+  const since = remembered?.since ?? nodes?.find((node) => node.name === pod?.node)?.unreachableSince ?? now;
+  // A user who marks it for replacement knows that it will not come back.
+  const due = replaced.includes(name) || (remembered !== undefined && now - since >= identityTimeout);
+  return { why, since, due };
+}
+
+function describeSeat(
+  id: string,
+  plans: readonly SeatPlan[],
+  chain: Chain | undefined,
+  all: readonly Identity[],
+  memory: PlannerState,
+): Seat {
+  const identities = all.filter(({ seat }) => seat === id);
+  const plan = plans.find((each) => each.id === id);
+  const member = chain?.current.members.find((each) => each.id === id && each.managed);
+  const next = chain?.pending ?? chain?.current;
+  const nextKey = next?.members.find((each) => each.id === id)?.blsKey;
+  const holder = identities.find(({ keys }) => keys !== undefined && keys.blsKey === member?.blsKey);
+  const settled = identities.find(({ keys }) => keys !== undefined && keys.blsKey === nextKey);
+  const orphaned = plan !== undefined && nextKey !== undefined && (settled === undefined || settled.loss?.due === true);
+  const needsIdentity = plan !== undefined && (nextKey === undefined || orphaned);
+  // Identities of a rollout take a seat only through the rollout.
+  const latest = identities.findLast((each) => !isGreen(memory, each) && !isBlue(memory, each));
+  const good = latest !== undefined && latest !== holder && latest !== settled && latest.loss?.due !== true;
+  return {
+    id,
+    plan,
+    member,
+    holder,
+    memory: memory.seats.find(({ seat }) => seat === id),
+    identities,
+    candidate: needsIdentity && good ? latest : undefined,
+    orphaned,
+    needsIdentity,
+  };
+}
+
+/**
+ * Replaces lost identities one at a time: first the one that has a successor already, else the first by name.
+ * Identities that still vote and are marked for replacement come last, because their power may not be affordable before
+ * the others are back. Convicted seats have no power to lose, and change hands together.
+ */
+function limitToOneReplacement(seats: readonly Seat[]): readonly Seat[] {
+  const orphans = seats.filter((seat) => seat.orphaned && !isConvicted(seat));
+  const lost = orphans.filter(({ holder }) => holder?.loss?.why !== "replaced");
+  const open = lost.length > 0 ? lost : orphans;
+  const first = open.find(({ candidate }) => candidate) ?? open[0];
+  return seats.map((seat) =>
+    orphans.includes(seat) && seat !== first && !seat.candidate ? { ...seat, needsIdentity: false } : seat,
+  );
+}

@@ -1,0 +1,32 @@
+/**
+ * The parts of `npm run explore`: all scenarios with four seats, the same with more, bootstrap, and walks beyond the
+ * bounds.
+ */
+import type { Part } from "./run-part.ts";
+import { scenariosOf } from "./scenarios.ts";
+
+const part = (scene: string, seats: number, faults: number, changes: number, more: Partial<Part> = {}): Part => ({
+  scene,
+  seats,
+  faults,
+  changes,
+  start: "running",
+  maxStates: 50_000,
+  walks: 100,
+  length: 120,
+  seed: 1,
+  safety: false,
+  ...more,
+});
+
+const names = scenariosOf(4).map(({ name }) => name);
+
+/** The longest parts come first, so that the cores finish together. */
+export const defaultSuite: readonly Part[] = [
+  ...names.map((name) => part(name, 4, 1, 1)),
+  part("repair", 4, 2, 0),
+  part("repair", 4, 1, 0, { start: "empty" }),
+  ...[5, 6, 7].flatMap((seats) =>
+    names.map((name) => part(name, seats, 1, 1, { maxStates: 5_000, walks: 50, seed: 1_000 * seats })),
+  ),
+];

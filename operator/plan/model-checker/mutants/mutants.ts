@@ -1,0 +1,332 @@
+/** Ways to break the planner that look like an honest mistake, each with the scenario that reveals it. */
+import type { Edit } from "../../../../lib/testing/patch.ts";
+
+export interface PlannerMutant {
+  readonly name: string;
+  /** The rule that the mutant drops. */
+  readonly breaks: string;
+  readonly edits: readonly Edit[];
+  readonly scene: string;
+  readonly faults: number;
+  readonly changes: number;
+  /** Checks safety rules only; otherwise a world that does not converge would be found first. */
+  readonly safety?: boolean;
+  /** Breaking any of these rules counts as caught. */
+  readonly violates: readonly string[];
+}
+
+const plan = (file: string, search: string, replace: string): Edit => ({
+  file: `operator/plan/${file}`,
+  search,
+  replace,
+});
+
+export const mutants: readonly PlannerMutant[] = [
+  {
+    name: "budget ignored",
+    breaks: "a restart is granted whatever else is down",
+    edits: [
+      plan(
+        "disruption-lock.ts",
+        "return left >= chain.quorum ? undefined : atRisk(left, chain.quorum, claim);",
+        "return left >= 0 ? undefined : atRisk(left, chain.quorum, claim);",
+      ),
+    ],
+    scene: "rollout",
+    faults: 1,
+    changes: 1,
+    violates: ["power within the budget"],
+  },
+  {
+    name: "budget checked once",
+    breaks: "the lock, once acquired, is used whatever failed since",
+    edits: [
+      plan(
+        "disruption-lock.ts",
+        "const wanted = granted !== undefined && obstacle === undefined;",
+        "const wanted = granted !== undefined;",
+      ),
+    ],
+    scene: "rollout",
+    faults: 1,
+    changes: 1,
+    violates: ["power within the budget"],
+  },
+  {
+    name: "cache trusted",
+    breaks: "a broken pod is deleted even if it has recovered since it was seen",
+    edits: [plan("rollout.ts", 'version: voting === "no" ? pod.version : undefined,', "version: undefined,")],
+    scene: "rollout",
+    faults: 1,
+    changes: 1,
+    violates: ["power within the budget"],
+  },
+  {
+    name: "permit forgotten",
+    breaks: "a held lock does not block other claims",
+    edits: [
+      plan(
+        "disruption-lock.ts",
+        "  if (permit) return pursue(facts, permit, claims);",
+        "  if (permit?.transaction) return pursue(facts, permit, claims);",
+      ),
+      plan(
+        "disruption-lock.ts",
+        'return { actions: [{ kind: "acquire-lock", claim, version, reason, message }], waits: [...waits, ...others] };',
+        'return { actions: permit ? claims.flatMap((each) => each.steps(permit)) : [{ kind: "acquire-lock", claim, version, reason, message }], waits: [...waits, ...others] };',
+      ),
+    ],
+    scene: "rollout",
+    faults: 0,
+    changes: 1,
+    safety: true,
+    violates: ["power within the budget"],
+  },
+  {
+    name: "permit cleared early",
+    breaks: "the lock is released before the seat is seen voting again, and unobserved seats count as voting",
+    edits: [
+      plan(
+        "disruption-lock.ts",
+        'if (chain.voting.get(seat) === "yes" || now - permit.takenAt >= recoveryTimeout) return undefined;',
+        "if (now >= permit.takenAt) return undefined;",
+      ),
+      plan(
+        "disruption-lock.ts",
+        '(chain.voting.get(id) === "yes" ? sum + power : sum), 0);',
+        "(chain.voting.get(id) !== undefined ? sum + power : sum), 0);",
+      ),
+      plan("rollout.ts", 'chain.voting.get(member.id) !== "yes",', "chain.voting.get(member.id) === undefined,"),
+    ],
+    scene: "rollout",
+    faults: 0,
+    changes: 1,
+    violates: ["power within the budget"],
+  },
+  {
+    name: "identity reused",
+    breaks: "a lost volume is made again under its old name",
+    edits: [plan("bootstrap.ts", "  if (!memory.made)\n", "  if (identities.length === 0 || !memory.made)\n")],
+    scene: "repair",
+    faults: 1,
+    changes: 0,
+    violates: ["one key per name"],
+  },
+  {
+    name: "memory written late",
+    breaks: "a volume is made before its generation stands in the status",
+    edits: [plan("bootstrap.ts", "return remember(known + 1, false,", "return remember(known, false,")],
+    scene: "repair",
+    faults: 1,
+    changes: 0,
+    violates: ["one key per name", "no action repeated for ever", "every state converges"],
+  },
+  {
+    name: "end not confirmed",
+    breaks: "a pod whose node does not answer is released, and started elsewhere",
+    edits: [
+      plan(
+        "repair.ts",
+        'pod !== undefined && (pod.state === "ended" || (pod.state === "unscheduled" && pod.deleting));',
+        'pod !== undefined && (pod.state === "ended" || pod.deleting);',
+      ),
+    ],
+    scene: "rollout",
+    faults: 1,
+    changes: 1,
+    safety: true,
+    violates: ["one pod per identity"],
+  },
+  {
+    name: "named identity deleted",
+    breaks: "a lost identity is deleted even if a set names it",
+    edits: [
+      plan(
+        "facts.ts",
+        "return identity.named || warm || seats.some(",
+        "return (identity.named && identity.loss === undefined) || warm || seats.some(",
+      ),
+    ],
+    scene: "repair",
+    faults: 1,
+    changes: 0,
+    safety: true,
+    violates: ["named identities stay", "one pod per identity"],
+  },
+  {
+    name: "pending transaction forgotten",
+    breaks: "an identity named only by a pending transaction can be deleted",
+    edits: [plan("facts.ts", "...(snapshot.permit?.identities ?? []),", "")],
+    scene: "scale",
+    faults: 0,
+    changes: 2,
+    violates: ["named identities stay"],
+  },
+  {
+    name: "countdown per operator",
+    breaks: "the countdown restarts in every reconcile",
+    edits: [
+      plan(
+        "facts.ts",
+        "const remembered = memory.lost.find((each) => each.identity === name);",
+        "const remembered = memory.lost.find((each) => each.identity === name && each.since === now);",
+      ),
+    ],
+    scene: "repair",
+    faults: 1,
+    changes: 0,
+    violates: ["every state converges", "no action repeated for ever"],
+  },
+  {
+    name: "learners kept",
+    breaks: "learners that are on their way nowhere stay on the chain's list",
+    edits: [plan("plan.ts", "  planDismissals,\n", "")],
+    scene: "repair",
+    faults: 2,
+    changes: 0,
+    violates: ["every state converges"],
+  },
+  {
+    name: "evictions beside the permit",
+    breaks: "as many may be evicted while the operator takes a seat itself",
+    edits: [plan("evictions.ts", "const taken = permit?.power ?? 0;", "const taken = permit === undefined ? 0 : 0;")],
+    scene: "rollout",
+    faults: 1,
+    changes: 1,
+    violates: ["power within the budget"],
+  },
+  {
+    name: "seat taken before catching up",
+    breaks: "the set names an identity that follows nothing yet",
+    edits: [plan("repair.ts", "?? caughtUp(chain, successor)", "?? undefined")],
+    scene: "repair",
+    faults: 2,
+    changes: 0,
+    violates: ["every state converges", "power within the budget"],
+  },
+  {
+    name: "coverage ignored",
+    breaks: "a required region may be left without a vote",
+    edits: [
+      plan(
+        "disruption-lock.ts",
+        "if (of(members) >= least && of(rest) < least)",
+        "if (of(members) >= least && of(rest) < least - 1_000)",
+      ),
+    ],
+    scene: "settlement kept",
+    faults: 1,
+    changes: 1,
+    violates: ["settlement kept"],
+  },
+  {
+    name: "set moves more than spare",
+    breaks: "a change of the set does not count who is down",
+    edits: [
+      plan(
+        "disruption-lock.ts",
+        "return left >= quorum ? undefined : atRisk(left, quorum, claim);",
+        "return left >= 0 ? undefined : atRisk(left, quorum, claim);",
+      ),
+    ],
+    scene: "scale",
+    faults: 1,
+    changes: 1,
+    violates: ["power within the budget"],
+  },
+  {
+    name: "no evidence is success",
+    breaks: "a canary that was not shown to be worse is promoted",
+    edits: [
+      plan(
+        "canary.ts",
+        "  return { ...counted, outcome: { kind: verdict.kind, message, at: now } };",
+        '  const kind = verdict.kind === "Abort" ? "Abort" : "Promote";\n  return { ...counted, outcome: { kind, message, at: now } };',
+      ),
+    ],
+    scene: "canary without samples",
+    faults: 0,
+    changes: 1,
+    violates: ["trials stay small"],
+  },
+  {
+    name: "canary unbounded",
+    breaks: "seats of any power get the overrides on trial",
+    edits: [
+      plan("canary.ts", "while (chosen.length < canary.seats) {", "while (chosen.length < seats.length) {"),
+      plan("canary.ts", "    power([...chosen, seat]) <= chain.fault &&\n", ""),
+      plan(
+        "canary.ts",
+        "  if (seats.length < canary.seats) return undefined;\n  const { trial, terms } = canary;",
+        "  const { trial, terms } = canary;",
+      ),
+    ],
+    scene: "canary",
+    faults: 0,
+    changes: 1,
+    violates: ["trials stay small"],
+  },
+  {
+    name: "verdict forgotten",
+    breaks: "overrides that were aborted are tried again and again",
+    edits: [
+      plan(
+        "canary.ts",
+        "  return trial ? goOn(facts, chain, canary, trial) : begin(facts, chain, canary);",
+        "  const next = trial ? goOn(facts, chain, canary, trial) : begin(facts, chain, canary);\n  return next?.outcome ? undefined : next;",
+      ),
+    ],
+    scene: "canary that is worse",
+    faults: 0,
+    changes: 1,
+    violates: ["every state converges", "no action repeated for ever"],
+  },
+  {
+    name: "mismatch ignored",
+    breaks: "a green whose state differs goes on",
+    edits: [plan("blue-green/green-health.ts", "first(greens, (green) => differing(facts, green)) ??", "")],
+    scene: "blue-green that computes another state",
+    faults: 0,
+    changes: 1,
+    violates: ["proven before it votes"],
+  },
+  {
+    name: "checkpoint not awaited",
+    breaks: "seats move before the state is saved",
+    edits: [
+      plan(
+        "blue-green/stages.ts",
+        "!promotionWindow(facts, rollout) && isSaved(facts, rollout)",
+        "!promotionWindow(facts, rollout)",
+      ),
+    ],
+    scene: "blue-green",
+    faults: 0,
+    changes: 1,
+    violates: ["proven before it votes"],
+  },
+  {
+    name: "steps not analysed",
+    breaks: "the next seat moves before anything speaks for the last one",
+    edits: [plan("blue-green/plan.ts", "if (!step.passed)", "if (!step)")],
+    scene: "blue-green that is measured to be worse",
+    faults: 0,
+    changes: 1,
+    violates: ["proven before it votes"],
+  },
+  {
+    name: "failure forgotten",
+    breaks: "a release that was rolled back is tried again, and again",
+    edits: [
+      plan(
+        "blue-green/stages.ts",
+        "    memory.failedRollout?.revision !== desired.podRevision\n",
+        "    memory.failedRollout?.revision !== desired.name\n",
+      ),
+    ],
+    scene: "blue-green that crashes",
+    faults: 0,
+    changes: 1,
+    violates: ["no action repeated for ever"],
+  },
+];

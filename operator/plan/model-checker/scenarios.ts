@@ -1,0 +1,186 @@
+/** The swarms that are explored. */
+import type { Desired } from "../desired-state.ts";
+import { progressEvents } from "./events.ts";
+import { performPrefix, planFor, sameMemory } from "./operator.ts";
+import { emptyWorld, keysFor, type Scenario, tick, type World } from "./world.ts";
+
+/** A spec with regions `r0`, `r1`, … of these weights. */
+export function specOf(weights: readonly number[], replicas: number, change: Partial<Desired> = {}): Desired {
+  return {
+    name: "s",
+    seatPrefix: "s-",
+    faultModel: "Byzantine",
+    replicas,
+    regions: weights.map((weight, i) => ({ name: `r${i}`, weight, zones: [] })),
+    surviveRegionLoss: true,
+    members: [],
+    parameters: { epochBlocks: 100 },
+    requiredRegions: {},
+    protocolVersion: 1,
+    podRevision: "a",
+    announced: {},
+    resources: "",
+    placing: {},
+    rollout: {
+      strategy: "Rolling",
+      minBlocks: 10,
+      minPayments: 10,
+      auto: true,
+      stepPower: undefined,
+      analysis: [],
+      rollbackWindow: tick,
+      deadline: 2 * tick,
+      order: undefined,
+    },
+    allowSettlementPause: true,
+    retainPolicy: "Delete",
+    paused: false,
+    hibernate: false,
+    replaced: [],
+    identityTimeout: 300_000,
+    ...change,
+  };
+}
+
+const equal = (regions: number, weight: number) => Array.from({ length: regions }, () => weight);
+
+/** All scenarios for `seats` from 4 to 7, with equal and unequal powers. */
+export function scenariosOf(seats: number): readonly Scenario[] {
+  const weights = equal(4, 2);
+  const base = specOf(weights, seats);
+  const scene = (name: string, specs: readonly Desired[], more: Partial<Scenario> = {}): Scenario => ({
+    name,
+    specs,
+    nodes: 2,
+    deletes: false,
+    namespaced: false,
+    ...more,
+  });
+  const bank = { id: "bank-1", power: 2, region: "bank", zones: [], ...keysFor("key bank-1") };
+  const three = specOf(equal(3, 2), seats - 1, { members: [bank] });
+  // The first region has at least two seats, and settlement waits for one of them.
+  // Settlement also waits for a residency zone, of the first three regions.
+  const covered = {
+    ...base,
+    regions: base.regions.map((region, i) => ({ ...region, zones: i < 3 ? ["EU"] : [] })),
+    requiredRegions: { r0: 1 },
+    allowSettlementPause: false,
+  };
+  const analysis = [{ metric: "ViewTimeouts" as const, maxIncreasePercent: 10, minSamples: 300 }];
+  const trial = (name: string, podRevision: string, tried: number, duration = tick) => ({
+    ...base,
+    podRevision,
+    canary: {
+      trial: name,
+      terms: "",
+      seats: tried,
+      revision: `${podRevision} watched`,
+      promotedRevision: "b",
+      duration,
+      analysis,
+    },
+  });
+  const blueGreen = (podRevision: string, change: Partial<Desired["rollout"]> = {}): Desired => ({
+    ...base,
+    podRevision,
+    rollout: { ...base.rollout, strategy: "BlueGreen", ...change },
+  });
+  return [
+    scene("repair", [base]),
+    scene("replacement", [
+      base,
+      { ...base, replaced: ["s-r0-0-g1", "s-r1-0-g1"] },
+      { ...base, replaced: ["s-r1-0-g1"] },
+    ]),
+    scene("rollout", [base, { ...base, podRevision: "b" }]),
+    scene("an image that does not exist", [base, { ...base, podRevision: "b" }, { ...base, podRevision: "c" }], {
+      releases: { b: "never starts" },
+    }),
+    scene("restart", [base, { ...base, restart: "once" }, { ...base, restart: "again" }]),
+    scene("scale", [base, { ...base, replicas: seats + 1 }]),
+    scene(
+      "parameters and sleep",
+      [base, { ...base, parameters: { epochBlocks: 200 }, protocolVersion: 2 }, { ...base, hibernate: true }],
+      { deletes: true },
+    ),
+    scene(
+      "paused, and deleted with volumes kept",
+      [
+        { ...base, retainPolicy: "Retain" },
+        { ...base, retainPolicy: "Retain", podRevision: "b", paused: true },
+      ],
+      { deletes: true },
+    ),
+    scene("one namespace", [base, { ...base, podRevision: "b" }], { namespaced: true }),
+    scene("consortium", [three, { ...three, podRevision: "b" }, { ...three, members: [{ ...bank, power: 1 }] }]),
+    scene("weights and regions", [
+      specOf(equal(4, 4), seats),
+      specOf([5, 4, 4, 4], seats, { requiredRegions: { r0: 4, r1: 1 } }),
+      specOf(equal(5, 4), Math.max(5, seats), { requiredRegions: { r0: 1, r4: 1 } }),
+    ]),
+    scene("settlement kept", [
+      { ...covered, replicas: seats + 1 },
+      { ...covered, replicas: seats + 1, podRevision: "b" },
+      // This power allows at most eight seats.
+      { ...covered, replicas: seats < 7 ? seats + 2 : seats },
+    ]),
+    scene("crash model", [
+      specOf([2, 2, 2], Math.max(3, seats - 1), { faultModel: "Crash" }),
+      specOf([2, 2, 2], Math.max(3, seats - 1), { faultModel: "Crash", podRevision: "b" }),
+    ]),
+    // The canary is promoted, written into the spec, and replaced by another trial.
+    scene("canary", [base, trial("one", "a", 1), trial("one", "b", 1), trial("two", "c", 1)], { measured: "as good" }),
+    scene("canary that is worse", [base, trial("one", "a", 1, 2 * tick), trial("two", "c", 1, 2 * tick)], {
+      measured: "worse",
+    }),
+    scene("canary without samples", [base, trial("one", "a", 1), trial("two", "a", 1)]),
+    // The rollout is taken back, or replaced by another before it has ended.
+    scene("blue-green", [blueGreen("a"), blueGreen("b"), blueGreen("c")], { checkpoints: true }),
+    scene("blue-green that computes another state", [blueGreen("a"), blueGreen("b")], { releases: { b: "differs" } }),
+    scene("blue-green that crashes", [blueGreen("a"), blueGreen("b")], { releases: { b: "crashes" } }),
+    scene("blue-green that stalls", [blueGreen("a"), blueGreen("b")], { releases: { b: "stalls" } }),
+    scene("blue-green that dies of a seat", [blueGreen("a"), blueGreen("b")], { releases: { b: "dies" } }),
+    scene("blue-green that dies at last", [blueGreen("a"), blueGreen("b")], { releases: { b: "dies late" } }),
+    scene("blue-green in steps that are analysed", [blueGreen("a"), blueGreen("b", { analysis })], {
+      measured: "as good",
+    }),
+    scene("blue-green that is measured to be worse", [blueGreen("a"), blueGreen("b", { analysis })], {
+      measured: "worse",
+    }),
+    scene("blue-green with manual commands", [
+      blueGreen("a"),
+      blueGreen("b", { auto: false }),
+      blueGreen("b", { auto: false, order: { word: "promote", revision: "b", at: "" } }),
+      blueGreen("b", { order: { word: "pause", revision: "b", at: "" } }),
+      blueGreen("b", { order: { word: "rollback", revision: "b", at: "" } }),
+    ]),
+    scene(
+      "blue-green beside a canary",
+      [blueGreen("a"), { ...trial("one", "a", 1), rollout: blueGreen("a").rollout }, blueGreen("b")],
+      {
+        measured: "as good",
+      },
+    ),
+    scene("blue-green and scale", [blueGreen("a"), blueGreen("b"), { ...blueGreen("b"), replicas: seats + 1 }]),
+    scene("unequal", [
+      specOf([3, 2, 2, 2, 2], Math.max(5, seats)),
+      specOf([3, 2, 2, 2, 2], Math.max(5, seats), { podRevision: "b" }),
+    ]),
+  ];
+}
+
+/** The world in which the scenario's first spec has started without faults. */
+export function runningWorld(scene: Scenario): World {
+  let world = emptyWorld(scene);
+  for (let round = 0; round < 500; round += 1) {
+    const plan = planFor(world, scene);
+    if (plan.actions.length > 0 || !sameMemory(world.memory, plan.status.memory)) {
+      world = performPrefix(world, plan, plan.actions.length, scene, true).next;
+      continue;
+    }
+    const [step] = progressEvents(world, scene);
+    if (!step) return world;
+    world = step.next;
+  }
+  throw new Error(`scene ${scene.name} does not start`);
+}

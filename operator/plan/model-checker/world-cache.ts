@@ -1,0 +1,31 @@
+/** Computes a world's key and plan once each. A world must not change after that. */
+import { createHash } from "node:crypto";
+import type { Plan } from "../plan.ts";
+import { planFor } from "./operator.ts";
+import { canonicalKey, rolesOf, type Scenario, type World } from "./world.ts";
+
+export interface WorldCache {
+  readonly scene: Scenario;
+  /** Key that is equal for worlds which differ only by exchanging equal regions. */
+  key(world: World): string;
+  plan(world: World): Plan;
+}
+
+export function createWorldCache(scene: Scenario): WorldCache {
+  const roles = rolesOf(scene);
+  const memoize = <T>(compute: (world: World) => T) => {
+    const known = new WeakMap<World, T>();
+    return (world: World): T => {
+      const before = known.get(world);
+      if (before !== undefined) return before;
+      const value = compute(world);
+      known.set(world, value);
+      return value;
+    };
+  };
+  return {
+    scene,
+    key: memoize((world) => createHash("sha1").update(canonicalKey(world, roles)).digest("base64")),
+    plan: memoize((world) => planFor(world, scene)),
+  };
+}

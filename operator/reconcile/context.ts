@@ -1,0 +1,57 @@
+/** State of one reconcile of one swarm, shared by its steps. */
+
+import type { Expectations } from "../apply/expectations.ts";
+import type { Keys } from "../apply/keys.ts";
+import type { ActionResult } from "../apply/perform-action.ts";
+import type { Refusals } from "../apply/refusals.ts";
+import type { Finding, StatusWrite, StatusWriter } from "../apply/status-writer.ts";
+import type { Certificates } from "../certificates/swarm-certificates.ts";
+import type { Clock } from "../kube/clock.ts";
+import type { Run } from "../kube/controller-runtime.ts";
+import type { ObjectKey, StoredObject } from "../kube/objects.ts";
+import type { RunResult } from "../kube/work-queue.ts";
+import type { Platform } from "../objects/platform.ts";
+import type { Validators } from "../observe/validators.ts";
+import type { Action } from "../plan/actions.ts";
+
+export interface ReconcileOptions {
+  readonly platform: Platform;
+  readonly validators: Validators;
+  readonly clock: Clock;
+  readonly seesNodes: boolean;
+  readonly keys: Keys;
+  /** Present on platforms with certificates that the operator issues. */
+  readonly certificates?: Certificates | undefined;
+  /** Receives every action with its result, for the log. */
+  readonly onAction?: (swarm: ObjectKey, action: Action, result: ActionResult) => void;
+  /** Receives the reason why a reconcile ended without a plan or before its actions. */
+  readonly onProblem?: (swarm: ObjectKey, problem: Finding) => void;
+}
+
+export interface ReconcileContext {
+  readonly options: ReconcileOptions;
+  readonly run: Run;
+  readonly object: StoredObject;
+  /** Wall clock at the start of the reconcile, ms since the Unix epoch. */
+  readonly now: number;
+  readonly writes: Expectations;
+  readonly refusals: Refusals;
+  readonly statusWriter: StatusWriter;
+  readonly onProblem: (swarm: ObjectKey, problem: Finding) => void;
+}
+
+/** Maps a failure to a retry. */
+export const retryAfter = (result: ActionResult | StatusWrite): RunResult =>
+  result.kind === "failed" && result.retryAfterMs > 0
+    ? { kind: "retry", atLeastMs: result.retryAfterMs }
+    : { kind: "retry" };
+
+/** Reports why nothing can be done; the next reconcile comes when something changes. */
+export async function reportBlocked(
+  { run, statusWriter, onProblem }: ReconcileContext,
+  finding: Finding,
+): Promise<RunResult> {
+  onProblem(run.key, finding);
+  const result = await statusWriter.report(finding);
+  return result.kind === "done" ? { kind: "done" } : retryAfter(result);
+}

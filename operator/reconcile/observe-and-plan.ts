@@ -1,0 +1,67 @@
+/** Observes and plans; nothing is written yet. */
+import type { Problem } from "../api/validation-errors.ts";
+import type { Finding } from "../apply/status-writer.ts";
+import { type CheckpointsInput, type PlannedCheckpoints, planSwarmCheckpoints } from "../checkpoints/reconcile.ts";
+import type { RestoreInput } from "../checkpoints/restore.ts";
+import { chainIdOf } from "../genesis-document.ts";
+import { type Observed, observeSwarm } from "../observe/observe.ts";
+import type { Desired } from "../plan/desired-state.ts";
+import { type Plan, plan } from "../plan/plan.ts";
+import type { Snapshot } from "../plan/snapshot.ts";
+import type { ReconcileContext } from "./context.ts";
+
+export interface ObservedState extends Observed {
+  readonly kind: "seen";
+  /** "" before genesis. */
+  readonly chainId: string;
+  readonly planned: Plan;
+  readonly checkpointsInput: CheckpointsInput;
+  readonly checkpoints: PlannedCheckpoints;
+  readonly restoreInput: RestoreInput;
+}
+
+export function observeAndPlan(
+  context: ReconcileContext,
+): ObservedState | { readonly kind: "unclear"; readonly finding: Finding } {
+  const { options, run, object, now } = context;
+  const { objects, key } = run;
+  const { validators, seesNodes } = options;
+  const reports = validators.reports(key);
+  const observed = observeSwarm({ object, objects, seesNodes, reports, samples: validators.samples(key) });
+  if (observed.kind === "invalid") return { kind: "unclear", finding: invalidSpecFinding(observed.problems) };
+  if (observed.kind === "damaged")
+    return { kind: "unclear", finding: { reason: "RecordsCorrupted", message: observed.message } };
+  const { desired, swarm, genesis, status: before } = observed;
+  const { spec } = swarm;
+  const chainId = genesis ? before?.chainId || chainIdOf(genesis) : "";
+  const checkpointsInput = {
+    swarm: object,
+    spec,
+    objects,
+    chainId,
+    height: Math.max(0, ...reports.flatMap(({ height }) => (height.kind === "verified" ? [height.value] : []))),
+    held: whyHeld(desired, observed.snapshot, genesis !== undefined),
+    before,
+  };
+  const checkpoints = planSwarmCheckpoints(checkpointsInput, now);
+  const snapshot = { ...observed.snapshot, checkpoints: spec.checkpoints && checkpoints.plan.standing };
+  const waiting = snapshot.reports.flatMap(({ identity, role }) =>
+    role === "waiting" ? snapshot.pods.filter(({ name }) => name === identity) : [],
+  );
+  const restoreInput = { swarm: object, spec, objects, genesis, waiting, now };
+  const planned = plan(desired, snapshot, now);
+  return { ...observed, kind: "seen", snapshot, chainId, planned, checkpointsInput, checkpoints, restoreInput };
+}
+
+function invalidSpecFinding(problems: readonly Problem[]): Finding {
+  const details = problems.map(({ field, message }) => (field === "" ? message : `${field}: ${message}`)).join(" ");
+  return { reason: "SpecInvalid", message: details.slice(0, 32_768) };
+}
+
+/** Why no checkpoint run may start; "" when one may. */
+function whyHeld({ paused, hibernate }: Desired, { swarm }: Snapshot, started: boolean): string {
+  if (swarm.deleting) return "the swarm is being deleted";
+  if (!started) return "the chain has not started";
+  if (paused) return "the swarm is paused";
+  return hibernate ? "the swarm hibernates" : "";
+}

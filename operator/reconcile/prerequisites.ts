@@ -1,0 +1,124 @@
+/** Prerequisites of a reconcile's writes: the operator's key, certificates and the revision record. */
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { type EnsureResult, ensured } from "../apply/gateways.ts";
+import type { KeyResult, Keys } from "../apply/keys.ts";
+import { recordRevision } from "../apply/revisions.ts";
+import type { Finding } from "../apply/status-writer.ts";
+import type { ObjectKey, StoredObject } from "../kube/objects.ts";
+import type { RunResult } from "../kube/work-queue.ts";
+import type { SampleWatch } from "../observe/validators.ts";
+import type { SamplingRequest } from "../plan/canary.ts";
+import { type ReconcileContext, reportBlocked, retryAfter } from "./context.ts";
+import type { ObservedState } from "./observe-and-plan.ts";
+
+/** Delay before a missing Secret is read again; Secrets are not watched. */
+const keyMissingMs = 5_000;
+
+export interface Prerequisites {
+  readonly kind: "prepared";
+  readonly operatorKey: KeyResult;
+  /** Missing prerequisites that do not stop a running swarm. */
+  readonly missing: readonly Finding[];
+  /** Whether the present revision is on record, so that its pods can be made. */
+  readonly recorded: Exclude<EnsureResult, { readonly kind: "failed" }>;
+}
+
+export interface OperatorKeys {
+  /** Returns the operator's key; reads it again when it is to sign, because Secrets are not watched. */
+  readonly of: (key: ObjectKey, swarm: StoredObject, spec: ValidatorSwarmSpec, signs: boolean) => Promise<KeyResult>;
+  readonly forget: (key: ObjectKey) => void;
+}
+
+/** Caches the key that was last read for each swarm. */
+export function createOperatorKeys(keys: Keys): OperatorKeys {
+  const known = new Map<ObjectKey, { readonly uid: string; readonly result: KeyResult }>();
+  return {
+    async of(key, swarm, spec, signs) {
+      const { uid } = swarm.metadata;
+      const before = known.get(key);
+      if (!signs && before?.uid === uid && before.result.kind === "ok") return before.result;
+      const result = await keys.operator(swarm, spec);
+      known.set(key, { uid, result });
+      return result;
+    },
+    forget: (key) => void known.delete(key),
+  };
+}
+
+export async function ensurePrerequisites(
+  context: ReconcileContext,
+  observed: ObservedState,
+  keys: OperatorKeys,
+): Promise<Prerequisites | RunResult> {
+  const { options, run, object, writes } = context;
+  const { key, objects, writer } = run;
+  const { spec } = observed.swarm;
+  const { deleting } = observed.snapshot.swarm;
+  const signs = observed.planned.actions.some(({ kind }) => kind === "write-genesis" || kind === "submit-governance");
+  const operatorKey = await keys.of(key, object, spec, signs);
+  const missing: Finding[] = [];
+  // Deleting a swarm needs no signature.
+  if (operatorKey.kind === "missing" && !deleting) missing.push({ reason: "KeyMissing", message: operatorKey.reason });
+  // Certificates come before the pods and requests that use them. A paused swarm gets them too, because that disturbs
+  // no pod.
+  const certified = deleting ? ensured : await options.certificates?.ensure(object, spec, writer);
+  if (certified?.kind === "failed") return retryAfter(certified);
+  if (certified?.kind === "refused") missing.push({ reason: "CertificateMissing", message: certified.message });
+  // A running swarm has certificates that serve until they expire, and its pods come back without a signature.
+  if (missing[0] && !observed.genesis) return awaitSecret(context, missing[0]);
+  if (operatorKey.kind === "ok") subscribe(context, observed, operatorKey);
+  const silence = deleting ? undefined : diagnoseUnreachable(context, observed);
+  if (silence) missing.push(silence);
+  const recorded = deleting ? ensured : await recordRevision({ swarm: object, spec, objects, writer, writes });
+  if (recorded.kind === "failed") return retryAfter(recorded);
+  return { kind: "prepared", operatorKey, missing, recorded };
+}
+
+/**
+ * Says why no validator answers the operator though pods are ready: a certificate has expired, or a port is closed.
+ * Kubelets ask another port, so nothing else shows it.
+ */
+function diagnoseUnreachable({ options, run }: ReconcileContext, { snapshot }: ObservedState): Finding | undefined {
+  if (snapshot.reports.length > 0) return undefined;
+  const errors = snapshot.pods.flatMap(({ name, ready }) => {
+    const error = ready ? options.validators.lastError(run.key, name) : "";
+    return error === "" ? [] : [`${name}: ${error}.`];
+  });
+  if (!errors[0]) return undefined;
+  const message = `No validator answers the operator, though their pods are ready. ${errors[0]}`;
+  return { reason: "ValidatorsUnreachable", message };
+}
+
+async function awaitSecret(context: ReconcileContext, finding: Finding): Promise<RunResult> {
+  const reported = await reportBlocked(context, finding);
+  return reported.kind === "done" ? { kind: "again", afterMs: keyMissingMs } : reported;
+}
+
+/** Subscribes the validator clients to these targets for later reconciles. */
+function subscribe(
+  { options, run, object }: ReconcileContext,
+  observed: ObservedState,
+  { key }: Extract<KeyResult, { kind: "ok" }>,
+): void {
+  const { permit } = observed.snapshot;
+  const { watch } = observed.planned;
+  options.validators.follow(run.key, {
+    targets: observed.targets,
+    genesis: observed.genesis,
+    key,
+    transaction: permit?.submittedAt === undefined ? undefined : permit.transaction,
+    watch: watch && sampleWatch(watch, observed.swarm.spec, object.metadata.namespace),
+  });
+}
+
+/** Prometheus takes one sample per scrape, and a shorter window would hold none. */
+function sampleWatch(
+  { every }: SamplingRequest,
+  { monitoring }: ValidatorSwarmSpec,
+  namespace = "default",
+): SampleWatch {
+  const { prometheus } = monitoring;
+  if (!prometheus) return { every, prometheus };
+  const { url, scrapeIntervalSeconds } = prometheus;
+  return { every: Math.max(every, 2_000 * scrapeIntervalSeconds), prometheus: { url, namespace } };
+}

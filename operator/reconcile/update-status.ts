@@ -1,0 +1,126 @@
+/** Publishes the result of a reconcile: the status, the explanation, and Events. */
+import type { GovernanceStatus, ValidatorSwarmStatus } from "../api/status.ts";
+import { contains, sameJson } from "../apply/compare.ts";
+import type { EnsureResult } from "../apply/gateways.ts";
+import { explanationWithRefusals, statusWithRefusals } from "../apply/refusals.ts";
+import { createStatusWriter, type Finding } from "../apply/status-writer.ts";
+import { withCheckpoints } from "../checkpoints/reconcile.ts";
+import { restoreFinding } from "../checkpoints/restore.ts";
+import { configMaps } from "../kube/kinds.ts";
+import type { StoredObject } from "../kube/objects.ts";
+import type { RunResult } from "../kube/work-queue.ts";
+import { swarmLabels } from "../objects/names.ts";
+import { explanationObject } from "../objects/state-config-maps.ts";
+import { reconcileGovernance } from "../observe/governance-relay.ts";
+import type { Action } from "../plan/actions.ts";
+import { toStatus } from "../plan/api-conversion.ts";
+import { explanationOf } from "../plan/explain.ts";
+import { type ReconcileContext, retryAfter } from "./context.ts";
+import type { ObservedState } from "./observe-and-plan.ts";
+
+export interface StatusUpdate {
+  readonly kind: "told";
+  /** The swarm with its new status. */
+  readonly object: StoredObject;
+  readonly status: ValidatorSwarmStatus;
+  /** The same status without the refusals of the last reconcile. */
+  readonly unrefused: ValidatorSwarmStatus;
+}
+
+/** Writes the status before anything is done that depends on it, then the explanation. */
+export async function updateStatus(
+  context: ReconcileContext,
+  observed: ObservedState,
+): Promise<StatusUpdate | RunResult> {
+  const { run, object, now, refusals, statusWriter, options } = context;
+  const { snapshot, status: before, planned } = observed;
+  const { deleting } = snapshot.swarm;
+  const next = { ...toStatus(planned.status, snapshot, selectorOf(object.metadata.name)), chainId: observed.chainId };
+  const last = before?.governance;
+  const governance = deleting ? last : await reconcileGovernance(object, last, options.validators);
+  const lastRefused = refusals.of(run.key);
+  const unrefused = withCheckpoints(next, observed.checkpoints, restoreFinding(observed.restoreInput));
+  const status = { ...statusWithRefusals(unrefused, lastRefused, before, now), ...(governance ? { governance } : {}) };
+  const written = await statusWriter.write(status, before);
+  if (written.kind === "failed") return retryAfter(written);
+  recordGovernanceEvent(context, last, governance);
+  if (!deleting) await writeExplanation(context, observed, lastRefused);
+  return { kind: "told", object: written.object, status, unrefused };
+}
+
+/** Writes the explanation. It is only informational, so a failed write is left to the next reconcile. */
+async function writeExplanation(
+  { run, object }: ReconcileContext,
+  { planned }: ObservedState,
+  refused: readonly Finding[],
+): Promise<void> {
+  const explanation = explanationObject(object, explanationWithRefusals(explanationOf(planned), refused));
+  const { name, namespace } = explanation.metadata;
+  const known = run.objects.get(configMaps, namespace === undefined ? name : `${namespace}/${name}`);
+  if (!known || !contains(known, explanation)) await run.writer.apply(configMaps, explanation, { force: true });
+}
+
+/** Reports the outcome of a governance transaction as an Event. */
+function recordGovernanceEvent(
+  { run, object }: ReconcileContext,
+  was: GovernanceStatus | undefined,
+  { transaction }: Partial<GovernanceStatus> = {},
+): void {
+  if (!transaction || transaction.outcome === "Pending" || sameJson(transaction, was?.transaction)) return;
+  const { id, outcome, message } = transaction;
+  const type = outcome === "Granted" ? "Normal" : "Warning";
+  const note = `Governance transaction ${id.slice(0, 16)}…: ${outcome}. ${message}`.trimEnd();
+  run.events.report(object, { type, reason: `Governance${outcome}`, action: "RelayGovernance", note });
+}
+
+export function recordActionEvent(
+  { run, object }: ReconcileContext,
+  type: "Normal" | "Warning",
+  action: Action,
+  note: string,
+): void {
+  run.events.report(object, { type, reason: action.reason, action: camelCase(action.kind), note });
+}
+
+/** Collects the refusals of this reconcile. */
+export interface RefusalCollector {
+  readonly add: (finding: Finding) => void;
+  /** Adds a refusal of something that needs no plan, and reports it as an Event. */
+  readonly addResult: (result: EnsureResult, reason: string, action: string) => void;
+  /** Writes new refusals to the status and the explanation at once; if that fails, the next reconcile does it first. */
+  readonly flush: () => Promise<void>;
+}
+
+export function createRefusalCollector(
+  context: ReconcileContext,
+  observed: ObservedState,
+  updated: StatusUpdate,
+): RefusalCollector {
+  const { run, object, now, writes, refusals, onProblem } = context;
+  const refused: Finding[] = [];
+  return {
+    add: (finding) => void refused.push(finding),
+    addResult(result, reason, action) {
+      if (result.kind !== "refused") return;
+      const { message } = result;
+      onProblem(run.key, { reason, message });
+      refused.push({ reason, message });
+      run.events.report(object, { type: "Warning", reason, action, note: message });
+    },
+    async flush() {
+      if (!refusals.record(run.key, refused)) return;
+      const { conditions } = statusWithRefusals(updated.unrefused, refused, observed.status, now);
+      const latest = createStatusWriter({ run, object: updated.object, writes, now, onProblem });
+      await latest.write({ ...updated.status, conditions }, updated.status);
+      await writeExplanation(context, observed, refused);
+    },
+  };
+}
+
+function selectorOf(swarm: string): string {
+  return Object.entries(swarmLabels(swarm, "validator"))
+    .map(([label, value]) => `${label}=${value}`)
+    .join(",");
+}
+
+const camelCase = (words: string) => words.replaceAll(/(^|-)([a-z])/g, (_, __, letter: string) => letter.toUpperCase());

@@ -1,0 +1,451 @@
+/** The quickstart from its creation to its deletion, over a real HTTP API. */
+import { randomBytes, randomUUID } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { ed25519Signer } from "../lib/keys/ed25519.ts";
+import { swarmConditions } from "./api/conditions.ts";
+import { parseValidatorSwarm, type ValidatorSwarm } from "./api/validator-swarm.ts";
+import { clusterPlatform } from "./cluster/platform.ts";
+import { startOperator } from "./controller.ts";
+import { systemClock } from "./kube/clock.ts";
+import { persistentVolumeClaims, pods, services, validatorSwarms } from "./kube/kinds.ts";
+import { createMetrics } from "./kube/metrics.ts";
+import { arrayAt, isRecord, type JsonRecord, numberAt, pathOf, textAt } from "./kube/objects.ts";
+import type { JsonObject } from "./kube/testing/field-ownership.ts";
+import { createFixture, type Fixture } from "./kube/testing/fixture.ts";
+import { statusReply } from "./kube/testing/object-storage.ts";
+import { configAnnotation, seatLabel, swarmLabels } from "./objects/names.ts";
+import { startModelKubelet } from "./testing/model-kubelet.ts";
+import { createModelValidators, type ModelValidators } from "./testing/model-validators.ts";
+
+const seed = randomBytes(32);
+const publicKey = Buffer.from(ed25519Signer(seed).publicKey).toString("hex");
+const namespace = "bank";
+
+/** The model validators take no certificates. */
+const platform = { ...clusterPlatform("validator-swarm:test", "operators"), tlsSecret: () => undefined };
+
+function quickstart(): ValidatorSwarm {
+  const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../manifests/quickstart.yaml"), "utf8"));
+  if (parsed.kind !== "ok") throw new Error(parsed.problems[0]?.message);
+  const { swarm } = parsed;
+  const withKey = <T>(each: T) => ({ ...each, key: randomBytes(32).toString("hex") });
+  const institutions = swarm.spec.genesis.institutions.map(withKey);
+  const delegate = swarm.spec.genesis.delegate && withKey(swarm.spec.genesis.delegate);
+  const regions = swarm.spec.regions.map((region) => ({ ...region, weight: 2 }));
+  const genesis = { ...swarm.spec.genesis, institutions, delegate, governance: { threshold: 1, keys: [publicKey] } };
+  const authority = { keySecretName: "quickstart-governance" };
+  return {
+    ...swarm,
+    metadata: { name: "quickstart", namespace },
+    spec: { ...swarm.spec, regions, genesis, authority },
+  };
+}
+
+let fixture: Fixture;
+let validators: ModelValidators;
+const stop = new AbortController();
+const ends: Promise<unknown>[] = [];
+
+beforeAll(async () => {
+  fixture = await createFixture();
+  validators = createModelValidators((key) => operator.enqueue(key));
+  const operator = startOperator({
+    api: fixture.client("operator"),
+    clock: systemClock,
+    random: Math.random,
+    scope: { kind: "namespaces", namespaces: [namespace] },
+    metrics: createMetrics(),
+    signal: stop.signal,
+    identity: "operator-0",
+    lease: { namespace, name: "operator" },
+    uniqueId: () => randomUUID(),
+    platform,
+    validators,
+    keys: {
+      operator: async ({ metadata: { name } }) => {
+        if (name === "sick") throw new Error("what nobody thought of");
+        return { kind: "ok", key: { seed, publicKey } };
+      },
+      institutions: async () => ({ kind: "ok", keys: new Map() }),
+      recovery: async () => ({ kind: "missing", reason: "nothing is restored here" }),
+    },
+  });
+  ends.push(operator.done, startModelKubelet(fixture.client("kubelet"), stop.signal).done);
+});
+
+afterAll(async () => {
+  stop.abort();
+  await Promise.all(ends);
+  await fixture[Symbol.asyncDispose]();
+});
+
+const key = `${namespace}/quickstart`;
+const path = { resource: "validatorswarm.io/v1alpha1/validatorswarms", namespace, name: "quickstart" };
+const list = (kind: typeof pods) =>
+  fixture.server.objects.list(`${kind.group}/${kind.version}/${kind.plural}`, namespace);
+
+/** Resolves as soon as the server's objects satisfy the condition. */
+async function waitForObjects(wanted: () => boolean): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const look = () => {
+    if (wanted()) resolve();
+  };
+  const leave = fixture.server.objects.onEntry(look);
+  look();
+  await promise;
+  leave();
+}
+
+/** Resolves with the swarm, or with the Status that the server returns instead. */
+async function waitForSwarm(wanted: (swarm: JsonRecord) => boolean): Promise<JsonRecord> {
+  await waitForObjects(() => wanted(fixture.server.objects.get(path).body));
+  return fixture.server.objects.get(path).body;
+}
+const conditionOf = ({ status }: JsonRecord, type: string) =>
+  arrayAt(status, "conditions").find((each) => textAt(each, "type") === type);
+const isTrue = (swarm: JsonRecord, type: string) => textAt(conditionOf(swarm, type), "status") === "True";
+
+async function create(value: ValidatorSwarm): Promise<void> {
+  const answer = await fixture.api.request({
+    method: "POST",
+    path: pathOf(validatorSwarms, namespace),
+    body: { type: "application/json", value },
+    signal: stop.signal,
+    deadlineMs: 5_000,
+  });
+  expect(answer.kind).toBe("ok");
+}
+
+const change = (spec: JsonObject) => fixture.server.objects.merge(path, { spec }, "kubectl");
+
+const voters = () => validators.set(key)?.members.map(({ id }) => id) ?? [];
+const uids = () => list(pods).map(({ metadata }) => `${textAt(metadata, "name")} ${textAt(metadata, "uid")}`);
+
+describe("a new swarm", () => {
+  test("that causes an internal error reports it and blocks no other swarm", async () => {
+    await create({ ...quickstart(), metadata: { name: "sick", namespace } });
+    const status = () => JSON.stringify(fixture.server.objects.get({ ...path, name: "sick" }).body["status"]);
+    await waitForObjects(() => status()?.includes("InternalError"));
+    expect(status()).toContain("A bug in the operator prevents its work on this swarm: what nobody thought of.");
+  });
+
+  test("with an invalid genesis reports why, and proceeds once it is corrected", async () => {
+    const right = quickstart();
+    const { genesis } = right.spec;
+    const accounts = genesis.accounts.map((account, i) => (i === 0 ? { ...account, currency: "JPY" } : account));
+    const wrong = accounts.map((account, i) => (i === 0 ? { ...account, balance: "10.50" } : account));
+    await create({ ...right, spec: { ...right.spec, genesis: { ...genesis, accounts: wrong } } });
+    await waitForSwarm((each) => JSON.stringify(each).includes("more decimals than its currency"));
+    change({ genesis: JSON.parse(JSON.stringify(genesis)) });
+    await waitForSwarm((each) => textAt(each["status"], "chainId") !== "");
+  });
+
+  test("is brought up: one pod and one volume for each seat, one genesis, every condition", async () => {
+    const swarm = await waitForSwarm((each) => isTrue(each, "Ready"));
+    expect(list(pods)).toHaveLength(4);
+    expect(list(persistentVolumeClaims)).toHaveLength(4);
+    expect(validators.set(`${namespace}/quickstart`)?.members).toHaveLength(4);
+    expect(arrayAt(swarm["status"], "conditions")).toHaveLength(Object.keys(swarmConditions).length);
+    expect(textAt(swarm["status"], "chainId")).toMatch(/^[0-9a-f]{64}$/);
+    // The NetworkPolicy comes before the first pod, because the namespace may deny traffic by default.
+    const made = fixture.server.objects.since(0).map((entry) => entry.path.resource);
+    expect(made.find((resource) => /networkpolicies|pods$/.test(resource))).toMatch(/networkpolicies$/);
+  });
+
+  test("blocks another swarm whose object names collide with its own, until it is deleted", async () => {
+    const first = { ...path, name: "quickstart-peers" };
+    const second = { ...path, name: `${first.name}-gateway` };
+    const spec = { ...quickstart().spec, paused: true };
+    for (const { name } of [first, second]) await create({ ...quickstart(), metadata: { name, namespace }, spec });
+    const status = () => JSON.stringify(fixture.server.objects.get(second).body["status"]);
+    await waitForObjects(() => status()?.includes("already has objects with the names that this swarm needs"));
+    fixture.server.objects.remove(first, {});
+    await waitForObjects(() => status().includes("Paused"));
+    fixture.server.objects.remove(second, {});
+  });
+
+  test("does not interfere with a swarm whose name and region concatenate to the same string", async () => {
+    const name = "quickstart-eu";
+    const { spec } = quickstart();
+    // The names collide with those of quickstart in eu-west and eu-north.
+    const regions = spec.regions.map((region, i) => ({ ...region, name: ["west", "north", "south", "east"][i] ?? "" }));
+    const consensus = { ...spec.consensus, coverage: {} };
+    await create({ ...quickstart(), metadata: { name, namespace }, spec: { ...spec, regions, consensus } });
+    const at = { ...path, name };
+    await waitForObjects(() => isTrue(fixture.server.objects.get(at).body, "Ready"));
+    fixture.server.objects.remove(at, {});
+    await waitForObjects(() => textAt(fixture.server.objects.get(at).body, "kind") === "Status");
+    // The volumes are kept, and this server has no garbage collector.
+    for (const resource of ["/v1/persistentvolumeclaims", "apps/v1/statefulsets"])
+      for (const { metadata } of fixture.server.objects.list(resource, namespace)) {
+        const left = textAt(metadata, "name");
+        if (/^quickstart-eu-(-|gateway)/.test(left))
+          fixture.server.objects.remove({ resource, namespace, name: left }, {});
+      }
+  });
+});
+
+describe("a running swarm", () => {
+  test("grows to seven seats and shrinks to four, the power of every region unchanged", async () => {
+    for (const replicas of [7, 4]) {
+      change({ replicas });
+      await waitForSwarm((each) => isTrue(each, "Ready") && seen(each) && list(pods).length === replicas);
+      await waitForObjects(() => list(persistentVolumeClaims).length === replicas);
+      expect(voters()).toHaveLength(replicas);
+      const powers = Map.groupBy(validators.set(key)?.members ?? [], ({ region }) => region);
+      for (const members of powers.values()) expect(members.reduce((sum, { power }) => sum + power, 0)).toBe(2);
+    }
+  });
+
+  test("adds and removes a region and relabels its pods without a restart", async () => {
+    const before = uids();
+    const { regions } = quickstart().spec;
+    const north = { name: "north", weight: 2, nodeSelector: { pool: "north" } };
+    const apply = (all: readonly object[]) =>
+      change({
+        replicas: all.length,
+        regions: JSON.parse(JSON.stringify(all)),
+        disruption: { allowSettlementPause: true },
+      });
+    apply([...regions, north]);
+    await waitForSwarm((each) => isTrue(each, "Ready") && seen(each) && list(pods).length === 5);
+    expect(uids()).toEqual(expect.arrayContaining(before));
+
+    const team = () => list(pods).map(({ metadata }) => textAt(isRecord(metadata) ? metadata["labels"] : {}, "team"));
+    change({ podTemplate: { labels: { team: "payments" } } });
+    await waitForObjects(() => team().every((each) => each === "payments"));
+    change({ podTemplate: { labels: { team: null } } });
+    await waitForObjects(() => team().every((each) => each === ""));
+
+    // This server cannot resize pods in place, so they are restarted one at a time.
+    const cpu = () =>
+      JSON.stringify(list(pods).map(({ spec }) => arrayAt(spec, "containers"))).split('"cpu":"2"').length;
+    change({ resources: { requests: { cpu: "2" } } });
+    await waitForObjects(() => cpu() === 6);
+    await waitForSwarm((each) => isTrue(each, "Ready") && seen(each));
+    const after = uids();
+
+    // The pod is lost while its power moves away, and has to come back in its former region.
+    const selectorOf = () =>
+      list(pods).flatMap(({ metadata, spec }) =>
+        textAt(metadata, "name") === "quickstart-north-0-g1" && isRecord(spec) ? [spec["nodeSelector"]] : [],
+      );
+    const made: unknown[] = [];
+    const leave = fixture.server.objects.onEntry(() => made.push(...selectorOf()));
+    apply(regions);
+    fixture.server.objects.remove({ resource: "/v1/pods", namespace, name: "quickstart-north-0-g1" }, {});
+    await waitForSwarm((each) => isTrue(each, "Ready") && seen(each) && list(pods).length === 4);
+    leave();
+    for (const selector of made) expect(selector).toMatchObject({ pool: "north" });
+    expect(uids()).toEqual(after.filter((each) => !each.startsWith("quickstart-north")));
+  });
+
+  test("reports a quota rejection verbatim until the write is accepted", async () => {
+    const words = "pods is forbidden: exceeded quota: small, requested: pods=1, used: pods=4, limited: pods=4";
+    const explanation = { resource: "/v1/configmaps", namespace, name: "quickstart-explain" };
+    const told = () => JSON.stringify(fixture.server.objects.get(explanation).body["data"]).includes(words);
+    const progressing = (swarm: JsonRecord) => conditionOf(swarm, "Progressing");
+    const isSaid = (swarm: JsonRecord) => textAt(progressing(swarm), "message").includes(words);
+    fixture.server.admission(({ resource }) =>
+      resource === "/v1/pods" ? statusReply(403, "Forbidden", words) : undefined,
+    );
+    change({ replicas: 5 });
+    expect(progressing(await waitForSwarm(isSaid))).toMatchObject({ status: "False", reason: "Refused" });
+    await waitForObjects(told);
+    fixture.server.admission(() => undefined);
+    await waitForSwarm((each) => isTrue(each, "Ready") && list(pods).length === 5 && !isSaid(each));
+    await waitForObjects(() => !told());
+    change({ replicas: 4 });
+    await waitForSwarm((each) => isTrue(each, "Ready") && seen(each) && list(pods).length === 4);
+  });
+});
+
+describe("a swarm that is reached from outside", () => {
+  test("exposes its seats as long as the spec asks for it", async () => {
+    const exposed = () => list(services).filter(({ metadata }) => JSON.stringify(metadata).includes(seatLabel));
+    change({ exposure: { type: "NodePort" } });
+    await waitForObjects(() => exposed().length === 4);
+    change({ exposure: { type: "ClusterIP" } });
+    await waitForObjects(() => exposed().length === 0);
+  });
+
+  test("removes an annotation from the gateway Service once the spec drops it", async () => {
+    const name = "cloud.example/scheme";
+    const service = { resource: "/v1/services", namespace, name: "quickstart-gateway" };
+    const isThere = () => {
+      const { metadata } = fixture.server.objects.get(service).body;
+      return textAt(isRecord(metadata) ? metadata["annotations"] : undefined, name) === "internal";
+    };
+    change({ gateway: { service: { annotations: { [name]: "internal" } } } });
+    await waitForObjects(isThere);
+    change({ gateway: { service: { annotations: { [name]: null } } } });
+    await waitForObjects(() => !isThere());
+  });
+
+  test("leaves gateway replicas to an external scaler and keeps reconciling", async () => {
+    const resource = "apps/v1/statefulsets";
+    const gateways = { resource, namespace, name: "quickstart-gateway" };
+    const replicas = () => numberAt(fixture.server.objects.get(gateways).body["spec"], "replicas");
+    await waitForObjects(() => replicas() === 1);
+    fixture.server.objects.merge(gateways, { spec: { replicas: 3 } }, "autoscaler");
+    // Every region has a single seat, whose restart leaves the region without a vote.
+    change({ disruption: { allowSettlementPause: true }, image: "validator-swarm:next" });
+    await waitForSwarm((each) => isTrue(each, "Ready") && seen(each) && list(pods).every(isNext));
+    await waitForObjects(() =>
+      JSON.stringify(fixture.server.objects.get(gateways).body).includes("validator-swarm:next"),
+    );
+    expect(replicas()).toBe(3);
+
+    const asked = () =>
+      fixture.server.requests.filter(({ verb, path }) => verb === "patch" && path.endsWith("/quickstart-gateway"))
+        .length;
+    const visits = async (...allowed: readonly boolean[]) => {
+      for (const allowSettlementPause of allowed) {
+        change({ disruption: { allowSettlementPause } });
+        await waitForSwarm(seen);
+      }
+    };
+    // Replicas are applied once more after the StatefulSet has changed.
+    await waitForObjects(() => seen(fixture.server.objects.get(gateways).body));
+    await visits(false, true);
+    const before = asked();
+    await visits(false, true, false);
+    expect(asked()).toBe(before);
+  });
+});
+
+describe("a changed swarm", () => {
+  test("recovers soon after a nonexistent image is corrected", async () => {
+    change({ image: "validator-swarm:missing", disruption: { allowSettlementPause: true } });
+    await waitForSwarm((each) => JSON.stringify(each["status"]).includes("UpdatedPodNotVoting"));
+    const gateways = { resource: "apps/v1/statefulsets", namespace, name: "quickstart-gateway" };
+    expect(JSON.stringify(fixture.server.objects.get(gateways).body)).toContain("validator-swarm:next");
+    change({ image: "validator-swarm:next" });
+    await waitForSwarm((each) => isTrue(each, "Ready") && seen(each) && list(pods).every(isNext));
+  });
+
+  test("has its gateways read a changed configuration at once", async () => {
+    const name = "quickstart-gateway-0";
+    const request = { signal: stop.signal, deadlineMs: 5_000 };
+    const metadata = { name, labels: swarmLabels("quickstart", "gateway") };
+    const value = { apiVersion: "v1", kind: "Pod", metadata, spec: { containers: [{ name: "gateway", image: "a" }] } };
+    const made = await fixture.api.request({
+      method: "POST",
+      path: pathOf(pods, namespace),
+      body: { type: "application/json", value },
+      ...request,
+    });
+    expect(made.kind).toBe("ok");
+    const config = () => {
+      const { metadata } = fixture.server.objects.get({ resource: "/v1/pods", namespace, name }).body;
+      return textAt(isRecord(metadata) ? metadata["annotations"] : undefined, configAnnotation);
+    };
+    await waitForObjects(() => config() !== "");
+    const first = config();
+    change({ replicas: 5 });
+    await waitForObjects(() => config() !== first);
+    await fixture.api.request({ method: "DELETE", path: pathOf(pods, namespace, name), ...request });
+    change({ replicas: 4 });
+    await waitForSwarm((each) => isTrue(each, "Ready") && seen(each) && list(pods).length === 4);
+  });
+
+  test("lets its volumes grow, their keys still recorded", async () => {
+    change({ storage: { size: "30Gi" } });
+    const grown = ({ spec, metadata }: JsonRecord) =>
+      JSON.stringify(spec).includes('"storage":"30Gi"') && JSON.stringify(metadata).includes("/bls-key");
+    await waitForObjects(() => list(persistentVolumeClaims).every(grown));
+  });
+
+  test("gives a seat whose volume is lost to a new identity, and never uses the old name again", async () => {
+    const lost = "quickstart-eu-west-0-g1";
+    const resource = "/v1/persistentvolumeclaims";
+    // The process on the volume notices the loss and stops voting.
+    validators.silence(key, lost);
+    fixture.server.objects.merge({ resource, namespace, name: lost }, { status: { phase: "Lost" } }, "provisioner");
+    await waitForSwarm((each) => isTrue(each, "Ready") && identities(each).includes("quickstart-eu-west-0-g2"));
+    const names = () =>
+      [...list(pods), ...list(persistentVolumeClaims)].map(({ metadata }) => textAt(metadata, "name"));
+    await waitForObjects(() => !names().includes(lost));
+    expect(names()).toHaveLength(8);
+  });
+});
+
+describe("a swarm that loses objects", () => {
+  test("recreates a lost pod of the previous revision only from its revision record", async () => {
+    const maps = { resource: "/v1/configmaps", namespace };
+    const imageOf = (seat: string) =>
+      list(pods).flatMap(({ metadata, spec }) =>
+        textAt(metadata, "name") === seat ? [textAt(arrayAt(spec, "containers")[0], "image")] : [],
+      );
+    const lose = async (pod: string) => {
+      const { metadata } = fixture.server.objects.get({ resource: "/v1/pods", namespace, name: pod }).body;
+      fixture.server.objects.remove({ resource: "/v1/pods", namespace, name: pod }, {});
+      await waitForObjects(() => !JSON.stringify(list(pods)).includes(`"${textAt(metadata, "uid")}"`));
+    };
+    const records = () =>
+      fixture.server.objects
+        .list(maps.resource, namespace)
+        .map(({ metadata }) => textAt(metadata, "name"))
+        .filter((name) => name.startsWith("quickstart-revision-"));
+    await waitForObjects(() => records().length === 1);
+    const [former = ""] = records();
+    change({ rollout: { strategy: "BlueGreen" }, image: "validator-swarm:third" });
+    await waitForObjects(() => list(pods).length === 8);
+    const gateways = () =>
+      ["apps/v1/statefulsets", "apps/v1/deployments"]
+        .flatMap((resource) => fixture.server.objects.list(resource, namespace))
+        .map(({ metadata, spec }) => `${textAt(metadata, "name")} ${/validator-swarm:\w+/.exec(JSON.stringify(spec))}`);
+    // The gateways that take payments stay, with one of the new release beside them.
+    const beside = ["quickstart-gateway validator-swarm:next", "quickstart-gateway-green validator-swarm:third"];
+    await waitForObjects(() => gateways().length === 2);
+    expect(gateways().sort()).toEqual(beside);
+    await lose("quickstart-us-east-0-g1");
+    await waitForObjects(() => imageOf("quickstart-us-east-0-g1")[0] === "validator-swarm:next");
+
+    fixture.server.objects.remove({ ...maps, name: former }, {});
+    await lose("quickstart-eu-north-0-g1");
+    await waitForSwarm((each) => JSON.stringify(each["status"]).includes(`ConfigMap ${former}`));
+    expect(imageOf("quickstart-eu-north-0-g1")).toEqual([]);
+    // The spec asks for the revision again, and so describes it.
+    change({ image: "validator-swarm:next" });
+    await waitForObjects(() => imageOf("quickstart-eu-north-0-g1")[0] === "validator-swarm:next");
+    await waitForObjects(() => [pods, persistentVolumeClaims].every((kind) => list(kind).length === 4));
+    await waitForObjects(() => gateways().length === 1);
+    expect(gateways()).toEqual(beside.slice(0, 1));
+  });
+
+  test("is deleted pod by pod with its volumes retained, even if its spec is unsatisfiable", async () => {
+    // Earlier operators let the gateways' StatefulSet own their volumes, with which the garbage collector takes them.
+    const [name, labels] = ["data-quickstart-gateway-1", swarmLabels("quickstart", "gateway")];
+    const owner = { apiVersion: "apps/v1", kind: "StatefulSet", name: "quickstart-gateway", uid: "former" };
+    const claim = { metadata: { name, namespace, labels, ownerReferences: [owner] }, spec: {} };
+    fixture.server.objects.create({ resource: "/v1/persistentvolumeclaims", namespace, name }, claim, "controller");
+    change({ exposure: { announce: [{ seat: "nobody", addresses: ["/ip4/192.0.2.1/tcp/7100"] }] } });
+    await waitForSwarm((each) => JSON.stringify(each["status"]).includes("No seat can be named nobody"));
+    fixture.server.objects.remove(path, {});
+    await waitForSwarm((each) => textAt(each, "kind") === "Status");
+    expect(list(pods)).toHaveLength(0);
+    expect(list(persistentVolumeClaims)).toHaveLength(5);
+    expect(JSON.stringify(list(persistentVolumeClaims))).not.toContain("StatefulSet");
+    expect(JSON.stringify(fixture.server.objects.list("/v1/configmaps", namespace))).toContain("delete the swarm");
+  });
+
+  test("when recreated, resumes the retained chain and reports where the spec differs from its genesis", async () => {
+    const again = quickstart();
+    const { genesis } = again.spec;
+    const accounts = genesis.accounts.map((account) => ({ ...account, balance: "7777.00" }));
+    await create({ ...again, spec: { ...again.spec, genesis: { ...genesis, accounts } } });
+    const matches = (swarm: JsonRecord) => conditionOf(swarm, "GenesisMatches");
+    const swarm = await waitForSwarm((each) => textAt(matches(each), "status") === "False");
+    const said = textAt(matches(swarm), "message");
+    expect(said).toContain("Volumes of a former swarm quickstart were kept, and its chain continues.");
+    expect(said).toContain("account QSWADEFFXXX EUR");
+  });
+});
+
+const isNext = ({ spec }: JsonRecord) => JSON.stringify(spec).includes("validator-swarm:next");
+const seen = ({ metadata, status }: JsonRecord) =>
+  numberAt(status, "observedGeneration") === numberAt(metadata, "generation");
+const identities = ({ status }: JsonRecord) => arrayAt(status, "seats").map((seat) => textAt(seat, "identity"));

@@ -1,0 +1,79 @@
+/**
+ * Reconciles one swarm: observe, plan, update the status, perform the actions. The operator is level-triggered: every
+ * reconcile starts from the current state.
+ */
+import { createExpectations } from "./apply/expectations.ts";
+import { createRefusals } from "./apply/refusals.ts";
+import { createStatusWriter } from "./apply/status-writer.ts";
+import type { Run } from "./kube/controller-runtime.ts";
+import { validatorSwarms } from "./kube/kinds.ts";
+import type { ObjectKey } from "./kube/objects.ts";
+import type { RunResult } from "./kube/work-queue.ts";
+import { type ReconcileOptions, reportBlocked } from "./reconcile/context.ts";
+import { executePlan } from "./reconcile/execute.ts";
+import { observeAndPlan } from "./reconcile/observe-and-plan.ts";
+import { createOperatorKeys, ensurePrerequisites } from "./reconcile/prerequisites.ts";
+import { updateStatus } from "./reconcile/update-status.ts";
+
+/**
+ * Requeue delay while the caches do not yet show the operator's own writes. Watch events normally requeue the swarm
+ * earlier; this covers lost ones.
+ */
+const staleCacheRequeueMs = 1_000;
+const internalErrorRequeueMs = 10_000;
+
+export function createReconciler(options: ReconcileOptions): (run: Run) => Promise<RunResult> {
+  const { validators, clock, certificates, onProblem = () => {} } = options;
+  let writes = createExpectations();
+  /** Writer of the current leadership term. */
+  let writer: Run["writer"] | undefined;
+  const refusals = createRefusals();
+  const keys = createOperatorKeys(options.keys);
+
+  async function reconcile(run: Run): Promise<RunResult> {
+    const { key, objects } = run;
+    // Each term starts with fresh lists. A write missing from them was lost in a restore from backup and will never
+    // appear.
+    if (run.writer !== writer) [writer, writes] = [run.writer, createExpectations()];
+    const object = objects.get(validatorSwarms, key);
+    if (!object) return forget(key);
+    if (!writes.areSatisfied(key, objects)) return { kind: "again", afterMs: staleCacheRequeueMs };
+    const now = clock.wall();
+    const statusWriter = createStatusWriter({ run, object, writes, now, onProblem });
+    const context = { options, run, object, now, writes, refusals, statusWrites: statusWriter, onProblem };
+
+    const observed = observeAndPlan(context);
+    if (observed.kind === "unclear") return reportBlocked(context, observed.finding);
+    const prepared = await ensurePrerequisites(context, observed, keys);
+    if (prepared.kind !== "prepared") return prepared;
+    const updated = await updateStatus(context, observed);
+    if (updated.kind !== "told") return updated;
+    return executePlan(context, observed, prepared, updated);
+  }
+
+  function forget(key: ObjectKey): RunResult {
+    validators.forget(key);
+    writes.forget(key);
+    keys.forget(key);
+    certificates?.forget(key);
+    refusals.record(key, []);
+    return { kind: "done" };
+  }
+
+  /** Reports an operator fault that one swarm causes in that swarm's condition; other swarms are not affected. */
+  async function fail(run: Run, error: unknown): Promise<RunResult> {
+    const { key, objects } = run;
+    const { message, stack } = error instanceof Error ? error : new Error(String(error));
+    onProblem(key, { reason: "InternalError", message: stack ?? message });
+    const object = objects.get(validatorSwarms, key);
+    const sentence = `A bug in the operator prevents its work on this swarm: ${message}. It changes nothing, and tries again.`;
+    if (object)
+      await createStatusWriter({ run, object, writes, now: clock.wall(), onProblem }).report({
+        reason: "InternalError",
+        message: sentence,
+      });
+    return { kind: "retry", atLeastMs: internalErrorRequeueMs };
+  }
+
+  return (run) => reconcile(run).catch((error: unknown) => fail(run, error));
+}

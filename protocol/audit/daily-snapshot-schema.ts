@@ -1,0 +1,83 @@
+/** Schema of the daily snapshot that an auditor signs. */
+import { z } from "zod";
+
+const amount = z.int();
+const digest = z.string().regex(/^[0-9a-f]{64}$/);
+
+export const dailySnapshotSchema = z.strictObject({
+  chainId: digest,
+  /** UTC day, `YYYY-MM-DD`, of the block whose header has the root. */
+  day: z.iso.date(),
+  height: z.int().min(0),
+  /** Time of that block, ms since the Unix epoch. */
+  time: z.int().min(0),
+  stateRoot: digest,
+  /** Number of payments settled since genesis. */
+  settledPayments: z.int().min(0),
+  /** Minor units: sum of all balances in the currency, and what was paid from them so far on that day. */
+  totals: z.array(z.strictObject({ currency: z.string(), balance: amount, paid: amount })),
+  institutions: z.array(
+    z.strictObject({
+      bic: z.string(),
+      suspended: z.boolean(),
+      accounts: z.array(z.strictObject({ currency: z.string(), balance: amount, paid: amount })),
+    }),
+  ),
+  /**
+   * Number of the day's payments by residency zone, rejected ones included; "" is no zone. Absent if the auditor's trails lacked
+   * a block of the day, and in days signed by earlier releases.
+   */
+  zones: z.array(z.strictObject({ zone: z.string(), payments: z.int().min(0) })).optional(),
+  /**
+   * Blocks of the day, views that ended without one, and the longest time between two blocks, ms. Absent when `zones` is.
+   */
+  blocks: z
+    .strictObject({ final: z.int().min(0), viewsWithout: z.int().min(0), longestPause: z.int().min(0) })
+    .optional(),
+  /**
+   * Limits of which nine tenths or more were used, minor units: by the payments of the day, or by debt at its end. Absent
+   * in days signed by earlier releases.
+   */
+  limits: z
+    .array(
+      z.strictObject({
+        bic: z.string(),
+        currency: z.string(),
+        of: z.enum(["day", "debt"]),
+        limit: amount,
+        used: amount,
+      }),
+    )
+    .optional(),
+  epoch: z.int().min(0),
+  members: z.array(
+    z.strictObject({
+      seat: z.string(),
+      region: z.string(),
+      power: z.int(),
+      /** Residency zones whose private data the member may hold; absent in days signed by earlier releases. */
+      zones: z.array(z.string()).optional(),
+    }),
+  ),
+  /**
+   * Seats that joined or left on that day, or got other keys, power, regions or zones; `time` is that of a block which the
+   * new set made final. Absent in days signed by earlier releases.
+   */
+  changes: z
+    .array(
+      z.strictObject({
+        epoch: z.int().min(0),
+        time: z.int().min(0),
+        joined: z.array(z.string()),
+        left: z.array(z.string()),
+        changed: z.array(z.string()),
+      }),
+    )
+    .optional(),
+  /** Seats proven to have equivocated in the epoch, and regions that settlement does not wait for. */
+  offenders: z.array(z.string()),
+  degradedRegions: z.array(z.string()),
+  /** Proof from genesis that the block is final, with later blocks, whose headers name the heads of audit trails. */
+  finality: z.unknown(),
+});
+export type Day = z.infer<typeof dailySnapshotSchema>;

@@ -1,0 +1,169 @@
+/** After any number of views without a block, the next block comes within seconds of a quorum being connected again. */
+import { expect, test } from "vitest";
+import { recordRefusal, unorderedBatches } from "./batch-index.ts";
+import { withoutCarriers } from "./block-tree.ts";
+import { electLeader } from "./leader-election.ts";
+import { recover } from "./recover.ts";
+import { asVerified, createCluster, hashOf } from "./testing/cluster.ts";
+import {
+  block,
+  casts,
+  certificate,
+  config,
+  others,
+  propose,
+  self,
+  startMember,
+  vote,
+  voteInput,
+} from "./testing/member.ts";
+import type { SeatIndex } from "./types.ts";
+import { height, seatIndex, view, zeroDigest } from "./types.ts";
+import { currentTimeout } from "./view-timers.ts";
+
+test("a member that missed ten thousand views asks for their certificates, and votes", () => {
+  const one = startMember();
+  let last = 10_000;
+  while (electLeader(config, view(last + 1)) === self) last++;
+  const nullified = (at: number) => asVerified(certificate("nullify", at, undefined));
+  one.feed({ kind: "certificate-verified", certificate: nullified(last) });
+  const asked = one.feed(propose(block(last + 1))).filter(({ kind }) => kind === "fetch-views");
+  expect(asked).toEqual([
+    { kind: "fetch-views", above: 0, below: last + 1, from: electLeader(config, view(last + 1)) },
+  ]);
+  const certificates = Array.from({ length: last - 1 }, (_, i) => nullified(i + 1));
+  const half = certificates.splice(0, 5_000);
+  const more = one.feed({ kind: "views", certificates: half }).filter(({ kind }) => kind === "fetch-views");
+  expect(more).toMatchObject([{ above: 5_000 }]);
+  expect(casts(one.feed({ kind: "views", certificates }))).toEqual([`notarize ${last + 1}`]);
+});
+
+test("a member that knows the parent asks only for later certificates", () => {
+  const one = startMember();
+  const parent = block(5);
+  const certified = [certificate("notarize", 5, parent), certificate("nullify", 6, undefined)];
+  let last = 20;
+  while (electLeader(config, view(last + 1)) === self) last++;
+  const certificates = [...certified, certificate("nullify", last, undefined)].map(asVerified);
+  one.feed({ kind: "views", certificates });
+  const child = block(last + 1, { parent: parent.hash, parentView: view(5), height: height(2), time: 3_000 });
+  expect(one.feed(propose(child))).toContainEqual(expect.objectContaining({ kind: "fetch-views", above: 6 }));
+});
+
+test("timeouts that grew during a member's absence reset when it returns, but not for a flapping member", () => {
+  const one = startMember();
+  const [a, b] = others as [SeatIndex, SeatIndex];
+  const pass = (views: number) => {
+    for (let i = 0; i < views; i++) {
+      one.wait(10_000);
+      one.feed(voteInput(b, vote("nullify", one.state().view, b, undefined)));
+      one.feed({
+        kind: "certificate-verified",
+        certificate: asVerified(certificate("nullify", one.state().view, undefined)),
+      });
+    }
+  };
+  pass(10);
+  const longest = config.parameters.maxTimeout;
+  expect(currentTimeout(one.state())).toBe(longest);
+  const nullify = (at: number) => one.feed(voteInput(a, vote("nullify", at, a, undefined)));
+  nullify(1);
+  expect(currentTimeout(one.state())).toBe(longest);
+  nullify(one.state().view);
+  expect(currentTimeout(one.state())).toBeLessThanOrEqual(1_000);
+  pass(9);
+  nullify(one.state().view);
+  expect(currentTimeout(one.state())).toBe(longest);
+});
+
+test.each([
+  ["cut off", false],
+  ["that hears nobody", true],
+])("a member %s while a faulty one nullifies every view is back in the quorum within 5 s", (_, isHeard) => {
+  const cluster = createCluster({ powers: [1, 1, 1, 1], seed: 4 });
+  cluster.runFor(3_000);
+  const liar = seatIndex(3);
+  cluster.crash(liar);
+  const links = (up: boolean) => {
+    for (const other of [0, 1]) {
+      cluster.link(other, 2, up);
+      if (!isHeard) cluster.link(2, other, up);
+    }
+  };
+  links(false);
+  const viewOf = (seat: number) => cluster.nodes[seat]?.state.view ?? view(0);
+  const before = viewOf(0);
+  while (viewOf(0) < before + 60) {
+    const ballot = { kind: "nullify", epoch: config.epoch, view: viewOf(0), block: zeroDigest } as const;
+    const said = { ...ballot, signer: liar, signature: new Uint8Array(0) };
+    for (const seat of [0, 1]) cluster.input(seat, { kind: "vote", from: liar, vote: said });
+    cluster.runFor(500);
+  }
+  const height = cluster.height(0);
+  links(true);
+  cluster.until(() => [0, 1, 2].every((seat) => cluster.height(seat) > height), 5_000);
+});
+
+test("a member continues from a block that a later one made final, and signs finalize in neither's place", () => {
+  const first = block(1);
+  const third = block(3, { height: height(2), parentView: view(1), parent: first.hash, time: 3_000 });
+  const finalization = asVerified(certificate("finalize", 3, third));
+  const record = {
+    votes: [],
+    said: [],
+    proposals: [],
+    blocks: [],
+    certificates: [],
+    settled: height(0),
+    unsettled: [],
+  };
+  const { executed } = startMember().state();
+  const one = startMember(
+    undefined,
+    self,
+    recover(config, self, { ...record, executed, finalized: { block: first, finalization } }),
+  );
+  expect(casts(one.feed({ kind: "blocks", blocks: [third], finalization: undefined }))).toEqual(["finalize 3"]);
+});
+
+test("a member restarts at once, however many final blocks wait for a signature", () => {
+  const first = block(1);
+  // If the list were copied for each of them, that would take longer than any test may.
+  const unsettled = Array.from({ length: 500_000 }, (_, i) => {
+    return { ...first, header: { ...first.header, height: height(i + 1) } };
+  });
+  const finalized = { block: first, finalization: asVerified(certificate("finalize", 1, first)) };
+  const record = { votes: [], said: [], proposals: [], blocks: [], certificates: [], settled: height(0) };
+  const { executed } = startMember().state();
+  const { coverage } = recover(config, self, { ...record, executed, finalized, unsettled });
+  expect(coverage.unsettled.length).toBe(unsettled.length);
+});
+
+test("carriers have no height of their own, so nothing is committed for them", () => {
+  const chain = [block(1), block(2, { closing: true }), block(3, { closing: true }), block(4, { closing: true })];
+  expect(withoutCarriers(chain)).toEqual(chain.slice(0, 2));
+  expect(withoutCarriers(chain.slice(1))).toEqual(chain.slice(1, 2));
+});
+
+test("a repeatedly refused batch is backed off for ever more blocks, but never dropped", () => {
+  const batch = { digest: hashOf("old"), payments: 1, bytes: 300, zone: "" };
+  const one = startMember();
+  one.feed({ kind: "batch-held", batch, creator: others[0] });
+  const draft = { state: { ...one.state() }, time: { monotonic: 0, wall: 0 }, effects: [] };
+  const own = block(1, { body: { batches: [batch] } });
+  const blocksWithout: number[] = [];
+  let at = 0;
+  const isProposed = () => {
+    draft.state.finalized = { ...draft.state.finalized, height: height(at) };
+    return unorderedBatches(draft.state, draft.state.finalized.hash).length > 0;
+  };
+  for (let refusals = 0; refusals < 9; refusals++) {
+    for (at += 1; !isProposed(); at++);
+    // Nothing became final in between, so the second time says nothing new: the network may be down.
+    for (let i = 0; i < 2; i++) recordRefusal(draft, own);
+    const from = at;
+    while (!isProposed()) at += 1;
+    blocksWithout.push(at - from);
+  }
+  expect(blocksWithout).toEqual([0, 8, 16, 32, 64, 128, 128, 128, 128]);
+});

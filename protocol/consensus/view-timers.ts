@@ -1,0 +1,163 @@
+/** The view's timers: when the view times out, how long it may idle, and when messages are sent again. */
+
+import { dueSince } from "./batch-index.ts";
+import { justifiedParent, type Parent } from "./block-tree.ts";
+import { selectGovernance } from "./governance.ts";
+import { viewTimeout } from "./pacemaker.ts";
+import { type Draft, maySign, roundOf, type State } from "./state.ts";
+import type { Broadcast, View } from "./types.ts";
+import { view as toView } from "./types.ts";
+import { abandonView, isLeaderSilent } from "./vote.ts";
+import { powerOf } from "./voting-power.ts";
+
+/**
+ * Returns the current view's timeout in milliseconds. It doubles with each view since the last finalization, nullified
+ * or not, and begins anew when a member comes back. Once members with more than F power have given up on the view, one
+ * of them is correct, and the timeout is only that of a first view.
+ */
+export function currentTimeout(state: State): number {
+  const { pacemaker, config, self, totals, view, finalized, pacedFrom } = state;
+  const isLost = powerOf(config, roundOf(state, view).votes.nullify.keys()) > totals.fault;
+  const timeout = viewTimeout(pacemaker, config, self, isLost ? 0 : view - Math.max(finalized.view, pacedFrom));
+  // A distant leader hears of the view later, and its block comes later. It could feign that, so this has a limit.
+  const distance = pacemaker.roundTrips.get(roundOf(state, view).leader)?.mean ?? 0;
+  const { minTimeout, maxTimeout } = config.parameters;
+  return Math.min(maxTimeout, timeout + Math.min(distance, 2 * minTimeout));
+}
+
+/**
+ * Returns whether views have passed since the parent became final. Members then do not idle, so that it soon shows
+ * whether blocks finalize again.
+ */
+export function isOverdue({ view, finalized }: State, parent: Parent): boolean {
+  return parent.hash === finalized.hash && view > finalized.view + 1;
+}
+
+/**
+ * Returns the monotonic time until which the swarm may idle, or undefined if it may not. A batch, an unfinalized block
+ * or a closing epoch ends idling (internals/consensus.md, Idling).
+ */
+function idleUntil(state: State): number | undefined {
+  if (roundOf(state, state.view).proposal) return undefined;
+  const justified = justifiedParent(state, state.view);
+  if (justified.kind === "unjustified") return undefined;
+  const { parent } = justified;
+  if (isOverdue(state, parent)) return undefined;
+  if (parent.hash !== state.finalized.hash || parent.closing) return undefined;
+  if (selectGovernance(state, parent.hash, []).length > 0) return undefined;
+  const { idleInterval, settleInterval } = state.config.parameters;
+  const payments = state.coverage.unsettled.some((entry) => entry.payments);
+  const idle = state.enteredAt + (payments ? Math.min(settleInterval, idleInterval) : idleInterval);
+  return Math.min(idle, dueSince(state, parent.hash) ?? idle);
+}
+
+/** Returns when this member gives up on the view: one timeout after the leader had reason to propose. */
+function computeViewDeadline(draft: Draft): number {
+  const { state, time } = draft;
+  const idle = idleUntil(state);
+  if (idle === undefined || idle <= time.monotonic) {
+    // The timeout starts with the first reason to propose; a second reason does not restart it.
+    state.busyFrom ??= Math.max(state.enteredAt, Math.min(idle ?? time.monotonic, time.monotonic));
+    return state.busyFrom + currentTimeout(state);
+  }
+  state.busyFrom = undefined;
+  return idle + currentTimeout(state);
+}
+
+/** Keeps the view timer at the view's deadline. Gives up at once on a leader known to be silent or gone. */
+export function updateViewTimers(draft: Draft): void {
+  const { state, time, effects } = draft;
+  if (!state.started) return;
+  const round = roundOf(state, state.view);
+  if (!round.proposal && maySign(state)) {
+    if (state.gone.has(round.leader)) abandonView(draft, state.view, "leader-gone");
+    else if (isLeaderSilent(state, time.monotonic, currentTimeout(state)))
+      abandonView(draft, state.view, "leader-silent");
+  }
+  if (round.giveUp === undefined) {
+    const next = computeViewDeadline(draft);
+    // The deadline moves only when the view waits for something else. A proposal in time does not postpone it.
+    if (state.viewDeadline === undefined || Math.abs(next - state.viewDeadline) >= 1) {
+      state.viewDeadline = next;
+      // The first resend moves with the deadline: a view that idles has nothing to repeat.
+      if (state.resends === 0) state.resends = undefined;
+      effects.push({
+        kind: "set-timer",
+        timer: "view",
+        view: state.view,
+        milliseconds: Math.max(0, next - time.monotonic),
+      });
+    }
+  }
+  if (state.resends === undefined) {
+    state.resends = 0;
+    const milliseconds = firstResendDelayMs(state, time.monotonic);
+    effects.push({ kind: "set-timer", timer: "resend", view: state.view, milliseconds });
+  }
+}
+
+/** Resend interval in a long view: a returning member learns of the view within this time. */
+const resendIntervalMs = 1_000;
+
+/**
+ * Returns the time to the first resend, ms: three quarters of the way to the view's deadline. By then most views have
+ * ended, and it is still before a nullification can hide what a peer misses.
+ */
+function firstResendDelayMs(state: State, now: number): number {
+  const timeout = currentTimeout(state);
+  return Math.max(0, (state.viewDeadline ?? now) - now - timeout + Math.min(0.75 * timeout, resendIntervalMs));
+}
+
+export function onViewTimer(draft: Draft): void {
+  const { state, time, effects } = draft;
+  const round = roundOf(state, state.view);
+  if (round.giveUp !== undefined) return;
+  const due = computeViewDeadline(draft);
+  if (time.monotonic + 1 < due) {
+    state.viewDeadline = undefined;
+    return;
+  }
+  effects.push({ kind: "observe", event: { kind: "timed-out", view: state.view, leader: round.leader } });
+  abandonView(draft, state.view, "timeout");
+}
+
+/**
+ * Number of newest views that the first resend and the later ones repeat. Peers ask for older views (`fetch-views`).
+ */
+const firstResendViews = 32;
+const laterResendViews = 4;
+
+export function onResendTimer(draft: Draft): void {
+  const { state, effects } = draft;
+  rebroadcastRecent(draft, state.resends === 0 ? firstResendViews : laterResendViews);
+  state.resends = (state.resends ?? 0) + 1;
+  state.fetchingViews = false;
+  effects.push({ kind: "set-timer", timer: "resend", view: state.view, milliseconds: resendIntervalMs });
+}
+
+/** Sends again what a peer may have missed: own votes, and the certificates that lead to this view. */
+export function rebroadcastRecent(draft: Draft, views = firstResendViews): void {
+  const { state, effects } = draft;
+  const broadcast = (message: Broadcast) => effects.push({ kind: "broadcast", message });
+  if (state.finalized.certificate) broadcast({ kind: "certificate", certificate: state.finalized.certificate });
+  for (const view of newestViews(state, views)) {
+    const round = roundOf(state, view);
+    if (round.notarization) broadcast({ kind: "certificate", certificate: round.notarization });
+    if (round.nullification) broadcast({ kind: "certificate", certificate: round.nullification });
+    for (const kind of ["notarize", "nullify", "finalize"] as const) {
+      const own = state.self === undefined ? undefined : round.votes[kind].get(state.self);
+      if (own) broadcast({ kind: "vote", vote: own });
+    }
+    if (round.own.proposed && round.proposal) broadcast({ kind: "proposal", proposal: round.proposal });
+  }
+  for (const slot of state.coverage.slots.values()) {
+    const own = state.self === undefined ? undefined : slot.get(state.self);
+    if (own) broadcast({ kind: "region-vote", vote: own });
+  }
+}
+
+/** Returns the newest `count` views, none below the finalized one. */
+function newestViews(state: State, count: number): readonly View[] {
+  const first = Math.max(state.finalized.view, state.view - count + 1, 1);
+  return Array.from({ length: Math.max(0, state.view - first + 1) }, (_, i) => toView(first + i));
+}

@@ -1,0 +1,237 @@
+/** Executes governance actions. Each is granted, or refused with a reason; both give a receipt. */
+import type { Accounts } from "./accounts.ts";
+import { maxBalance } from "./accounts.ts";
+import type { ChainState, InstitutionState, ValidatorSet } from "./chain-state.ts";
+import { currencyOf } from "./currencies.ts";
+import { maxAccounts, maxInstitutions, maxReachableParties, maxRetiredKeys, parametersSchema } from "./genesis.ts";
+import type { Action } from "./governance-transaction.ts";
+import {
+  type ActionResult,
+  changeLearners,
+  delegateSeat,
+  grant,
+  type ProvesPossession,
+  refuse,
+  rotateSeat,
+  setLearners,
+  setMembers,
+} from "./membership.ts";
+import { protocolOf } from "./protocol.ts";
+
+/** Minimum blocks between granting a version and its first block. Releases without its rules warn meanwhile. */
+export const minActivationDelayBlocks = 64;
+
+/** Time for which an institution's order about its delegate is valid, and how far ahead its clock may be, ms. */
+const delegationValidityMs = 86_400_000;
+const maxClockSkewMs = 60_000;
+
+/**
+ * Executes an action whose signatures were verified. Changes `accounts` only if it grants the action. `before` is the
+ * current epoch's validator set: all changes of one block together may move at most F power from it. `now`: the block's
+ * height and time.
+ */
+export function applyGovernanceAction(
+  state: ChainState,
+  accounts: Accounts,
+  action: Action,
+  before: ValidatorSet,
+  possesses: ProvesPossession,
+  now: { readonly height: number; readonly time: number },
+): ActionResult {
+  switch (action.kind) {
+    case "add-institution": {
+      if (findInstitution(state, action.institution.bic) >= 0)
+        return refuse(`${action.institution.bic} is already on the chain`);
+      if (state.institutions.length >= maxInstitutions) return refuse("the chain's table of institutions is full");
+      // A bank that was reached through another institution now takes part itself.
+      const others = withoutParties(state.institutions, new Set([action.institution.bic]));
+      return grant({ ...state, institutions: [...others, { ...action.institution, suspended: false }] });
+    }
+    case "route-parties":
+      return routeParties(state, action);
+    case "suspend-institution":
+    case "resume-institution": {
+      const index = findInstitution(state, action.bic);
+      if (index < 0) return refuse(`${action.bic} is not on the chain`);
+      const suspended = action.kind === "suspend-institution";
+      return grant({
+        ...state,
+        institutions: state.institutions.map((other, i) => (i === index ? { ...other, suspended } : other)),
+      });
+    }
+    case "rotate-institution": {
+      const index = findInstitution(state, action.bic);
+      const institution = state.institutions[index];
+      if (!institution) return refuse(`${action.bic} is not on the chain`);
+      const { certificateSubject = institution.certificateSubject, currentKey, key, overlapSeconds } = action;
+      if ((currentKey ?? institution.key) !== institution.key) return refuse(`${action.bic} has another key now`);
+      const until = now.time + 1_000 * overlapSeconds;
+      const before = (institution.retired ?? []).map((each) => ({ ...each, until: Math.min(each.until, until) }));
+      const retired = [...before, { key: institution.key, until }];
+      if (retired.some((each) => each.key === key)) return refuse("a key is never used again");
+      if (retired.length > maxRetiredKeys) return refuse(`${action.bic} has had too many keys`);
+      const rotated = { ...institution, key, certificateSubject, retired };
+      return grant({ ...state, institutions: state.institutions.with(index, rotated) });
+    }
+    case "delegate-institution": {
+      const index = findInstitution(state, action.bic);
+      const institution = state.institutions[index];
+      if (!institution) return refuse(`${action.bic} is not on the chain`);
+      const { delegate, signedAt = now.time } = action;
+      if (signedAt < now.time - delegationValidityMs) return refuse("it was signed more than a day ago");
+      // A time in the future would block further orders of the institution until then.
+      if (signedAt > now.time + maxClockSkewMs) return refuse("it was signed by a clock that is ahead");
+      const delegatedAt = Math.max(signedAt, institution.delegatedAt ?? 0);
+      const delegated = { ...institution, delegate, delegatedAt };
+      return grant({ ...state, institutions: state.institutions.with(index, delegated) });
+    }
+    case "open-account": {
+      const { account } = action;
+      const institution = findInstitution(state, account.institution);
+      const currency = currencyOf(account.currency);
+      if (institution < 0 || !currency) return refuse(`${account.institution} is not on the chain`);
+      if (findAccount(state, accounts, account.institution, account.currency) >= 0)
+        return refuse("the institution has an account in this currency");
+      if (accounts.count >= maxAccounts) return refuse("the chain's table of accounts is full");
+      const funded = adjustIssued(state, account.currency, account.openingBalance);
+      if (!funded) return refuse("the money in this currency would not fit");
+      accounts.open({
+        ...limitsOf(account),
+        institution,
+        currency: currency.numeric,
+        balance: account.openingBalance,
+        day: 0,
+        dayTotal: 0,
+        dayDelegated: 0,
+      });
+      return grant(funded);
+    }
+    case "fund":
+    case "withdraw": {
+      const index = findAccount(state, accounts, action.institution, action.currency);
+      if (index < 0) return refuse(`${action.institution} has no account in ${action.currency}`);
+      const moved = action.kind === "fund" ? action.amount : -action.amount;
+      const balance = (accounts.balance[index] ?? 0) + moved;
+      if (balance > maxBalance) return refuse("the balance would not fit");
+      if (balance < -(accounts.debitCap[index] ?? 0)) return refuse("the balance would fall below its debit cap");
+      const next = adjustIssued(state, action.currency, moved);
+      if (!next) return refuse("the money in this currency would not fit");
+      accounts.balance[index] = balance;
+      accounts.touch(index);
+      return grant(next);
+    }
+    case "relimit": {
+      const index = findAccount(state, accounts, action.institution, action.currency);
+      if (index < 0) return refuse(`${action.institution} has no account in ${action.currency}`);
+      if (action.debitCap !== undefined && (accounts.balance[index] ?? 0) < -action.debitCap)
+        return refuse("the balance is already below the new debit cap");
+      if (action.debitCap !== undefined) accounts.debitCap[index] = action.debitCap;
+      if (action.perPaymentLimit !== undefined) accounts.perPaymentLimit[index] = action.perPaymentLimit;
+      if (action.perDayLimit !== undefined) accounts.perDayLimit[index] = action.perDayLimit;
+      accounts.touch(index);
+      return grant(state);
+    }
+    case "set-members":
+      return setMembers(state, action, before, possesses);
+    case "rotate-seat":
+      return rotateSeat(state, action, before, possesses);
+    case "delegate-seat":
+      return delegateSeat(state, action);
+    case "change-learners":
+      return changeLearners(state, action);
+    case "set-learners":
+      return setLearners(state, action.learners);
+    case "set-parameters": {
+      const parsed = parametersSchema(false).safeParse({ ...state.set.parameters, ...action.parameters });
+      if (!parsed.success)
+        return refuse(
+          `parameters: ${parsed.error.issues.map((found) => `${found.path.join(".")} ${found.message}`).join("; ")}`,
+        );
+      return grant({ ...state, set: { ...state.set, parameters: parsed.data } });
+    }
+    case "activate-protocol": {
+      const protocol = protocolOf(state.governance);
+      const { version } = protocol;
+      if (action.version !== version + 1) return refuse(`version ${version} is in force, and ${version + 1} the next`);
+      const earliest = now.height + minActivationDelayBlocks;
+      if (action.height < earliest) return refuse(`at height ${now.height} the first possible one is ${earliest}`);
+      const next = { version: action.version, height: action.height };
+      return grant({ ...state, governance: { ...state.governance, protocol: { ...protocol, next } } });
+    }
+    case "set-governance": {
+      if (action.threshold > action.keys.length) return refuse("the threshold is above the number of keys");
+      const { threshold, keys, operators = state.governance.operators } = action;
+      if ([keys, operators ?? []].some((all) => new Set(all).size !== all.length))
+        return refuse("a key is named twice");
+      return grant({ ...state, governance: { ...state.governance, threshold, keys, operators } });
+    }
+  }
+}
+
+function routeParties(
+  state: ChainState,
+  { parties, through }: Extract<Action, { readonly kind: "route-parties" }>,
+): ActionResult {
+  const moved = new Set(parties);
+  const institutions = new Set(state.institutions.map(({ bic }) => bic));
+  const own = parties.find((party) => institutions.has(party));
+  if (own !== undefined) return refuse(`${own} is on the chain itself`);
+  const others = withoutParties(state.institutions, moved);
+  if (through === undefined) {
+    const known = new Set(state.institutions.flatMap(({ reachableParties = [] }) => reachableParties));
+    const unknown = parties.find((party) => !known.has(party));
+    return unknown === undefined
+      ? grant({ ...state, institutions: others })
+      : refuse(`${unknown} is not routed through any institution`);
+  }
+  const index = findInstitution(state, through);
+  const institution = others[index];
+  if (!institution) return refuse(`${through} is not on the chain`);
+  const count = others.reduce((sum, { reachableParties = [] }) => sum + reachableParties.length, moved.size);
+  if (count > maxReachableParties) return refuse("the chain's table of reachable parties is full");
+  const reachableParties = [...(institution.reachableParties ?? []), ...moved];
+  return grant({ ...state, institutions: others.with(index, { ...institution, reachableParties }) });
+}
+
+/** Returns the institutions with these parties removed from all of them. */
+function withoutParties(
+  institutions: readonly InstitutionState[],
+  parties: ReadonlySet<string>,
+): readonly InstitutionState[] {
+  return institutions.map((institution) => {
+    const { reachableParties, ...rest } = institution;
+    if (!reachableParties?.some((party) => parties.has(party))) return institution;
+    const left = reachableParties.filter((party) => !parties.has(party));
+    return left.length === 0 ? rest : { ...rest, reachableParties: left };
+  });
+}
+
+/** Records money put in or taken out, by currency. The total in all accounts must stay a safe integer. */
+function adjustIssued(state: ChainState, currency: string, amount: number): ChainState | undefined {
+  const total = (state.issued[currency] ?? 0) + amount;
+  return Number.isSafeInteger(total) ? { ...state, issued: { ...state.issued, [currency]: total } } : undefined;
+}
+
+export function limitsOf(account: {
+  readonly debitCap: number;
+  readonly perPaymentLimit?: number | undefined;
+  readonly perDayLimit?: number | undefined;
+}) {
+  return {
+    debitCap: account.debitCap,
+    perPaymentLimit: account.perPaymentLimit ?? Number.POSITIVE_INFINITY,
+    perDayLimit: account.perDayLimit ?? Number.POSITIVE_INFINITY,
+  };
+}
+
+function findInstitution(state: ChainState, bic: string): number {
+  return state.institutions.findIndex((institution) => institution.bic === bic);
+}
+
+function findAccount(state: ChainState, accounts: Accounts, bic: string, alpha: string): number {
+  const institution = findInstitution(state, bic);
+  const numeric = currencyOf(alpha)?.numeric;
+  for (let i = 0; i < accounts.count; i++)
+    if (accounts.institution[i] === institution && accounts.currency[i] === numeric) return i;
+  return -1;
+}

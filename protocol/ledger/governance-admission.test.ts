@@ -1,0 +1,79 @@
+import { describe, expect, test } from "vitest";
+import { minActivationDelayBlocks } from "./governance-actions.ts";
+import { type ActionDocument, buildSeatTransaction, buildTransaction } from "./governance-transaction.ts";
+import { type TestChain, testChain } from "./testing/chain.ts";
+
+const signer = { key: 0, sign: () => new Uint8Array(64) };
+const close: ActionDocument = { kind: "set-parameters", parameters: { idleInterval: 60 } };
+const fund: ActionDocument = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1 };
+
+const transactionFor = ({ chainId }: TestChain, sequence: number, action: ActionDocument) =>
+  buildTransaction(chainId, sequence, action, [signer]);
+const ownedChain = () => {
+  const { genesis } = testChain();
+  const members = genesis.members.map((member) => ({ ...member, zones: [...member.zones], owner: "ab".repeat(32) }));
+  return testChain({ members });
+};
+const delegate = ({ chainId, genesis }: TestChain, epoch: number, key: string) =>
+  buildSeatTransaction(chainId, { kind: "delegate-seat", epoch, seat: genesis.members[0]!.id, delegate: key }, signer);
+
+describe("admission of a governance transaction", () => {
+  test("it waits before its sequence number and is void after it; a block may carry it either way unless it closes the epoch", () => {
+    const chain = testChain();
+    const [first, later] = [transactionFor(chain, 0, fund), transactionFor(chain, 3, fund)];
+    const waits = { kind: "waits", chargedTo: "" };
+    expect([first, later].map(chain.ledger.admissionStatus)).toEqual([waits, waits]);
+    chain.execute([], { governance: [first] });
+    expect(chain.ledger.admissionStatus(first)).toMatchObject({ kind: "void" });
+    expect([first, later].map((each) => chain.ledger.isAdmissibleInBlock(each))).toEqual([true, true]);
+  });
+
+  test("a seat's is for one epoch: early before, void after, and no block of another may carry it", () => {
+    const chain = ownedChain();
+    const of = [0, 1].map((epoch) => delegate(chain, epoch, "cd".repeat(32)));
+    const seen = () =>
+      of.map((each) => [chain.ledger.admissionStatus(each).kind, chain.ledger.isAdmissibleInBlock(each)]);
+    expect(seen()).toEqual([
+      ["waits", true],
+      ["early", false],
+    ]);
+    chain.execute([], {}, { closing: true });
+    expect(seen()).toEqual([
+      ["void", false],
+      ["waits", true],
+    ]);
+  });
+
+  test("one whose closesEpoch flag contradicts its action is void", () => {
+    const chain = testChain();
+    for (const transaction of [transactionFor(chain, 0, fund), transactionFor(chain, 0, close)])
+      expect(chain.ledger.isAdmissibleInBlock({ ...transaction, closesEpoch: !transaction.closesEpoch })).toBe(false);
+  });
+});
+
+test("from version 2 on only what changes something may end an epoch; what cannot wait for it is not taken before", () => {
+  const chain = ownedChain();
+  const key = "cd".repeat(32);
+  const idle = [
+    transactionFor(chain, 1, { kind: "set-parameters", parameters: {} }),
+    transactionFor(chain, 1, { ...close, parameters: { idleInterval: -1 } }),
+  ];
+  const height = 1 + minActivationDelayBlocks;
+  const standings = () => idle.map((each) => chain.ledger.admissionStatus(each).kind);
+  const governed = (at: number) => idle.map((each) => chain.ledger.isAdmissibleInBlock(each, at));
+  expect(standings()).toEqual(["waits", "waits"]);
+  const activate = transactionFor(chain, 0, { kind: "activate-protocol", version: 2, height });
+  expect(chain.execute([], { governance: [activate] }, { closing: true }).governance[0]?.reason).toBe("");
+  expect(standings()).toEqual(["void", "void"]);
+  // Leaders that run earlier releases may still propose them.
+  expect(governed(height - 1)).toEqual([true, true]);
+  expect(governed(height)).toEqual([false, false]);
+  while (chain.ledger.executed.height < height) chain.execute([], {}, { minutes: 0.1 });
+  expect(chain.ledger.isAdmissibleInBlock(transactionFor(chain, 1, close))).toBe(true);
+  const [named, again] = [1, 2].map((epoch) => delegate(chain, epoch, key));
+  expect(chain.ledger.isAdmissibleInBlock(named!)).toBe(true);
+  chain.execute([], { governance: [named!] }, { closing: true });
+  expect(chain.ledger.admissionStatus(again!)).toEqual({ kind: "void", reason: "it changes nothing" });
+  // The draws continue where the last epoch stopped.
+  expect(chain.ledger.epochConfig).toMatchObject({ epoch: 2, drawn: height + 1 });
+});

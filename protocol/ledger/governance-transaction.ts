@@ -1,0 +1,327 @@
+/**
+ * Governance transactions: canonical bytes, signatures, and the actions that they request. The governance set may
+ * request anything with k of its n keys, an operator changes of validators, a seat's owner or delegate changes of the
+ * seat's own processes, and an institution changes of its key and delegate. Whether an action is granted is decided
+ * when it executes (`governance-actions.ts`).
+ */
+import { sha256 } from "@noble/hashes/sha2.js";
+import { utf8ToBytes } from "@noble/hashes/utils.js";
+import { z } from "zod";
+import { bytesEqual, concat, createReader, createWriter } from "../codec/bytes.ts";
+import { domain } from "../codec/certificate.ts";
+import { type Decoded, decoded, memoizeParser, refused } from "../codec/decode-result.ts";
+import { parameterTable } from "../consensus/parameters.ts";
+import { authorities, governanceMagic } from "../consensus/transaction-head.ts";
+import type { Digest, GovernanceTransaction } from "../consensus/types.ts";
+import {
+  accountSchema,
+  canonicalJson,
+  delegateSchema,
+  institutionSchema,
+  learnerSchema,
+  maxGovernanceKeys,
+  maxLearners,
+  memberSchema,
+  operatorsSchema,
+  parseCanonicalJson,
+  partySchema,
+} from "./genesis.ts";
+import type { Protocol } from "./protocol.ts";
+
+const bic = institutionSchema.shape.bic;
+const hexKey = institutionSchema.shape.key;
+/** Fields of an action on one seat: the current epoch, so that an old action is void, and the seat's name. */
+const seatFields = { epoch: z.int().nonnegative(), seat: memberSchema.shape.id };
+const currency = accountSchema.shape.currency;
+const amount = accountSchema.shape.debitCap;
+const account = { institution: bic, currency };
+const governed = parameterTable.map((row) => row.name);
+const maxOverlapSeconds = 30 * 86_400;
+
+/** The action that a transaction asks for. Amounts are in minor units. */
+export const actionSchema = z.discriminatedUnion("kind", [
+  z.strictObject({
+    kind: z.literal("add-institution"),
+    institution: institutionSchema.omit({ reachableParties: true }),
+  }),
+  z.strictObject({ kind: z.literal("suspend-institution"), bic }),
+  z.strictObject({ kind: z.literal("resume-institution"), bic }),
+  /** Gives an institution a new key, never used before. The earlier one stays valid for `overlapSeconds`. */
+  z.strictObject({
+    kind: z.literal("rotate-institution"),
+    bic,
+    /** The key that is replaced. Required if the institution itself asks. */
+    currentKey: hexKey.optional(),
+    key: hexKey,
+    certificateSubject: institutionSchema.shape.certificateSubject.unwrap().optional(),
+    overlapSeconds: z.int().min(0).max(maxOverlapSeconds),
+  }),
+  /** Routes payments for these agents through this institution, in place of any earlier one; absent: through none. */
+  z.strictObject({
+    kind: z.literal("route-parties"),
+    parties: z.array(partySchema).min(1).max(4_096),
+    through: bic.optional(),
+  }),
+  /** Names the delegate that may also sign payments for the institution, with limits. Absent: none from now on. */
+  z.strictObject({
+    kind: z.literal("delegate-institution"),
+    bic,
+    delegate: delegateSchema.optional(),
+    /**
+     * ms since the Unix epoch. Required if the institution itself asks; the order is then valid for a day, unless a
+     * later one came first.
+     */
+    signedAt: z.int().positive().optional(),
+  }),
+  z.strictObject({ kind: z.literal("open-account"), account: accountSchema }),
+  z.strictObject({ kind: z.literal("fund"), ...account, amount }),
+  z.strictObject({ kind: z.literal("withdraw"), ...account, amount }),
+  z.strictObject({
+    kind: z.literal("relimit"),
+    ...account,
+    debitCap: amount.optional(),
+    perPaymentLimit: amount.optional(),
+    perDayLimit: amount.optional(),
+  }),
+  z.strictObject({
+    kind: z.literal("set-members"),
+    members: z.array(memberSchema).min(1).max(1_024),
+    requiredRegions: z.record(memberSchema.shape.region, z.int().min(1)).optional(),
+  }),
+  z.strictObject({
+    kind: z.literal("rotate-seat"),
+    ...seatFields,
+    currentKey: memberSchema.shape.blsKey,
+    blsKey: memberSchema.shape.blsKey,
+    peerKey: memberSchema.shape.peerKey,
+    proofOfPossession: memberSchema.shape.proofOfPossession,
+    /** Name under which the seat's previous holder continues as a learner. Absent: it does not. */
+    keepAs: memberSchema.shape.id.optional(),
+  }),
+  /** Names the delegate that may act for the seat beside its owner. Absent: none. */
+  z.strictObject({ kind: z.literal("delegate-seat"), ...seatFields, delegate: hexKey.optional() }),
+  /** Admits learners for seats, which may take these over later, and dismisses others. All changes, or none. */
+  z.strictObject({
+    kind: z.literal("change-learners"),
+    epoch: seatFields.epoch,
+    admit: z
+      .array(
+        z.strictObject({
+          seat: seatFields.seat,
+          learner: memberSchema.shape.id,
+          peerKey: memberSchema.shape.peerKey,
+        }),
+      )
+      .max(maxLearners),
+    dismiss: z.array(z.strictObject({ seat: seatFields.seat, learner: memberSchema.shape.id })).max(maxLearners),
+  }),
+  z.strictObject({ kind: z.literal("set-learners"), learners: z.array(learnerSchema).max(maxLearners) }),
+  z.strictObject({
+    kind: z.literal("set-parameters"),
+    parameters: z.partialRecord(z.enum(governed as [string, ...string[]]), z.union([z.number(), z.string()])),
+  }),
+  /** Puts the rules of this version into force from the height on. Asking again before that height changes it. */
+  z.strictObject({ kind: z.literal("activate-protocol"), version: z.int().min(2), height: z.int().min(1) }),
+  z.strictObject({
+    kind: z.literal("set-governance"),
+    threshold: z.int().min(1),
+    keys: z.array(hexKey).min(1).max(maxGovernanceKeys),
+    /** Absent: the operators stay as they are. */
+    operators: operatorsSchema.optional(),
+  }),
+]);
+
+export type ActionDocument = z.input<typeof actionSchema>;
+export type Action = z.output<typeof actionSchema>;
+
+export interface Governance {
+  readonly threshold: number;
+  /** ed25519 public keys, hexadecimal. */
+  readonly keys: readonly string[];
+  /**
+   * ed25519 public keys (hexadecimal) of operators, each of which may ask alone for changes of validators. Absent if
+   * there are none.
+   */
+  readonly operators?: readonly string[] | undefined;
+  /** Number that the next transaction must carry. It counts executed transactions, granted or refused. */
+  readonly sequence: number;
+  /** Absent: version 1, with no successor planned. */
+  readonly protocol?: Protocol | undefined;
+}
+
+/** The authority that a transaction claims. */
+export type Authority = (typeof authorities)[number];
+
+/** ed25519 public keys (hexadecimal) that may act for a seat. */
+export interface SeatOwner {
+  readonly owner: string;
+  readonly delegate?: string | undefined;
+}
+
+export interface ParsedTransaction {
+  readonly chainId: Digest;
+  readonly authority: Authority;
+  /**
+   * Prevents repetition: the governance set's own counter, or for an operator the epoch, which its action closes.
+   * Otherwise 0, because the action itself names the epoch or the key that it ends.
+   */
+  readonly sequence: number;
+  readonly action: Action;
+  readonly signatures: readonly { readonly key: number; readonly signature: Uint8Array }[];
+  /** The 32 bytes that the keys sign. */
+  readonly signedBytes: Uint8Array;
+}
+
+const epochClosingActions: ReadonlySet<Action["kind"]> = new Set([
+  "set-members",
+  "rotate-seat",
+  "delegate-seat",
+  "change-learners",
+  "set-learners",
+  "set-parameters",
+  "activate-protocol",
+  "set-governance",
+]);
+
+/** Returns whether the block that carries the action closes its epoch. */
+export function closesEpoch(action: Pick<Action, "kind">): boolean {
+  return epochClosingActions.has(action.kind);
+}
+
+const maxActionBytes = 48 * 1024;
+const maxSignatures = 32;
+/** Position (u16) and signature. */
+const signatureBytes = 2 + 64;
+
+/**
+ * Encodes the signed part: `"VSG1"`, version u16, authority u16, chainId 32, sequence u64, action length u32 and the
+ * action's canonical JSON.
+ */
+function encodeUnsigned(chainId: Digest, authority: Authority, sequence: number, action: ActionDocument): Uint8Array {
+  const body = utf8ToBytes(canonicalJson(action));
+  const out = createWriter(64 + body.length);
+  out.bytes(governanceMagic);
+  out.u16(1);
+  out.u16(authorities.indexOf(authority));
+  out.digest(chainId);
+  out.u64(sequence);
+  out.u32(body.length);
+  out.bytes(body);
+  return out.finish();
+}
+
+function bytesToSign(unsigned: Uint8Array): Uint8Array {
+  return sha256(concat(domain("governance"), unsigned));
+}
+
+interface Signer {
+  /** Position of the key in the governance set or among a seat's keys (`ownerKey`, `delegateKey`). */
+  readonly key: number;
+  sign(bytes: Uint8Array): Uint8Array;
+}
+
+/** Positions of a seat's keys. */
+export const ownerKey = 0;
+export const delegateKey = 1;
+
+/** Builds a transaction signed by these keys of the governance set, given by position. */
+export function buildTransaction(
+  chainId: Digest,
+  sequence: number,
+  action: ActionDocument,
+  signers: readonly Signer[],
+): GovernanceTransaction {
+  return build(chainId, "governance", sequence, action, signers);
+}
+
+/** Builds a transaction for the seats that its action names. */
+export function buildSeatTransaction(chainId: Digest, action: ActionDocument, signer: Signer): GovernanceTransaction {
+  return build(chainId, "seat", 0, action, [signer]);
+}
+
+/** Builds an operator's transaction for the current epoch. The signer is given by its position among the operators. */
+export function buildOperatorTransaction(
+  chainId: Digest,
+  epoch: number,
+  action: ActionDocument,
+  signer: Signer,
+): GovernanceTransaction {
+  return build(chainId, "operator", epoch, action, [signer]);
+}
+
+/** Builds a transaction of the institution that the action names. `sign`: signs with the institution's current key. */
+export function buildInstitutionTransaction(
+  chainId: Digest,
+  action: ActionDocument,
+  sign: Signer["sign"],
+): GovernanceTransaction {
+  return build(chainId, "institution", 0, action, [{ key: 0, sign }]);
+}
+
+function build(
+  chainId: Digest,
+  authority: Authority,
+  sequence: number,
+  action: ActionDocument,
+  signers: readonly Signer[],
+): GovernanceTransaction {
+  const unsigned = encodeUnsigned(chainId, authority, sequence, action);
+  return { bytes: withSignatures(unsigned, signers), closesEpoch: closesEpoch(action) };
+}
+
+function withSignatures(unsigned: Uint8Array, signers: readonly Signer[]): Uint8Array {
+  const message = bytesToSign(unsigned);
+  const out = createWriter(unsigned.length + 2 + signatureBytes * signers.length);
+  out.bytes(unsigned);
+  out.u16(signers.length);
+  for (const signer of [...signers].sort((a, b) => a.key - b.key)) {
+    out.u16(signer.key);
+    out.bytes(signer.sign(message));
+  }
+  return out.finish();
+}
+
+/** Adds signatures to a transaction. Returns undefined if the bytes are none. */
+export function signAlso(transaction: Uint8Array, signers: readonly Signer[]): Uint8Array | undefined {
+  const parsed = parseTransaction(transaction);
+  if (parsed.kind === "refused") return undefined;
+  const { signatures } = parsed.value;
+  const unsigned = transaction.subarray(0, transaction.length - 2 - signatureBytes * signatures.length);
+  const others = signatures.filter(({ key }) => signers.every((signer) => signer.key !== key));
+  return withSignatures(unsigned, [
+    ...others.map(({ key, signature }) => ({ key, sign: () => signature })),
+    ...signers,
+  ]);
+}
+
+/** Memoized, because the pool, block validation and execution all parse the same transaction. */
+export const parseTransaction = memoizeParser(parse);
+
+function parse(bytes: Uint8Array): Decoded<ParsedTransaction> {
+  const input = createReader(bytes);
+  if (!bytesEqual(input.bytes(4), governanceMagic) || input.u16() !== 1) return refused("governance: magic or version");
+  const authority = authorities[input.u16()];
+  if (authority === undefined) return refused("governance: unknown authority");
+  const chainId = input.digest();
+  const sequence = input.u64();
+  const length = input.u32();
+  if (length > maxActionBytes) return refused("governance: too large", "too-large");
+  const body = input.bytes(length);
+  const unsigned = bytes.subarray(0, bytes.length - input.remaining);
+  const count = input.u16();
+  if (count > maxSignatures) return refused("governance: too many signatures", "too-large");
+  const signatures = Array.from({ length: count }, () => ({ key: input.u16(), signature: input.bytes(64) }));
+  if (input.failed || input.remaining > 0) return refused("governance: not its layout");
+  if (signatures.some(({ key }, i) => i > 0 && key <= (signatures[i - 1]?.key ?? 0)))
+    return refused("governance: signatures not ascending", "not-canonical");
+  const action = parseAction(body);
+  if (!action) return refused("governance: not a canonical action", "not-canonical");
+  if ((authority === "seat" || authority === "institution") && sequence !== 0)
+    return refused("governance: it has no sequence", "not-canonical");
+  return decoded({ chainId, authority, sequence, action, signatures, signedBytes: bytesToSign(unsigned) });
+}
+
+function parseAction(body: Uint8Array): Action | undefined {
+  const parsed = actionSchema.safeParse(parseCanonicalJson(body));
+  return parsed.success ? parsed.data : undefined;
+}

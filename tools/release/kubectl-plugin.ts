@@ -1,0 +1,153 @@
+/**
+ * Builds the kubectl plugin as one executable: Node with cli/ and its native modules. It needs neither Node nor
+ * packages on the target machine. Node 24 can embed only a single CommonJS file.
+ */
+import { execFileSync } from "node:child_process";
+import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { build, type Plugin } from "esbuild";
+import { inject } from "postject";
+import { stringify } from "yaml";
+import { deviceSubcommand } from "../../lib/keys/device.ts";
+import packageJson from "../../package.json" with { type: "json" };
+import { koffi, packagesOf, root } from "../image/bundle.ts";
+import { collectLicences } from "../image/licences.ts";
+import { architecture } from "../image/oci-archive.ts";
+import { verifyNodeBinary } from "../image/runtime.ts";
+import { buildSbom } from "../image/sbom.ts";
+import { buildTar } from "../image/tar.ts";
+
+export const pluginName = "kubectl-swarm";
+
+/** Name under which Node finds the embedded resource. */
+const resourceName = "NODE_SEA_BLOB";
+const sentinelFuse = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2";
+
+/** Native modules load from files only. Each run writes its own into a private folder, and removes it at once. */
+const loader = (name: string) => `
+const { getRawAsset } = require("node:sea");
+const { mkdtempSync, rmSync, writeFileSync } = require("node:fs");
+const { join } = require("node:path");
+const folder = mkdtempSync(join(require("node:os").tmpdir(), "${pluginName}-"));
+try {
+  const file = join(folder, "${name}");
+  writeFileSync(file, Buffer.from(getRawAsset("${name}")));
+  process.dlopen(module, file);
+} finally {
+  rmSync(folder, { recursive: true });
+}`;
+
+/** Adds native modules to `assets`, by file name. */
+const nativeModulesPlugin = (assets: Map<string, string>): Plugin => ({
+  name: "machine code",
+  setup({ onLoad }) {
+    onLoad({ filter: /\.node$/ }, ({ path }) => {
+      assets.set(basename(path), path);
+      return { contents: loader(basename(path)), loader: "js" };
+    });
+  },
+});
+
+/** Does at build time what operator/kube/kube-config.ts does when it is loaded. */
+const kubeConfig: Plugin = {
+  name: "KubeConfig",
+  setup({ onLoad, onResolve }) {
+    const config = "@kubernetes/client-node/dist/config.js";
+    onLoad({ filter: /\/operator\/kube\/kube-config\.ts$/ }, () => ({
+      contents: `export { KubeConfig } from "${config}";`,
+      resolveDir: root,
+    }));
+    onResolve({ filter: /^\.\/gen\/index\.js$/ }, ({ importer }) =>
+      importer.endsWith(config) ? { path: join(root, "operator/kube/kube-config-shim.ts") } : undefined,
+    );
+  },
+};
+
+/** The program starts itself again to use keys in devices. */
+const start = `if (process.argv[2] === "${deviceSubcommand}") import("./keys/main.ts"); else import("./cli/main.ts");`;
+
+export interface PluginFiles {
+  /** Archive for krew, and for manual installation. */
+  readonly archive: Uint8Array;
+  /** Bill of materials, CycloneDX. */
+  readonly bill: Uint8Array;
+}
+
+export async function buildKubectlPlugin(): Promise<PluginFiles> {
+  const assets = new Map<string, string>();
+  const { outputFiles, metafile } = await build({
+    absWorkingDir: root,
+    stdin: { contents: start, resolveDir: root },
+    bundle: true,
+    platform: "node",
+    format: "cjs",
+    target: "node24",
+    write: false,
+    metafile: true,
+    logLevel: "silent",
+    plugins: [nativeModulesPlugin(assets), koffi, kubeConfig],
+  });
+  const packages = packagesOf(metafile);
+  const bill = Buffer.from(buildSbom(packages, [], { type: "application", name: pluginName }));
+  const contents = await buildExecutable(outputFiles[0]?.contents ?? new Uint8Array(), assets);
+  const archive = buildTar([
+    { path: pluginName, contents, executable: true },
+    { path: "LICENSES.txt", contents: Buffer.from(collectLicences(packages, [])), executable: false },
+  ]);
+  return { archive: gzipSync(archive), bill };
+}
+
+/** Returns Node with an embedded script and its assets. */
+async function buildExecutable(script: Uint8Array, assets: ReadonlyMap<string, string>): Promise<Uint8Array> {
+  const folder = mkdtempSync(join(tmpdir(), "plugin-"));
+  const file = (name: string) => join(folder, name);
+  try {
+    writeFileSync(file("main.cjs"), script);
+    const config = {
+      // The path is embedded in the program, so it must be the same on every machine.
+      main: "main.cjs",
+      output: "blob",
+      // Sorted, because they are found in no fixed order.
+      assets: Object.fromEntries([...assets].sort()),
+      disableExperimentalSEAWarning: true,
+      // Node options from the environment have no effect.
+      execArgvExtension: "none",
+    };
+    writeFileSync(file("sea.json"), JSON.stringify(config));
+    execFileSync(process.execPath, ["--experimental-sea-config", "sea.json"], { cwd: folder, stdio: "pipe" });
+    writeFileSync(file(pluginName), verifyNodeBinary());
+    chmodSync(file(pluginName), 0o755);
+    await inject(file(pluginName), resourceName, readFileSync(file("blob")), { sentinelFuse });
+    return readFileSync(file(pluginName));
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/**
+ * Returns the manifest for krew, which needs a URL but can install a local archive instead
+ * (docs/operations/install.md).
+ */
+export function buildKrewManifest(archive: string, sha256: string): Uint8Array {
+  const { version } = packageJson;
+  const manifest = {
+    apiVersion: "krew.googlecontainertools.github.com/v1alpha2",
+    kind: "Plugin",
+    metadata: { name: "swarm" },
+    spec: {
+      version: `v${version}`,
+      shortDescription: "Watch, scale and upgrade swarms of validators",
+      platforms: [
+        {
+          selector: { matchLabels: { os: process.platform, arch: architecture } },
+          uri: `https://releases.bank.example/validator-swarm/${version}/${archive}`,
+          sha256,
+          bin: pluginName,
+        },
+      ],
+    },
+  };
+  return Buffer.from(stringify(manifest));
+}

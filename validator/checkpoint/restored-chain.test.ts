@@ -1,0 +1,154 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { bytesToHex } from "@noble/hashes/utils.js";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { type Ed25519Signer, ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { parseRecovery, signRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
+import { messageKey } from "../../protocol/codec/payment-message.ts";
+import { digest } from "../../protocol/consensus/types.ts";
+import { blsSigner } from "../../protocol/crypto/bls.ts";
+import { sha256 } from "../../protocol/crypto/hash.ts";
+import { parseGenesis, type Recovery } from "../../protocol/ledger/genesis.ts";
+import { messageKeyKind } from "../../protocol/ledger/key-kinds.ts";
+import { createStateReceiver, type StateReceiverResult } from "../driver/catch-up/state-receiver.ts";
+import { openChainPosition } from "../driver/chain-position.ts";
+import { type Chain, ledgerFromCheckpoint } from "../driver/execution/open-ledger.ts";
+import type { Store } from "../storage/types.ts";
+import { withOpenVolume } from "./restore-rehearsal.ts";
+import { type RecordedCheckpoint, recordCheckpoint } from "./testing/recorded-checkpoint.ts";
+import type { SourceHead } from "./validator-source.ts";
+
+let recorded: RecordedCheckpoint;
+let head: SourceHead;
+let root: string;
+let folders = 0;
+const folder = () => join(root, String(folders++));
+const seeded = (name: string) => sha256(new TextEncoder().encode(name));
+/** Keys: one from the recorded swarm's governance set, and an unknown one. */
+const governor = ed25519Signer(seeded("governance"));
+const stranger = ed25519Signer(seeded("stranger"));
+
+beforeAll(async () => {
+  recorded = await recordCheckpoint();
+  const [first] = recorded.parts;
+  if (first?.kind !== "head") throw new Error("no head");
+  head = first;
+  root = await mkdtemp(join(tmpdir(), "restored-"));
+});
+afterAll(() => rm(root, { recursive: true, force: true }));
+
+const restorable = () => ({ chainId: recorded.chainId, height: head.height, stateRoot: head.block.header.root });
+const recoveryBy = ({ sign }: Ed25519Signer, of: object = {}): Promise<Recovery> =>
+  signRecovery({ ...restorable(), ...of }, { settledHeight: head.height + 10, chainName: "after" }, [{ key: 0, sign }]);
+
+/** Returns a chain of four new members that continues from the recorded one. */
+function chainOf(restored: Recovery, first = 0): Chain {
+  const members = [0, 1, 2, 3].map((i) => {
+    const bls = blsSigner(seeded(i === first - 1 ? "bls 0" : `new bls ${i}`));
+    const peer = ed25519Signer(seeded(`new peer ${i}`));
+    return {
+      id: `seat-${i}`,
+      power: 1,
+      region: "eu-west",
+      blsKey: bytesToHex(bls.publicKey),
+      peerKey: bytesToHex(peer.publicKey),
+      proofOfPossession: bytesToHex(bls.provePossession(peer.publicKey)),
+    };
+  });
+  const governance = { threshold: 1, keys: [bytesToHex(stranger.publicKey)] };
+  const parsed = parseGenesis({ chainName: "after", time: 1_767_225_600_000, members, governance, restored });
+  if (parsed.kind === "refused") throw new Error(parsed.reasons.join("; "));
+  return { genesis: parsed.genesis, chainId: parsed.chainId };
+}
+
+async function sendState(chain: Chain, volume: Store): Promise<StateReceiverResult> {
+  const intake = createStateReceiver(chain, chain.genesis.restored!, volume);
+  let index = 0;
+  for (const part of recorded.parts) {
+    if (part.kind !== "state" && part.kind !== "keys") continue;
+    const result = await intake.receivePart({ index: index++, kind: part.kind, content: part.content });
+    if (result.kind !== "more") return result;
+  }
+  return intake.receivePart({ index, kind: "end", content: new Uint8Array(0) });
+}
+
+describe("a restored chain's first state", () => {
+  test("has the money, the history and the executed payments of the old chain, and a new set and name", async () => {
+    const chain = chainOf(await recoveryBy(governor));
+    const directory = folder();
+    const result = await withOpenVolume(directory, (volume) => sendState(chain, volume));
+    expect(result).toEqual({ kind: "restored", height: head.height, root: head.block.header.root });
+    // The volume is opened like that of a starting validator.
+    await withOpenVolume(directory, async (volume) => {
+      const parts = volume.recovered.checkpoint?.parts ?? [];
+      const ledger = ledgerFromCheckpoint(chain, volume.keys, parts)!;
+      expect(ledger.executed.height).toBe(head.height);
+      expect(ledger.history.count).toBe(head.height);
+      expect(ledger.state).toMatchObject({ chainId: chain.chainId, set: { epoch: 0 }, governance: { sequence: 1 } });
+      expect(ledger.epochConfig.members.map(({ id }) => id)).toEqual(["seat-0", "seat-1", "seat-2", "seat-3"]);
+      expect(ledger.epochConfig.anchor).toMatchObject({ height: head.height, rootHeight: head.height });
+      expect(volume.keys.find(1 | messageKeyKind, 0, messageKey("m0"), 0)).toBeDefined();
+      expect(ledger.state.settledPayments).toBeGreaterThan(0);
+      // Gateways learn from it which heights the two chains have in common.
+      const { view } = openChainPosition({ chain, store: volume, peerName: (key) => key }, "");
+      expect(view.directory().restored).toEqual({ chainId: recorded.chainId, height: head.height });
+    });
+  });
+
+  test("is refused without the governance set's signature, for another root, and with a key used before", async () => {
+    const by = async (chain: Chain) => withOpenVolume(folder(), (volume) => sendState(chain, volume));
+    expect(await by(chainOf(await recoveryBy(stranger)))).toMatchObject({
+      kind: "refused",
+      reason: expect.stringContaining("0 good signatures"),
+    });
+    expect(await by(chainOf(await recoveryBy(governor, { stateRoot: "ab".repeat(32) })))).toMatchObject({
+      kind: "refused",
+    });
+    expect(await by(chainOf(await recoveryBy(governor, { height: head.height + 1 })))).toMatchObject({
+      kind: "refused",
+    });
+    expect(await by(chainOf(await recoveryBy(governor, { chainId: digest("cd".repeat(32)) })))).toMatchObject({
+      kind: "refused",
+    });
+    expect(await by(chainOf(await recoveryBy(governor), 1))).toMatchObject({ kind: "refused" });
+  });
+
+  test("rejects out-of-order parts, and part 0 restarts the transfer", async () => {
+    const chain = chainOf(await recoveryBy(governor));
+    await withOpenVolume(folder(), async (volume) => {
+      const intake = createStateReceiver(chain, chain.genesis.restored!, volume);
+      const state = recorded.parts.find(({ kind }) => kind === "state") as { content: Uint8Array };
+      expect(await intake.receivePart({ index: 0, kind: "state", content: state.content })).toEqual({ kind: "more" });
+      expect(await intake.receivePart({ index: 2, kind: "state", content: state.content })).toMatchObject({
+        kind: "refused",
+      });
+      expect(await intake.receivePart({ index: 0, kind: "end", content: new Uint8Array(0) })).toMatchObject({
+        kind: "refused",
+      });
+    });
+  });
+
+  test("a genesis document names the chain it restores, and has no money of its own", async () => {
+    const recovery = await recoveryBy(governor);
+    const { genesis } = chainOf(recovery);
+    const other = { ...recovery, statement: { ...recovery.statement, chainName: "another" } };
+    expect(parseGenesis({ ...genesis, restored: other })).toMatchObject({ kind: "refused" });
+    const institutions = [{ bic: "QSWADEFFXXX", key: "ab".repeat(32) }];
+    expect(parseGenesis({ ...genesis, institutions })).toMatchObject({ kind: "refused" });
+  });
+});
+
+describe("the statement", () => {
+  test("merges signatures of the same statement and rejects those of another", async () => {
+    const one = await recoveryBy(governor);
+    const { settledHeight, chainName } = one.statement;
+    const add = (settled: number, before: string) =>
+      signRecovery(restorable(), { settledHeight: settled, chainName }, [{ key: 1, sign: stranger.sign }], before);
+    const both = await add(settledHeight, JSON.stringify(one));
+    expect(both.signatures.map(({ key }) => key)).toEqual([0, 1]);
+    await expect(add(settledHeight + 1, JSON.stringify(one))).rejects.toThrow(`with settledHeight ${settledHeight}`);
+    await expect(add(settledHeight, "")).rejects.toThrow("holds no signed statement");
+    expect(parseRecovery(JSON.stringify(both))).toEqual(both);
+  });
+});

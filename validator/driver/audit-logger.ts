@@ -1,0 +1,209 @@
+/**
+ * Writes this validator's audit trail (docs/operations/audit.md): every consensus message sent or received, the
+ * payments of its own batches, and governance changes. A message is logged before it is acted on, so its record is
+ * durable with the vote that relies on it. No peer can flood the trail: per member and view, the first messages are
+ * logged unless they are large, and others only if the core accepts them; the rest are counted.
+ */
+import type { AuditRecord } from "../../protocol/audit/record.ts";
+import { createActionRecord } from "../../protocol/audit/record.ts";
+import type { Batch } from "../../protocol/codec/batch.ts";
+import { copyWords, toHex, viewOf } from "../../protocol/codec/bytes.ts";
+import { encodeGossip, type Gossip } from "../../protocol/codec/gossip.ts";
+import { messageHeaderLength, strideOf } from "../../protocol/codec/payment-message.ts";
+import { earlyViews, lateViews, type State } from "../../protocol/consensus/state.ts";
+import type { Block, Certificate } from "../../protocol/consensus/types.ts";
+import type { ExecutedBlock } from "../../protocol/ledger/types.ts";
+import type { SigningGuard } from "../signing/signing-guard.ts";
+import type { Store } from "../storage/types.ts";
+import type { Membership } from "./membership.ts";
+import type { Clock, PeerName } from "./ports.ts";
+
+export interface AuditLogger {
+  /** Logs a sent message. `bytes` are as on the network. */
+  logSent(bytes: Uint8Array): void;
+  /**
+   * Logs a received message. If the sender is over its quota, returns a function that logs it, to be called if the core
+   * accepts the message. Certificates wait for `logCertificate`, because any peer can forge any number.
+   */
+  logReceived(from: PeerName, message: Gossip, bytes: Uint8Array): (() => void) | undefined;
+  /** Logs a certificate that the core uses, if it was received and is not logged yet. */
+  logCertificate(certificate: Certificate): void;
+  /** At startup, logs what the process sent before it crashed, because those records may be missing. */
+  logRecovered(state: State, gate: Pick<SigningGuard, "votes">): void;
+  /** Logs a batch built here from clients' messages. */
+  logBatch(batch: Batch): void;
+  logGovernance(block: Block, result: Pick<ExecutedBlock, "governance">): void;
+  /** Logs a handover, encoded by `encodeHandover`, which leads readers to the epoch's validator set. */
+  logHandover(epoch: number, handover: Uint8Array): void;
+}
+
+export interface AuditLoggerOptions {
+  readonly clock: Clock;
+  readonly store: Pick<Store, "trail">;
+  readonly membership: () => Membership;
+  readonly state: () => State;
+}
+
+/** Messages logged unconditionally per member and view: a proposal, three votes, three certificates, each twice. */
+const maxMessagesPerView = 14;
+/** Their maximum total size. Only a proposal can honestly be larger, and the core accepts that. */
+const maxBytesPerView = 16 * 1024;
+const uetrLength = 16;
+
+/** Messages from one sender. */
+interface Tally {
+  /** Seat, or peer id. */
+  readonly party: string;
+  received: number;
+  logged: number;
+  /** Bytes logged unconditionally. */
+  bytes: number;
+}
+
+export function createAuditLogger({ clock, store: { trail }, membership, state }: AuditLoggerOptions): AuditLogger {
+  if (!trail)
+    return {
+      logSent() {},
+      logReceived: () => undefined,
+      logCertificate() {},
+      logRecovered() {},
+      logBatch() {},
+      logGovernance() {},
+      logHandover() {},
+    };
+  /** Deferred logging of certificates that exceeded their sender's quota. */
+  const deferred = new WeakMap<Certificate, () => void>();
+  const append = (record: Omit<AuditRecord, "time">) => trail.logRecord({ ...record, time: clock.now().wall });
+
+  const tallyOf = createTallies({ membership, state }, ({ party, received, logged }, view) => {
+    const act = { act: "more-messages", view, count: received - logged };
+    if (received > logged) trail.logRecord(createActionRecord(clock.now().wall, party, act));
+  });
+
+  function appendReceived(tally: Tally, content: Uint8Array): void {
+    tally.logged += 1;
+    append({ kind: "message", direction: "taken", party: tally.party, content });
+  }
+
+  const logSent = (content: Uint8Array) => append({ kind: "message", direction: "sent", party: "", content });
+
+  return {
+    logSent,
+    logRecovered({ config, self, rounds }, gate) {
+      const ownMessages: Gossip[] = [...rounds.values()].flatMap(({ own, proposal }) =>
+        own.proposed && proposal ? [{ kind: "proposal", proposal }] : [],
+      );
+      if (self !== undefined) for (const vote of gate.votes(config, self)) ownMessages.push({ kind: "vote", vote });
+      for (const message of ownMessages) logSent(encodeGossip(message));
+    },
+    logReceived(from, message, bytes) {
+      const view = countedView(message, state().view);
+      if (view === undefined) return undefined;
+      const tally = tallyOf(from, view);
+      tally.received += 1;
+      if (tally.received <= maxMessagesPerView && tally.bytes + bytes.length <= maxBytesPerView) {
+        tally.bytes += bytes.length;
+        appendReceived(tally, bytes);
+        return undefined;
+      }
+      const logLater = () => appendReceived(tally, bytes);
+      if (message.kind !== "certificate") return logLater;
+      deferred.set(message.certificate, logLater);
+      return undefined;
+    },
+    logCertificate(certificate) {
+      deferred.get(certificate)?.();
+      deferred.delete(certificate);
+    },
+    logBatch(batch) {
+      append({ kind: "batch", direction: "done", party: "", content: encodeBatchRecord(batch) });
+    },
+    logGovernance({ header, body }, { governance }) {
+      for (const [i, { granted, reason }] of governance.entries()) {
+        const transaction = toHex(body.governance[i]?.bytes ?? new Uint8Array(0));
+        const act = { act: "governance", height: header.height, granted, reason, transaction };
+        trail.logRecord(createActionRecord(clock.now().wall, "", act));
+      }
+    },
+    logHandover(epoch, handover) {
+      trail.logRecord(createActionRecord(clock.now().wall, "", { act: "handover", epoch, proof: toHex(handover) }));
+    },
+  };
+}
+
+/** Counts messages by view and sender. `onEnd` gets each tally once its view leaves the window. */
+function createTallies(
+  { membership, state }: Pick<AuditLoggerOptions, "membership" | "state">,
+  onEnd: (tally: Tally, view: number) => void,
+): (from: PeerName, view: number) => Tally {
+  const tallies = new Map<number, Map<PeerName, Tally>>();
+  let epoch = -1;
+
+  /** Messages of views outside the window count towards the nearest view within it. */
+  function tallyOf(from: PeerName, view: number): Tally {
+    const { config, finalized, view: now } = state();
+    const lowest = finalized.view - lateViews;
+    if (config.epoch !== epoch) close(Number.POSITIVE_INFINITY);
+    epoch = config.epoch;
+    const counted = Math.min(Math.max(view, lowest), now + earlyViews);
+    let ofView = tallies.get(counted);
+    if (!ofView) {
+      close(lowest);
+      ofView = new Map();
+      tallies.set(counted, ofView);
+    }
+    let tally = ofView.get(from);
+    if (!tally) {
+      const seat = membership().seatOf(from);
+      const party = (seat === undefined ? undefined : membership().config.members[seat]?.id) ?? from;
+      tally = { party, received: 0, logged: 0, bytes: 0 };
+      ofView.set(from, tally);
+    }
+    return tally;
+  }
+
+  /** Ends the counts of views below this one. */
+  function close(below: number): void {
+    for (const [view, ofView] of tallies) {
+      if (view >= below) continue;
+      tallies.delete(view);
+      for (const tally of ofView.values()) onEnd(tally, view);
+    }
+  }
+
+  return tallyOf;
+}
+
+/** Returns the batch's digest and, for each message, its header and the UETRs of its payments. */
+function encodeBatchRecord({ digest, messages }: Batch): Uint8Array {
+  const parts: Uint8Array[] = [Buffer.from(digest, "hex")];
+  for (const { bytes, header, records } of messages) {
+    const stride = strideOf(header.kind);
+    const uetrs = new Uint8Array((records.length / stride) * uetrLength);
+    const [source, target] = [viewOf(records), viewOf(uetrs)];
+    for (let to = 0, from = 0; to < uetrs.length; to += uetrLength, from += stride)
+      copyWords(source, from, target, to, uetrLength / 4);
+    parts.push(bytes.subarray(0, messageHeaderLength), uetrs);
+  }
+  return Buffer.concat(parts);
+}
+
+/** Returns the view that this message counts towards; undefined for messages that are not logged. */
+function countedView(message: Gossip, current: number): number | undefined {
+  switch (message.kind) {
+    // Votes on regions belong to no view, so they are counted with the current one.
+    case "region-vote":
+      return current;
+    case "vote":
+      return message.vote.view;
+    case "certificate":
+      return message.certificate.view;
+    case "proposal":
+      return message.proposal.block.header.view;
+    case "heard":
+      return message.statement.view;
+    case "batch":
+    case "governance":
+      return undefined;
+  }
+}

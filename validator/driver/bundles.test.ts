@@ -1,0 +1,173 @@
+import { describe, expect, test } from "vitest";
+import { buildBatch } from "../../protocol/codec/batch.ts";
+import { hashEntry, readEntry } from "../../protocol/codec/bundle.ts";
+import {
+  checkMessage,
+  messageHash,
+  messageKey,
+  multipleInstitutions,
+  readRecord,
+} from "../../protocol/codec/payment-message.ts";
+import { encodeBatchPush } from "../../protocol/codec/peer-requests.ts";
+import { decodePrivatePayload } from "../../protocol/codec/private-payload.ts";
+import { receiptCode } from "../../protocol/ledger/receipts.ts";
+import { bundle } from "../../protocol/ledger/testing/chain.ts";
+import type { SubmitResult } from "./services.ts";
+import type { MessageOptions } from "./testing/messages.ts";
+import { createSwarm, type Swarm } from "./testing/swarm.ts";
+
+const everyone = [0, 1, 2, 3];
+
+async function awaitResult<Answer>(swarm: Swarm, pending: Promise<Answer>): Promise<Answer> {
+  let isAnswered = false;
+  const answer = pending.finally(() => {
+    isAnswered = true;
+  });
+  answer.catch(() => {});
+  await swarm.until(() => isAnswered, 20_000);
+  return answer;
+}
+
+const submit = (swarm: Swarm, at: number, made: ReturnType<Swarm["bundle"]>): Promise<SubmitResult> =>
+  awaitResult(swarm, swarm.driver(at).services.submit(made.message, made.private, ""));
+
+/** Three payments of three institutions. The second one lacks the funds. */
+const rows: readonly MessageOptions[] = [
+  { id: "a", private: "for one" },
+  { id: "b", private: "for two", institution: 1, amount: 2_000_000_000 },
+  { id: "c", private: "for three", institution: 2 },
+];
+
+async function startSwarm(options: Partial<Parameters<typeof createSwarm>[0]> = {}): Promise<Swarm> {
+  const swarm = createSwarm({ seed: 91, protocolVersion: 4, ...options });
+  await swarm.startAll();
+  return swarm;
+}
+
+test.each([
+  [3, "failed"],
+  [4, "ok"],
+])("a member of a chain in protocol version %i that is given a batch with a bundle: %s", async (version, kind) => {
+  const swarm = await startSwarm({ protocolVersion: version });
+  const { chainId, genesis } = swarm.chain;
+  const { bytes } = buildBatch(0, [bundle({ chainId, genesis }, [{ message: "m", id: 1 }])]);
+  const [to, from] = swarm.nodes;
+  const push = encodeBatchPush({ batch: bytes, privates: [] });
+  const reply = await awaitResult(swarm, from!.port.request(to!.name, "batch", push, 1_000));
+  expect(reply.kind).toBe(kind);
+});
+
+test("a payment is found by its receiver alone, for any sender and kind of message", async () => {
+  const swarm = await startSwarm();
+  await submit(swarm, 0, swarm.bundle(rows));
+  swarm.submit(3, swarm.message({ id: "alone", institution: 3 }));
+  await swarm.until(() => everyone.every((i) => swarm.settled(i) === 3), 20_000);
+  const find = (receiver: number, id: string, sender: number, signal = new AbortController().signal) =>
+    awaitResult(swarm, swarm.driver(2).services.received(receiver, swarm.uetr(id, 0, sender), signal));
+  expect(await find(0, "alone", 3)).toMatchObject({ sender: 3, state: { kind: "settled", code: 0 } });
+  expect(await find(3, "c", 2)).toMatchObject({ sender: 2, state: { kind: "settled", code: 0 } });
+  const code = receiptCode("insufficient-funds");
+  expect(await find(2, "b", 1)).toMatchObject({ sender: 1, state: { kind: "settled", code } });
+  expect(await find(1, "alone", 3)).toBeUndefined();
+  expect(await find(0, "never sent", 3)).toBeUndefined();
+  expect(await find(0, "alone", 3, AbortSignal.abort())).toBeUndefined();
+});
+
+describe("a bundle", () => {
+  test("settles payments of many institutions, each of which can be queried as if submitted alone", async () => {
+    const swarm = await startSwarm();
+    const made = swarm.bundle(rows);
+    expect(await submit(swarm, 0, made)).toEqual({ kind: "accepted", messageHash: messageHash(made.message) });
+    await swarm.until(() => everyone.every((i) => swarm.settled(i) === 2), 20_000);
+    const { services } = swarm.driver(2);
+    const signed = checkMessage(made.message);
+    if (signed.kind === "refused") throw new Error(signed.error.reason);
+
+    for (const [i, { id, institution = 0 }] of rows.entries()) {
+      const settled = i === 1 ? 0 : 1;
+      const row = signed.value.records.slice(128 * i, 128 * i + 128);
+      const name = hashEntry(row);
+      const creditors = settled === 1 ? [institution + 1] : [];
+      const state = await awaitResult(swarm, services.message(institution, messageKey(id)));
+      const outcome = { institution, messageHash: name, payments: 1, settled, creditors };
+      expect(state).toMatchObject({ kind: "settled", outcome });
+      const payment = await awaitResult(swarm, services.payment(institution, readRecord(row, 0).uetr));
+      expect(payment).toMatchObject({
+        kind: "settled",
+        code: receiptCode(settled === 1 ? "settled" : "insufficient-funds"),
+        record: row.subarray(0, 64),
+      });
+      const vault = await awaitResult(swarm, services.privatePayload(name));
+      if (vault.kind !== "found") throw new Error(vault.reason);
+      expect(vault).toMatchObject({ signed: row, institution, creditors });
+      const items = decodePrivatePayload(vault.content);
+      expect(items).toMatchObject({ value: [{ content: new TextEncoder().encode(`${rows[i]?.private} 0`) }] });
+      expect(readEntry(row, 0).messageKey).toEqual(messageKey(id));
+    }
+    // A client that may read one entry may not read the whole bundle.
+    expect(await awaitResult(swarm, services.privatePayload(messageHash(made.message)))).toMatchObject({
+      kind: "none",
+    });
+  });
+
+  test("resubmitted, or with its payments in another one, changes nothing and waits for nothing", async () => {
+    const swarm = await startSwarm();
+    const made = swarm.bundle(rows);
+    await submit(swarm, 0, made);
+    await swarm.until(() => everyone.every((i) => swarm.settled(i) === 2), 20_000);
+    expect(await submit(swarm, 1, made)).toMatchObject({ kind: "accepted", height: expect.any(Number) });
+    const other = swarm.bundle(rows.toReversed());
+    expect(await submit(swarm, 1, other)).toMatchObject({ kind: "accepted" });
+    await swarm.until(() => swarm.driver(1).services.status().queuedPayments === 0, 20_000);
+    expect(swarm.settled(1)).toBe(2);
+    const alone = swarm.submit(3, swarm.message({ id: "a", amount: 5 }));
+    await swarm.until(() => alone.result !== undefined, 20_000);
+    expect(alone.result).toMatchObject({ kind: "refused", code: "DU01" });
+  });
+
+  test("whose entries all settled is evicted first, and displaces no rejected message", async () => {
+    const swarm = await startSwarm({ limits: { rememberedMessages: 2, rememberedBundles: 1 } });
+    const bundles = [rows, [{ id: "d" }], [{ id: "e" }]].map((some) => swarm.bundle(some));
+    for (const [i, made] of bundles.entries()) {
+      await submit(swarm, 0, made);
+      await swarm.until(() => swarm.settled(0) === 2 + i, 20_000);
+    }
+    const isSettled = async (institution: number, key: Uint8Array) =>
+      (await awaitResult(swarm, swarm.driver(0).services.message(institution, key))).kind === "settled";
+    for (const [i, { message }] of bundles.entries())
+      expect(await isSettled(multipleInstitutions, messageHash(message))).toBe(i !== 1);
+    expect(await isSettled(1, messageKey("b"))).toBe(true);
+    expect(await isSettled(0, messageKey("d"))).toBe(true);
+    expect(await submit(swarm, 0, bundles[1]!)).toMatchObject({ kind: "accepted" });
+    await swarm.until(() => swarm.driver(0).services.status().queuedPayments === 0, 20_000);
+    expect(swarm.settled(0)).toBe(4);
+  });
+
+  test("is refused at admission when no institution in it delegated to its signer, and when it was altered", async () => {
+    const swarm = await startSwarm();
+    const forged = swarm.bundle(rows);
+    forged.message[170]! ^= 1;
+    expect(await submit(swarm, 0, forged)).toMatchObject({ kind: "refused", code: "DS17" });
+    const strangers = rows.map((row) => ({ ...row, private: "x" }));
+    const revoke = everyone.map((i) =>
+      swarm.governance(i, { kind: "delegate-institution", bic: swarm.chain.genesis.institutions[i]!.bic }),
+    );
+    for (const { bytes } of revoke) await awaitResult(swarm, swarm.driver(0).services.submitGovernance(bytes));
+    expect(swarm.driver(0).services.directory().institutions.length).toBe(4);
+    await swarm.until(() => everyone.every((i) => swarm.driver(i).services.status().executedHeight > 5), 60_000);
+    expect(await submit(swarm, 0, swarm.bundle(strangers))).toMatchObject({ kind: "refused", code: "DS0H" });
+    const third = await startSwarm({ protocolVersion: 3 });
+    expect(await submit(third, 0, third.bundle(rows))).toMatchObject({ kind: "refused", code: "FF01" });
+  });
+
+  test("survives a crash of all members right after it was accepted", async () => {
+    const swarm = await startSwarm();
+    const made = swarm.bundle(rows);
+    await submit(swarm, 0, made);
+    for (const i of everyone) swarm.crash(i);
+    await swarm.startAll();
+    await swarm.until(() => everyone.every((i) => swarm.settled(i) === 2), 60_000);
+    const state = await awaitResult(swarm, swarm.driver(1).services.message(1, messageKey("b")));
+    expect(state).toMatchObject({ kind: "settled", outcome: { settled: 0 } });
+  });
+});

@@ -1,0 +1,202 @@
+/** A single peer's reply is trusted only with its proof. */
+import { expect, test } from "vitest";
+import { encodeBlock, sealBlock } from "../../protocol/codec/block.ts";
+import { decodeGossip } from "../../protocol/codec/gossip.ts";
+import { decodeBlocks, encodeBlocks, type FetchBlocksReply } from "../../protocol/codec/peer-requests.ts";
+import { type Block, height, seatIndex, view } from "../../protocol/consensus/types.ts";
+import { memberKeys } from "../../protocol/crypto/bls.ts";
+import { assembleCertificate } from "../../protocol/crypto/certificates.ts";
+import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
+import type { Store } from "../storage/types.ts";
+import { createSwarm, type Swarm } from "./testing/swarm.ts";
+import { allMembers, expectSameRoots, submitUntilAccepted, tamperWithReplies } from "./testing/swarm-helpers.ts";
+
+const liar = 3;
+
+/** Changes one member's answers about blocks. */
+const tamperWithBlocks = (change: (truth: FetchBlocksReply) => Partial<FetchBlocksReply>, who = liar) =>
+  tamperWithReplies((index, protocol, bytes) => {
+    const truth = index === who && protocol === "fetch-blocks" ? decodeBlocks(bytes) : undefined;
+    if (truth?.kind !== "ok") return bytes;
+    const { blocks, ...reply } = { ...truth.value, ...change(truth.value) };
+    return encodeBlocks({ ...reply, blocks: blocks.map(encodeBlock) });
+  });
+const nobodys = height(1e12);
+const boasting = tamperWithBlocks(() => ({ finalizedHeight: nobodys }));
+
+const statusOf = (swarm: Swarm, index: number) => swarm.driver(index).services.status();
+const byzantinePenalties = (swarm: Swarm) =>
+  new Set(
+    swarm.nodes.flatMap(({ events }) =>
+      events.flatMap((event) =>
+        event.kind === "peer-penalized" && event.peer === swarm.nodes[liar]!.name ? [event.reason] : [],
+      ),
+    ),
+  );
+
+test("a height that only one member claims makes no validator unready, and is penalized", async () => {
+  const swarm = createSwarm({ seed: 61, port: boasting });
+  await swarm.startAll();
+  swarm.crash(2);
+  for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, i % 2, `a${i}`);
+  await swarm.start(2);
+  await swarm.until(() => statusOf(swarm, 2).executedHeight >= statusOf(swarm, 0).executedHeight, 5_000);
+  await swarm.world.runFor(1_000);
+  expect([0, 1, 2].map((i) => statusOf(swarm, i).notReady)).toEqual(["", "", ""]);
+  expect([...byzantinePenalties(swarm)]).toEqual([`it says that block ${nobodys} is final, and has none`]);
+});
+
+test("a missed block is fetched, whatever height another member claims", async () => {
+  let last = Number.POSITIVE_INFINITY;
+  // The third member never gets the proposal of the last view for which the Byzantine member sends one.
+  const deaf = (port: SimNetworkPort): SimNetworkPort => ({
+    ...port,
+    onBroadcast: (handler) =>
+      port.onBroadcast((from, bytes) => {
+        const gossip = decodeGossip(bytes);
+        if (
+          gossip.kind === "ok" &&
+          gossip.value.kind === "proposal" &&
+          gossip.value.proposal.block.header.view === last
+        )
+          return;
+        handler(from, bytes);
+      }),
+  });
+  const swarm = createSwarm({
+    seed: 62,
+    port: (index, port) => boasting(index, index === 2 ? deaf(port) : port),
+    observe(index, event) {
+      if (index === liar && event.kind === "vote-cast" && event.vote === "notarize" && event.view === last)
+        swarm.world.schedule(1, () => swarm.crash(liar));
+    },
+  });
+  await swarm.startAll();
+  await submitUntilAccepted(swarm, 0, "a");
+  await swarm.world.runFor(1_000);
+  last = statusOf(swarm, 0).view + 2;
+  await swarm.until(() => swarm.nodes[liar]!.driver === undefined, 10_000);
+  const { finalizedHeight } = statusOf(swarm, 0);
+  await swarm.until(() => [0, 1, 2].every((i) => statusOf(swarm, i).finalizedHeight > finalizedHeight + 2), 10_000);
+});
+
+test("a claim to have pruned old blocks triggers no checkpoint sync while other peers have them", async () => {
+  const swarm = createSwarm({
+    seed: 63,
+    limits: { replyBlocks: 4 },
+    parameters: { checkpointInterval: 5, idleInterval: 50 },
+    // The member at this index is asked first.
+    port: tamperWithBlocks(({ finalizedHeight }) => ({ lowestHeight: finalizedHeight }), 0),
+  });
+  await swarm.startAll();
+  swarm.crash(2);
+  await submitUntilAccepted(swarm, 0, "a");
+  await swarm.until(() => statusOf(swarm, 0).finalizedHeight > 12, 10_000);
+  await swarm.start(2);
+  await swarm.until(() => statusOf(swarm, 2).executedHeight >= statusOf(swarm, 0).executedHeight - 1, 5_000);
+  const sources = swarm.nodes[2]!.events.flatMap((event) => (event.kind === "catch-up" ? [event.source] : []));
+  expect(new Set(sources)).toEqual(new Set(["blocks"]));
+});
+
+test("invented blocks get their sender penalized and cause no delay", async () => {
+  const invented = ({ blocks, finalizedHeight }: FetchBlocksReply): readonly Block[] =>
+    blocks
+      .slice(-1)
+      .map(({ header: { bodyHash: _, reveal, ...header }, body }) =>
+        sealBlock(
+          { ...header, view: view(header.view + 1_000), height: height(finalizedHeight + 1_000) },
+          body,
+          reveal,
+        ),
+      );
+  const swarm = createSwarm({
+    seed: 64,
+    port: tamperWithBlocks((truth) => ({
+      blocks: invented(truth),
+      finalizedHeight: height(truth.finalizedHeight + 1_000),
+    })),
+  });
+  await swarm.startAll();
+  swarm.crash(2);
+  for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, i % 2, `a${i}`);
+  await swarm.start(2);
+  await swarm.until(() => statusOf(swarm, 2).executedHeight >= statusOf(swarm, 0).executedHeight, 5_000);
+  await swarm.until(() => byzantinePenalties(swarm).size > 0, 10_000);
+  await expectSameRoots(swarm);
+});
+
+const interval = 4;
+
+/**
+ * Restarts the third member after all peers have pruned the blocks that it lacks. The fourth is down, so nothing
+ * becomes final without the third. `after`: blocks since the newest checkpoint. `tamper`: changes the replies of the
+ * member that is asked first.
+ */
+async function rejoinAfterPruning(after: number, tamper = (truth: FetchBlocksReply): FetchBlocksReply => truth) {
+  let lowest = 0;
+  let first: number | undefined;
+  let keys: Store["keys"] | undefined;
+  /** Number of executed keys that the third has whenever it refuses what a peer sent. */
+  const keysThen: (number | undefined)[] = [];
+  const swarm = createSwarm({
+    seed: 65,
+    keys(node, own) {
+      if (node === 2) keys = own;
+      return own;
+    },
+    observe: (node, { kind }) => node === 2 && kind === "peer-penalized" && keysThen.push(keys?.size),
+    parameters: { checkpointInterval: interval, idleInterval: 50 },
+    port: tamperWithReplies((index, protocol, bytes) => {
+      const truth = protocol === "fetch-blocks" ? decodeBlocks(bytes) : undefined;
+      if (truth?.kind !== "ok" || lowest === 0) return bytes;
+      if (truth.value.finalization) first ??= index;
+      const { blocks, ...reply } = index === first ? tamper(truth.value) : truth.value;
+      if ((blocks[0]?.header.height ?? 0) >= lowest) return encodeBlocks({ ...reply, blocks: blocks.map(encodeBlock) });
+      return encodeBlocks({ ...reply, blocks: [], finalization: undefined, lowestHeight: height(lowest) });
+    }),
+  });
+  await swarm.startAll();
+  swarm.crash(2);
+  await submitUntilAccepted(swarm, 0, "a");
+  const stands = (index: number) => {
+    const { finalizedHeight, executedHeight } = statusOf(swarm, index);
+    return executedHeight === finalizedHeight && executedHeight === 2 * interval + after;
+  };
+  await swarm.until(() => stands(0) && stands(1), 10_000);
+  swarm.crash(3);
+  const { finalizedHeight } = statusOf(swarm, 0);
+  lowest = finalizedHeight - (after || interval);
+  await swarm.world.runFor(500);
+  await swarm.start(2);
+  await swarm.until(() => statusOf(swarm, 2).executedHeight >= finalizedHeight, 300);
+  await swarm.until(() => [0, 1, 2].every((i) => statusOf(swarm, i).executedHeight > finalizedHeight + 1), 5_000);
+  expect(swarm.nodes[2]!.events).toContainEqual(expect.objectContaining({ kind: "catch-up", source: "checkpoint" }));
+  await expectSameRoots(swarm, [0, 1, 2]);
+  return { swarm, keysThen };
+}
+
+test.each([
+  ["proven", 2],
+  ["not proven yet, while the one before is", 0],
+])("a member that rejoins after pruning is needed at once: the newest checkpoint is %s", async (_, after) => {
+  await rejoinAfterPruning(after);
+});
+
+test("merely notarized blocks are not accepted on top of a checkpoint", async () => {
+  const notarized = (truth: FetchBlocksReply): FetchBlocksReply => {
+    if (!truth.finalization) return truth;
+    const ballot = { ...truth.finalization, kind: "notarize" } as const;
+    const votes = allMembers.map((i) => {
+      return { ...ballot, signer: seatIndex(i), signature: swarmSigners(i).bls.signBallot(config, ballot) };
+    });
+    const made = assembleCertificate(memberKeys(config), ballot, votes);
+    return { ...truth, finalization: made.kind === "assembled" ? made.certificate : undefined };
+  };
+  const { genesisConfig: config, signersOf: swarmSigners } = createSwarm({ seed: 65 });
+  const { swarm, keysThen } = await rejoinAfterPruning(2, notarized);
+  expect(swarm.network.penalties.map(({ reason }) => reason)).toEqual([
+    "no-chain: blocks that are no chain, or that no finalization makes final",
+  ]);
+  // A rejected checkpoint must leave nothing behind: its keys would void payments that are still to be executed.
+  expect(keysThen).toEqual([0]);
+});

@@ -1,0 +1,77 @@
+import { expect, test } from "vitest";
+import { encodeBlock } from "../../../protocol/codec/block.ts";
+import { encodeBlocks } from "../../../protocol/codec/peer-requests.ts";
+import { testConfig } from "../../../protocol/consensus/testing/cluster.ts";
+import { type EpochConfig, height, type Input, seatIndex } from "../../../protocol/consensus/types.ts";
+import { createSimClock, createSimWorld } from "../../simulator/ports/sim-clock.ts";
+import { testBlock } from "../../storage/testing.ts";
+import { createMembership } from "../membership.ts";
+import { type BlockSyncOptions, createBlockSync } from "./block-sync.ts";
+
+test("a block that the core requests is fetched from a holder within a second, however slow its signer is", async () => {
+  const config = testConfig({ powers: [1, 1, 1, 1] });
+  const membersOf = (each: EpochConfig) => createMembership(each, config.members[0]?.peerKey ?? "", (key) => key);
+  // A later epoch is known, in which others have the seats.
+  const [own, later] = [membersOf(config), membersOf({ ...config, members: config.members.toReversed() })];
+  const signer = own.peerOf(seatIndex(3));
+  const world = createSimWorld(1);
+  const block = testBlock(1);
+  const heights = { finalizedHeight: height(0), lowestHeight: height(1) };
+  const bytes = encodeBlocks({ blocks: [encodeBlock(block)], finalization: undefined, outcomes: [], ...heights });
+  const fed: Input[] = [];
+  const asked: string[] = [];
+  const options: unknown = {
+    clock: createSimClock(world),
+    membership: () => later,
+    peerAt: own.peerOf,
+    state: () => ({ finalized: { height: height(0) } }),
+    executed: () => height(0),
+    network: {
+      request(peer: string) {
+        asked.push(peer);
+        return peer === signer ? new Promise(() => {}) : Promise.resolve({ kind: "ok", bytes });
+      },
+    },
+    feed: (input: Input) => fed.push(input),
+    limits: { replyBlocks: 256, requestTimeoutMs: 5_000 },
+  };
+  const blocks = createBlockSync(options as BlockSyncOptions);
+  blocks.fetch({ kind: "fetch-blocks", tip: block.hash, above: height(0), from: [seatIndex(3)] });
+  await world.runFor(1_100);
+  expect(fed).toMatchObject([{ kind: "blocks", blocks: [{ hash: block.hash }] }]);
+  expect(asked[0]).toBe(signer);
+  blocks.stop();
+});
+
+test.each([
+  ["executes slowly, and lacks at most private payloads of executed blocks, takes no checkpoint", 60, false],
+  ["lacks payments of the next block takes one", 61, true],
+])("while peers keep few blocks, a member that %s", async (_, awaited, takes) => {
+  const config = testConfig({ powers: [1, 1, 1, 1] });
+  const members = createMembership(config, config.members[0]?.peerKey ?? "", (key) => key);
+  const heights = { finalizedHeight: height(101), lowestHeight: height(90) };
+  const bytes = encodeBlocks({ blocks: [], finalization: undefined, outcomes: [], ...heights });
+  const world = createSimWorld(1);
+  let isTaken = false;
+  const options: unknown = {
+    clock: createSimClock(world),
+    keys: () => ({ config }),
+    membership: () => members,
+    peerAt: members.peerOf,
+    state: () => ({ finalized: { height: height(100) }, awaitedBatches: new Map([["a batch", awaited]]) }),
+    executed: () => height(60),
+    backlog: () => 40,
+    async checkpoint() {
+      isTaken = true;
+      return false;
+    },
+    network: { request: async () => ({ kind: "ok", bytes }) },
+    penalizePeer: () => {},
+    limits: { replyBlocks: 256, requestTimeoutMs: 5_000, executionBacklog: 128 },
+  };
+  const blocks = createBlockSync(options as BlockSyncOptions);
+  for (const seat of [1, 2, 3]) blocks.probePeer(seatIndex(seat));
+  await world.runFor(1_000);
+  expect(isTaken).toBe(takes);
+  blocks.stop();
+});

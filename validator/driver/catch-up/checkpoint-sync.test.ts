@@ -1,0 +1,132 @@
+import { expect, test } from "vitest";
+import { encodeBlock } from "../../../protocol/codec/block.ts";
+import {
+  decodeBlocks,
+  decodeCheckpointPart,
+  decodeFetchCheckpoint,
+  encodeBlocks,
+  encodeCheckpointPart,
+} from "../../../protocol/codec/peer-requests.ts";
+import { height } from "../../../protocol/consensus/types.ts";
+import { exportedKeyBytes } from "../../../protocol/ledger/keys-check.ts";
+import type { SimNetworkPort } from "../../simulator/ports/sim-network.ts";
+import type { Network } from "../ports.ts";
+import { keysPart, statePart } from "../queries/peer-requests.ts";
+import { createSwarm, type Swarm } from "../testing/swarm.ts";
+import { allMembers, expectSameRoots, tamperWithReplies } from "../testing/swarm-helpers.ts";
+
+/** No peer serves blocks below this height any more. */
+const lowest = 20;
+
+function withoutOld(bytes: Uint8Array): Uint8Array {
+  const truth = decodeBlocks(bytes);
+  if (truth.kind === "refused") throw new Error(truth.error.reason);
+  const { blocks, ...reply } = truth.value;
+  if ((blocks[0]?.header.height ?? 0) >= lowest) return encodeBlocks({ ...reply, blocks: blocks.map(encodeBlock) });
+  return encodeBlocks({ ...reply, blocks: [], outcomes: [], finalization: undefined, lowestHeight: height(lowest) });
+}
+
+const refused = ({ nodes }: Swarm) => nodes[4]!.events.filter(({ kind }) => kind === "checkpoint-refused");
+
+test("an endless checkpoint delays a syncing validator for seconds only", async () => {
+  const asked: number[] = [];
+  let truth: ReturnType<typeof decodeCheckpointPart> | undefined;
+  /** Everyone's first checkpoint comes from this member, which sends a little state every two seconds. */
+  const endless = (index: number, port: SimNetworkPort): Network => ({
+    ...port,
+    onRequest: (handler) =>
+      port.onRequest(async (from, protocol, bytes) => {
+        if (protocol === "fetch-blocks" && swarm.nodes[4]!.store)
+          return withoutOld(await handler(from, protocol, bytes));
+        const request = protocol === "fetch-checkpoint" ? decodeFetchCheckpoint(bytes) : undefined;
+        if (request?.kind !== "ok") return handler(from, protocol, bytes);
+        asked.push(index);
+        if (index !== asked[0]) return handler(from, protocol, bytes);
+        truth ??= decodeCheckpointPart(await handler(from, protocol, bytes));
+        if (truth.kind === "refused") throw new Error(truth.error.reason);
+        await new Promise<void>((resolve) => swarm.world.schedule(1_900, resolve));
+        const content = new Uint8Array(1 << 16);
+        content[0] = statePart;
+        return encodeCheckpointPart({ ...truth.value, parts: 60_000, content });
+      }),
+  });
+  const swarm = createSwarm({
+    seed: 53,
+    learners: 1,
+    parameters: { checkpointInterval: 5, idleInterval: 10_000 },
+    port: endless,
+  });
+  for (const i of allMembers) await swarm.start(i);
+  await swarm.until(
+    () => allMembers.every((i) => swarm.driver(i).services.status().executedHeight > lowest + 14),
+    2_000_000,
+  );
+  await swarm.start(4);
+  await swarm.until(() => swarm.driver(4).services.status().executedHeight > 0, 25_000);
+  expect(new Set(asked).size).toBe(2);
+  const reason = "it stopped answering, or is too slow";
+  expect(refused(swarm)).toContainEqual({ kind: "checkpoint-refused", peer: swarm.nodes[asked[0]!]!.name, reason });
+  await expectSameRoots(swarm, [...allMembers, 4]);
+});
+
+/** A learner needs a checkpoint, and the first member that it asks for one sends such parts without an end. */
+async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Array) {
+  let liar: number | undefined;
+  const swarm = createSwarm({
+    seed: 54,
+    learners: 1,
+    parameters: { checkpointInterval: 5, idleInterval: 10_000 },
+    port: tamperWithReplies((index, protocol, truth) => {
+      if (protocol === "fetch-blocks" && swarm.nodes[4]!.store) return withoutOld(truth);
+      const part = protocol === "fetch-checkpoint" ? decodeCheckpointPart(truth) : undefined;
+      if (part?.kind !== "ok") return truth;
+      liar ??= index;
+      if (index !== liar) return truth;
+      return encodeCheckpointPart({ ...part.value, parts: 60_000, content: partAfter(part.value.content) });
+    }),
+  });
+  for (const i of allMembers) await swarm.start(i);
+  await swarm.until(
+    () => allMembers.every((i) => swarm.driver(i).services.status().executedHeight > lowest + 14),
+    2_000_000,
+  );
+  const { disk, events } = swarm.nodes[4]!;
+  disk.capacity = 8 << 20;
+  await swarm.start(4);
+  await swarm.until(() => swarm.driver(4).services.status().executedHeight > 0, 700_000);
+  expect(events.filter(({ kind }) => kind === "disk")).toEqual([]);
+  await expectSameRoots(swarm, [...allMembers, 4]);
+  return refused(swarm).filter(
+    (event) => event.kind === "checkpoint-refused" && event.peer === swarm.nodes[liar!]!.name,
+  );
+}
+
+test("endless executed keys do not fill a syncing validator's volume, and it uses another peer's checkpoint", async () => {
+  let sent = 0;
+  /** Returns new keys of the first block, as many as fit a part. */
+  const moreKeys = () => {
+    const content = new Uint8Array(1 + 10_000 * exportedKeyBytes);
+    const view = new DataView(content.buffer);
+    content[0] = keysPart;
+    for (let at = 1; at < content.length; at += exportedKeyBytes) {
+      view.setUint32(at, ++sent, true);
+      view.setUint32(at + 20, 1, true);
+    }
+    return content;
+  };
+  const refusals = await syncFromByzantinePeer((truth) => (truth[0] === statePart ? truth : moreKeys()));
+  expect(sent).toBeGreaterThan(100_000);
+  expect(refusals).toMatchObject([{ reason: "its executed keys leave too little space" }]);
+});
+
+test("an endless state does not fill a syncing validator's memory, and it uses another peer's checkpoint", async () => {
+  const content = new Uint8Array(7 << 20);
+  content[0] = statePart;
+  let sent = 0;
+  const refusals = await syncFromByzantinePeer(() => {
+    sent += content.length;
+    return content;
+  });
+  expect(sent).toBeLessThan(80 << 20);
+  expect(refusals).toMatchObject([{ reason: "its state is larger than is taken at first" }]);
+});

@@ -1,0 +1,137 @@
+/**
+ * Verifies a checkpoint, wherever it comes from, against the validator set of its epoch, to which the handovers lead.
+ * Nothing of it is used before that.
+ */
+import type { Block, Certificate, Height, Verified } from "../../../protocol/consensus/types.ts";
+import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
+import { verifyFinalization } from "../../../protocol/crypto/certificates.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
+import { checkKeys, type KeysCheckOptions } from "../../../protocol/ledger/keys-check.ts";
+import type { StagedKeys } from "../../storage/staged-keys.ts";
+import type { Checkpoint, Store } from "../../storage/types.ts";
+import { type Chain, ledgerFromCheckpoint } from "../execution/open-ledger.ts";
+import { followHandovers, type StoredHandover } from "./handover-transfer.ts";
+
+/**
+ * The fault of a checkpoint, in order: its shape, the handovers to its epoch, its certificate, the state, the executed
+ * keys, the blocks above it.
+ */
+export type CheckpointFault = "malformed" | "no-way" | "not-certified" | "wrong-state" | "wrong-keys" | "no-chain";
+
+/** A part of the checkpoint's content, or the reason why there is none. After a reason nothing follows. */
+export type CheckpointPart =
+  | { readonly kind: "state"; readonly content: Uint8Array }
+  | { readonly kind: "keys"; readonly content: Uint8Array }
+  | { readonly kind: "missing"; readonly reason: string }
+  | { readonly kind: "malformed"; readonly reason: string };
+
+/** Maximum total size of the small state, history and accounts. */
+export const maxStateBytes = 1 << 30;
+
+export interface CheckpointClaim {
+  readonly height: Height;
+  /** The block whose header names the root at this height, and the block's finalization. */
+  readonly proof: { readonly block: Block; readonly finalization: Certificate };
+  /** Returns the handovers after an epoch's set, encoded by `encodeHandovers`; undefined if there are none. */
+  readonly handovers: (from: number) => Promise<Uint8Array | undefined>;
+  /** State first, then executed keys. They are read one after the other. */
+  readonly parts: AsyncIterable<CheckpointPart>;
+}
+
+export type CheckpointCheck =
+  | {
+      readonly kind: "believed";
+      readonly checkpoint: Checkpoint;
+      readonly ledger: SettlementLedger;
+      /** Keys of the epoch that begins at the checkpoint, or that it is in. */
+      readonly keys: MemberKeys;
+      /** Handovers from the trusted epoch to the checkpoint's; empty if they are the same. */
+      readonly handovers: readonly StoredHandover[];
+      /** The proof's finalization, verified. */
+      readonly certificate: Verified<Certificate>;
+    }
+  | { readonly kind: "none"; readonly reason: string }
+  /** No honest member causes this fault. */
+  | { readonly kind: "dishonest"; readonly fault: CheckpointFault; readonly reason: string };
+
+export interface CheckpointTrust {
+  readonly chain: Chain;
+  /** Keys of the epoch trusted so far. */
+  readonly keys: MemberKeys;
+  readonly store: Pick<Store, "keys">;
+  /** Receives the executed keys. The caller may adopt them once the checkpoint is verified, and must discard them. */
+  readonly staged: StagedKeys;
+  /** Receives the leaves of each closed era of the ledger's history that the keys reach. */
+  readonly closed?: KeysCheckOptions["closed"];
+}
+
+const none = (reason: string) => ({ kind: "none", reason }) as const;
+const dishonest = (fault: CheckpointFault, reason: string) => ({ kind: "dishonest", fault, reason }) as const;
+
+/** Reads the parts and checks everything. Rejects with `StorageFaultError` when the disk fails. */
+export async function verifyCheckpointClaim(trust: CheckpointTrust, claim: CheckpointClaim): Promise<CheckpointCheck> {
+  const { chain, store, staged } = trust;
+  const { height, proof } = claim;
+  const { block, finalization } = proof;
+  const path = await followHandovers(block.header.epoch, trust.keys, claim.handovers);
+  if (path.kind === "dishonest") return dishonest("no-way", path.reason);
+  if (path.kind === "none") return none("it does not show the way to its checkpoint's epoch");
+  const certificate = verifyFinalization(path.keys, block, finalization);
+  if (!certificate) return dishonest("not-certified", "a checkpoint's block that no finalization makes final");
+  if (block.header.rootHeight !== height || block.header.chainId !== chain.chainId)
+    return dishonest("not-certified", "a checkpoint's proof that is of another height or chain");
+
+  const state: Uint8Array[] = [];
+  let stateBytes = 0;
+  let ledger: SettlementLedger | undefined;
+  let hasKeys = false;
+  const openCertifiedLedger = (): SettlementLedger | undefined => {
+    ledger ??= ledgerFromCheckpoint(chain, store.keys, state);
+    const certified = ledger?.executed.height === height && ledger.executed.root === block.header.root;
+    return certified ? ledger : undefined;
+  };
+  const wrongState = dishonest("wrong-state", "a checkpoint whose state is not the certified one");
+  for await (const part of claim.parts) {
+    if (part.kind === "missing") return none(part.reason);
+    if (part.kind === "malformed") return dishonest("malformed", part.reason);
+    if (part.kind === "state") {
+      stateBytes += part.content.length;
+      if (hasKeys || stateBytes > maxStateBytes)
+        return dishonest("malformed", "more state than a ledger has, or state after keys");
+      state.push(part.content.slice());
+      continue;
+    }
+    // The state comes first, because it says from which block on there are keys.
+    const certified = openCertifiedLedger();
+    if (!certified) return wrongState;
+    hasKeys = true;
+    if ((await staged.add(part.content, { above: certified.forgotten, height })) !== "ok")
+      return dishonest("malformed", "executed keys that are none");
+  }
+  const certified = openCertifiedLedger();
+  if (!certified) return wrongState;
+  const range = { history: certified.history, above: certified.forgotten };
+  const keysChecked = await checkKeys({ ...range, scan: staged.parts, closed: trust.closed });
+  if (keysChecked.kind === "wrong")
+    return dishonest("wrong-keys", `a checkpoint's executed keys: ${keysChecked.reason}`);
+  if (certified.epochConfig.epoch !== block.header.epoch)
+    return dishonest("wrong-state", "a checkpoint whose state is of another epoch than its proof");
+  const checkpoint: Checkpoint = { height, root: block.header.root, proof, parts: state };
+  const { keys, handovers } = path;
+  return { kind: "believed", checkpoint, ledger: certified, keys, handovers, certificate };
+}
+
+/** Verifies a checkpoint and, on success, adds its executed keys to the store's. */
+export async function importCheckpoint(
+  trust: Omit<CheckpointTrust, "staged"> & { readonly store: Pick<Store, "stageKeys"> },
+  claim: CheckpointClaim,
+): Promise<CheckpointCheck> {
+  const staged = trust.store.stageKeys();
+  try {
+    const checked = await verifyCheckpointClaim({ ...trust, staged }, claim);
+    if (checked.kind === "believed") await staged.adopt();
+    return checked;
+  } finally {
+    await staged.discard();
+  }
+}

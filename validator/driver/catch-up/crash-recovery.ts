@@ -1,0 +1,251 @@
+/**
+ * Restores this validator's state from its volume: replays the ledger, rebuilds the core from its durable record, and
+ * finds the batches that are still to be ordered.
+ */
+import { parseBatch } from "../../../protocol/codec/batch.ts";
+import { creditBundle, messageHash, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
+import { withoutCarriers } from "../../../protocol/consensus/block-tree.ts";
+import { recover } from "../../../protocol/consensus/recover.ts";
+import type { State } from "../../../protocol/consensus/state.ts";
+import type {
+  BatchReference,
+  Block,
+  Certificate,
+  Digest,
+  DurableRecord,
+  Epoch,
+  EpochConfig,
+  ExecutedState,
+  Height,
+  SeatIndex,
+  Verified,
+} from "../../../protocol/consensus/types.ts";
+import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import type { MemberKeys } from "../../../protocol/crypto/bls.ts";
+import { verifyCertificate, verifyCertificates } from "../../../protocol/crypto/certificates.ts";
+import { areEntriesExecutedOrExpired } from "../../../protocol/ledger/bundle-entries.ts";
+import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
+import { messageHashKind, messageKeyKind } from "../../../protocol/ledger/key-kinds.ts";
+import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
+import type { SigningGuard } from "../../signing/signing-guard.ts";
+import type { Recovered, Store } from "../../storage/types.ts";
+import type { ChainView } from "../chain-view.ts";
+import { referenceOf } from "../mempool/batch-store.ts";
+
+/** Number of executed states given to the core: proposals under way may name roots this far back. */
+const maxExecutedStates = 128;
+
+export interface ReplayResult {
+  /** Newest executed states, ascending. */
+  readonly executed: readonly ExecutedState[];
+  /** Final blocks that cannot be executed yet: batches of the first are missing, or this release lacks its rules. */
+  readonly rest: readonly Block[];
+}
+
+/**
+ * Executes the final blocks above the ledger's height for which no peer is needed. `execute` also starts the next epoch
+ * when a block closes one. Throws if the log names a final block that it does not have, which storage rules out before.
+ */
+export async function replayBlocks(
+  store: Store,
+  ledger: Pick<SettlementLedger, "executed" | "unknownRules">,
+  execute: (block: Block) => Promise<ExecutedBlock>,
+): Promise<ReplayResult> {
+  const from = ledger.executed;
+  let executed: ExecutedState[] = [from];
+  const rest: Block[] = [];
+  const finalHeight = store.recovered.finalized?.block.header.height ?? from.height;
+  for (let at = from.height + 1; at <= finalHeight; at++) {
+    const final = await store.finalBlock(toHeight(at));
+    if (!final) throw new Error(`final block ${at} is missing from the log`);
+    const hasBatches = final.block.body.batches.every(({ digest }) => store.hasBatch(digest));
+    const hasRules = at < (ledger.unknownRules?.height ?? Number.POSITIVE_INFINITY);
+    if (rest.length > 0 || !hasBatches || !hasRules) {
+      rest.push(final.block);
+      continue;
+    }
+    const { height, root, coverage, sequence } = await execute(final.block);
+    executed = [...executed, { height, root, coverage, sequence }].slice(-maxExecutedStates);
+  }
+  return { executed, rest };
+}
+
+/** Returns an epoch's newest final block in the log, searched from one of its heights; undefined if none is there. */
+async function newestFinalOf(store: Store, epoch: Epoch, from: Height): Promise<Recovered["finalized"]> {
+  const { finalized } = store.recovered;
+  if (!finalized || finalized.block.header.epoch === epoch) return finalized;
+  let newest: Recovered["finalized"];
+  for (let at = Math.max(from, 1); ; at++) {
+    const final = await store.finalBlock(toHeight(at));
+    if (!final || final.block.header.epoch > epoch) return newest;
+    if (final.block.header.epoch === epoch) newest = final;
+  }
+}
+
+/** Returns whether this member signed or finalized anything in the epoch. The core then starts from the record. */
+export function hasRecord({ ballots, proposals, finalized }: Recovered, epoch: Epoch): boolean {
+  return (
+    ballots.some((ballot) => ballot.epoch === epoch) ||
+    proposals.some(({ block }) => block.header.epoch === epoch) ||
+    (finalized?.block.header.epoch ?? -1) >= epoch
+  );
+}
+
+/**
+ * Rebuilds the core from its durable record, in the ledger's current epoch. `settled`: height up to which every block is
+ * executed here and settled.
+ */
+export async function recoverCore(
+  store: Store,
+  keys: MemberKeys,
+  self: SeatIndex | undefined,
+  signingGuard: SigningGuard,
+  executed: readonly ExecutedState[],
+  settled: Height,
+): Promise<State> {
+  const { config } = keys;
+  const { recovered } = store;
+  const finalized = await newestFinalOf(store, config.epoch, executed.at(-1)?.height ?? config.anchor.height);
+  const finalizedView = finalized?.block.header.view ?? 0;
+  const finalizedHeight = finalized?.block.header.height ?? config.anchor.height;
+  const unsettled = await loadBlocksAfter(store, settled, finalizedHeight);
+  const record: DurableRecord = {
+    ...ownVotesOf(signingGuard, config, self),
+    proposals: recovered.proposals
+      .filter(({ block }) => block.header.epoch === config.epoch && block.header.view > finalizedView)
+      .flatMap((proposal) => {
+        const again = signingGuard.proposal(keys, proposal);
+        return again.kind === "admitted" ? (again.sign() ?? []) : [];
+      }),
+    blocks: recovered.blocks.filter(({ header }) => header.epoch === config.epoch),
+    certificates: filterValidCertificates(
+      keys,
+      recovered.certificates.filter(({ epoch, view }) => epoch === config.epoch && view >= finalizedView),
+    ),
+    finalized: finalized && {
+      block: finalized.block,
+      finalization: verifyStoredCertificate(keys, finalized.finalization),
+    },
+    settled,
+    unsettled,
+    executed,
+  };
+  return recover(config, self, record);
+}
+
+/** After a long time without blocks there are thousands. They are checked one by one only if any is bad. */
+function filterValidCertificates(
+  keys: MemberKeys,
+  certificates: readonly Certificate[],
+): readonly Verified<Certificate>[] {
+  const all = verifyCertificates(keys, certificates);
+  return all ?? certificates.flatMap((certificate) => verifyCertificate(keys, certificate) ?? []);
+}
+
+/** Returns what this member signed in the epoch. The signing guard knows it, whatever else was lost. */
+function ownVotesOf(
+  signingGuard: SigningGuard,
+  config: EpochConfig,
+  self: SeatIndex | undefined,
+): Pick<DurableRecord, "votes" | "statements"> {
+  return self === undefined
+    ? { votes: [], statements: [] }
+    : { votes: signingGuard.votes(config, self), statements: signingGuard.admitted(config) };
+}
+
+/**
+ * Moves the core to a later point of the same epoch: final up to the last of `blocks`, executed up to the first. This
+ * member's own votes stay in its state (rule 5).
+ */
+export function fastForwardCore(
+  before: State,
+  signingGuard: SigningGuard,
+  to: {
+    readonly finalized: { readonly blocks: readonly Block[]; readonly finalization: Verified<Certificate> };
+    readonly executed: readonly ExecutedState[];
+    /** Held batches that a block below the new point has ordered. */
+    readonly ordered: ReadonlySet<Digest>;
+  },
+): State {
+  const { blocks, finalization } = to.finalized;
+  const last = blocks.at(-1);
+  if (!last) throw new Error("a checkpoint comes with its block");
+  const { self } = before;
+  const rounds = [...before.rounds.values()].filter(({ view }) => view >= last.header.view);
+  signingGuard.finalized(last.header);
+  const moved = recover(before.config, self, {
+    ...ownVotesOf(signingGuard, before.config, self),
+    proposals: rounds.flatMap((round) => (round.own.proposed && round.proposal ? [round.proposal] : [])),
+    blocks: [...blocks, ...before.blocks.values()],
+    certificates: rounds.flatMap(({ notarization, nullification, finalization: final }) =>
+      [notarization, nullification, final].filter((certificate) => certificate !== undefined),
+    ),
+    finalized: { block: last, finalization },
+    settled: before.coverage.settled,
+    unsettled: withoutCarriers(blocks).slice(1),
+    executed: to.executed,
+  });
+  const isOrdered = (digest: Digest) => to.ordered.has(digest) || moved.finalBatches.has(digest);
+  const payload = new Map([...before.payload].filter(([digest]) => !isOrdered(digest)));
+  const awaitedBatches = new Map([...moved.awaitedBatches].filter(([digest]) => !before.payload.has(digest)));
+  return { ...carryOverLocalState({ ...before, payload }, moved), awaitedBatches };
+}
+
+/** Copies the state that does not depend on the chain to the core that replaces this one. */
+export function carryOverLocalState(before: State, next: State): State {
+  const { payload, governance, diskHealthy, quarantined, pacemaker } = before;
+  return { ...next, payload, governance, diskHealthy, quarantined, pacemaker };
+}
+
+function verifyStoredCertificate(keys: MemberKeys, certificate: Certificate): Verified<Certificate> {
+  const verified = verifyCertificate(keys, certificate);
+  if (!verified) throw new Error(`the finalization of view ${certificate.view} in the log does not verify`);
+  return verified;
+}
+
+/** Returns the final blocks above a height that follow each other without a gap up to the newest, ascending. */
+async function loadBlocksAfter(store: Store, done: number, finalized: Height): Promise<readonly Block[]> {
+  const blocks: Block[] = [];
+  for (let at = finalized; at > done && at >= store.lowestHeight; at = toHeight(at - 1)) {
+    const final = await store.finalBlock(at);
+    // A checkpoint took the place of earlier blocks.
+    if (!final) break;
+    blocks.push(final.block);
+  }
+  return blocks.reverse();
+}
+
+/**
+ * Returns stored batches that are in no final block. They may have been accepted before the restart and are still to be
+ * ordered. The block of an ordered batch may be gone from the log, so the executed keys decide.
+ */
+export async function findUnorderedBatches(store: Store, chain: ChainView): Promise<readonly BatchReference[]> {
+  const references: BatchReference[] = [];
+  for (const digest of store.recovered.batches) {
+    const bytes = await store.batch(digest);
+    const parsed = bytes && parseBatch(bytes);
+    if (
+      parsed?.kind === "ok" &&
+      parsed.value.messages.every((message) => isExecutedOrExpired(store, message, chain.time))
+    )
+      continue;
+    const zone = parsed?.kind === "ok" ? chain.zoneName(parsed.value.zone) : undefined;
+    if (parsed?.kind === "ok" && zone !== undefined) references.push(referenceOf(parsed.value, zone));
+  }
+  return references;
+}
+
+/**
+ * Returns whether no block after this time can execute the message: a block up to the ledger's height has a message
+ * with its key, or rejected this very message as a whole, or it has expired.
+ */
+export function isExecutedOrExpired({ keys }: Pick<Store, "keys">, message: PaymentMessage, time: number): boolean {
+  const { header, bytes } = message;
+  const { kind, institution, messageKey, expiry } = header;
+  if (kind === creditBundle) return areEntriesExecutedOrExpired(keys, message, time);
+  if (expiry <= time) return true;
+  return (
+    keys.find(kind | messageKeyKind, institution, messageKey, 0) !== undefined ||
+    keys.find(kind | messageHashKind, institution, messageHash(bytes), 0) !== undefined
+  );
+}

@@ -1,0 +1,118 @@
+/**
+ * Discovers the chain's current members. While this validator was offline, seats may have got new keys: the peers that
+ * it lists are then gone, and it refuses their successors. Handovers name these and are self-authenticating, so any
+ * source will do: a member that mentions a later epoch or, while too few members are connected, any peer at the seats'
+ * addresses.
+ */
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import {
+  decodeCheckpointPart,
+  encodeFetchCheckpoint,
+  type FetchCheckpointReply,
+} from "../../../protocol/codec/peer-requests.ts";
+import { type Height, type SeatIndex, height as toHeight } from "../../../protocol/consensus/types.ts";
+import { powerOf } from "../../../protocol/consensus/voting-power.ts";
+import type { Limits } from "../limits.ts";
+import { createMembership, type Membership } from "../membership.ts";
+import type { DriverContext } from "../options.ts";
+import type { Network, PeerName } from "../ports.ts";
+import { extractHandovers, followHandovers } from "./handover-transfer.ts";
+import { beginTransfer, type Transfer } from "./transfer.ts";
+
+export interface MemberDiscovery {
+  /** Returns the newest members known here: those of this process's epoch, unless handovers led to a later one. */
+  membership(): Membership;
+  /** Called when a member mentions an epoch that has not begun here. */
+  onLaterEpoch(by: SeatIndex): void;
+  stop(): void;
+}
+
+export interface MemberDiscoveryOptions
+  extends Pick<DriverContext, "clock" | "membership" | "keys" | "gate" | "peerName" | "addressesOf" | "penalizePeer"> {
+  readonly network: Pick<Network, "request" | "requestAt">;
+  readonly limits: Pick<Limits, "requestTimeoutMs">;
+  readonly isConnected: (peer: PeerName) => boolean;
+  /** Called when members of a later epoch are known, so that they may connect. */
+  readonly onFound: () => void;
+}
+
+const pollIntervalMs = 5_000;
+/** Longest time for which one peer is asked, ms. */
+const maxTransferMs = 10_000;
+/** No checkpoint has so many parts, so the answer names the checkpoint and contains none of it. */
+const noPart = 65_535;
+
+export function createMemberDiscovery(options: MemberDiscoveryOptions): MemberDiscovery {
+  const { clock, network, keys } = options;
+  let peersAhead = new Set<PeerName>();
+  /** Members that sent invalid handovers, which are expensive to verify. They are not asked again. */
+  const byzantinePeers = new Set<PeerName>();
+  let later: Membership | undefined;
+  let stopped = false;
+
+  function membership(): Membership {
+    const current = options.membership();
+    return later && later.config.epoch > current.config.epoch ? later : current;
+  }
+
+  /** Returns the peers to ask, by name if they are members. */
+  function sources(): readonly { readonly peer?: PeerName; readonly transfer: Transfer }[] {
+    const { config, others, totals } = membership();
+    const connected = others.filter(({ peer }) => options.isConnected(peer));
+    const isIsolated =
+      powerOf(
+        config,
+        connected.map(({ seat }) => seat),
+      ) <= totals.fault;
+    const missing = isIsolated ? others.filter((other) => !connected.includes(other)) : [];
+    const addresses = missing.flatMap(({ member }) => options.addressesOf(member.id));
+    const byAddress = { ...options, network: { request: network.requestAt } };
+    const peers = [...peersAhead];
+    peersAhead = new Set();
+    return [
+      ...peers.map((peer) => ({ peer, ask: beginTransfer(options, peer, maxTransferMs) })),
+      ...addresses.map((address) => ({ ask: beginTransfer(byAddress, address, maxTransferMs) })),
+    ];
+  }
+
+  /** Follows a peer's handovers to the epoch of its newest checkpoint. */
+  async function learnFrom({ peer, transfer }: ReturnType<typeof sources>[number]): Promise<void> {
+    const part = async (height: Height, index: number): Promise<FetchCheckpointReply | undefined> => {
+      const bytes = await transfer("fetch-checkpoint", encodeFetchCheckpoint({ height, part: index }));
+      const decoded = bytes && decodeCheckpointPart(bytes);
+      return decoded?.kind === "ok" ? decoded.value : undefined;
+    };
+    const newest = await part(toHeight(0), noPart);
+    const epoch = newest?.proof?.block.header.epoch ?? 0;
+    if (!newest || epoch <= membership().config.epoch) return;
+    const path = await followHandovers(epoch, keys(), async (from) =>
+      extractHandovers(await part(newest.height, newest.parts + from)),
+    );
+    if (path.kind === "dishonest" && peer !== undefined) {
+      byzantinePeers.add(peer);
+      options.penalizePeer(peer, path.reason);
+    }
+    if (stopped || path.kind !== "way" || epoch <= membership().config.epoch) return;
+    later = createMembership(path.keys.config, toHex(options.gate.keys.peer), options.peerName);
+    options.onFound();
+  }
+
+  async function pollSources(): Promise<void> {
+    // All at once: one peer that answers as late as it may would use up the others' time.
+    await Promise.all(sources().map(learnFrom));
+    if (!stopped) cancel = clock.after(pollIntervalMs, () => void pollSources());
+  }
+  let cancel = clock.after(pollIntervalMs, () => void pollSources());
+
+  return {
+    membership,
+    onLaterEpoch(by) {
+      const peer = options.membership().peerOf(by);
+      if (peer !== undefined && !byzantinePeers.has(peer)) peersAhead.add(peer);
+    },
+    stop() {
+      stopped = true;
+      cancel();
+    },
+  };
+}

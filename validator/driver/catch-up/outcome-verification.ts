@@ -1,0 +1,99 @@
+/**
+ * Checks a peer's claim about the outcome of a block from before this validator's checkpoint. Together with the block's
+ * batches it must lead to the block's leaf in the certified history.
+ */
+import type { Batch } from "../../../protocol/codec/batch.ts";
+import { bytesEqual } from "../../../protocol/codec/bytes.ts";
+import {
+  creditBundle,
+  messageIdOf,
+  type PaymentMessage,
+  readRecord,
+  recordLeaves,
+  strideOf,
+} from "../../../protocol/codec/payment-message.ts";
+import type { Block, Digest } from "../../../protocol/consensus/types.ts";
+import { zeroDigest } from "../../../protocol/consensus/types.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
+import { encodeEntryOutcomes } from "../../../protocol/ledger/bundle-entries.ts";
+import { historyLeaf } from "../../../protocol/ledger/history.ts";
+import {
+  type BlockOutcome,
+  createOutcomeMatcher,
+  decodeOutcome,
+  encodeOutcome,
+} from "../../../protocol/ledger/outcome.ts";
+import {
+  keysDigest,
+  type ReceiptSource,
+  receiptLeaves,
+  receiptSource,
+  receiptsRoot,
+} from "../../../protocol/ledger/receipt-tree.ts";
+import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
+
+/**
+ * Returns the outcome, rebuilt from what the leaf covers, or an error message if the claim does not match the block.
+ */
+export function verifyOutcome(
+  { header, body }: Block,
+  bytes: Uint8Array,
+  batches: ReadonlyMap<Digest, Batch>,
+  leaf: Uint8Array,
+  institutionOf: (account: number) => number,
+): { readonly bytes: Uint8Array } | string {
+  const claimed = decodeOutcome(bytes);
+  if (claimed.kind === "refused") return claimed.error.reason;
+  const { granted } = claimed.value;
+  if (claimed.value.height !== header.height || granted.length !== body.governance.length)
+    return "an outcome of another block";
+  const sources: ReceiptSource[] = [];
+  const messages: MessageOutcome[] = [];
+  const nextOutcome = createOutcomeMatcher(claimed.value.messages);
+  for (const { digest } of body.batches) {
+    const batch = batches.get(digest);
+    if (!batch) return "an outcome without its batches";
+    for (const [i, message] of batch.messages.entries()) {
+      const hash = batch.hashes[i] as Uint8Array;
+      const next = nextOutcome(hash);
+      if (!next) continue;
+      if (next.codes.length !== message.header.count) return "an outcome that is not its message's";
+      sources.push(receiptSource(message, hash, next.codes));
+      messages.push(rebuildOutcome(message, hash, next.codes, institutionOf));
+    }
+  }
+  const governance = body.governance.map((transaction, i) => {
+    return { hash: sha256(transaction.bytes), granted: granted[i] === true, reason: "" };
+  });
+  const receipts = receiptsRoot(receiptLeaves(sources, governance, header));
+  if (
+    messages.length !== claimed.value.messages.length ||
+    !bytesEqual(historyLeaf(receipts, keysDigest(sources)), leaf)
+  )
+    return "an outcome that is not the certified one";
+  // The leaf does not cover the root after the block, and the root of such an old block is never read.
+  const rebuilt: BlockOutcome = { height: header.height, root: zeroDigest, receiptsRoot: receipts, messages, granted };
+  return { bytes: encodeOutcome(rebuilt) };
+}
+
+function rebuildOutcome(
+  message: PaymentMessage,
+  messageHash: Uint8Array,
+  codes: Uint8Array,
+  institutionOf: (account: number) => number,
+): MessageOutcome {
+  const { header, records } = message;
+  const { institution, count, kind } = header;
+  const creditors = new Set<number>();
+  let settled = 0;
+  for (const [i, code] of codes.entries()) {
+    if (code !== 0) continue;
+    settled += 1;
+    creditors.add(institutionOf(readRecord(records.subarray(i * strideOf(kind)), 0).creditor));
+  }
+  const ascending = [...creditors].sort((a, b) => a - b);
+  const messageKey = messageIdOf(header, messageHash);
+  const outcome = { institution, messageKey, messageHash, payments: count, settled, codes, creditors: ascending };
+  if (kind !== creditBundle) return outcome;
+  return { ...outcome, rows: encodeEntryOutcomes(message, recordLeaves(kind, records), codes, institutionOf) };
+}

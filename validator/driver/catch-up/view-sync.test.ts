@@ -1,0 +1,85 @@
+import { expect, test } from "vitest";
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import { encodeBlocks } from "../../../protocol/codec/peer-requests.ts";
+import { startEpoch } from "../../../protocol/consensus/step.ts";
+import { testConfig } from "../../../protocol/consensus/testing/cluster.ts";
+import type { Certificate, Epoch } from "../../../protocol/consensus/types.ts";
+import { height, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
+import { blsSigner, memberKeys } from "../../../protocol/crypto/bls.ts";
+import { assembleCertificate } from "../../../protocol/crypto/certificates.ts";
+import { createMembership } from "../membership.ts";
+import { createViewSync, type ViewSyncOptions } from "./view-sync.ts";
+
+const signers = [0, 1, 2, 3].map((i) => blsSigner(new Uint8Array(32).fill(i + 1)));
+const plain = testConfig({ powers: [1, 1, 1, 1] });
+const members = plain.members.map((member, i) => ({
+  ...member,
+  blsKey: toHex(signers[i]!.publicKey),
+  peerKey: `0${i}`.repeat(32),
+}));
+
+/** Returns what a driver knows in an epoch. In the second one the seats are in another order. */
+function epochOf(epoch: number) {
+  const config = { ...plain, epoch: epoch as Epoch, members: epoch === 0 ? members : members.toReversed() };
+  const executed = { height: height(0), root: config.anchor.root, coverage: { modeSeq: 0, degraded: [] }, sequence: 0 };
+  return {
+    keys: memberKeys(config),
+    membership: createMembership(config, members[3]!.peerKey, (key) => key),
+    state: startEpoch(config, undefined, executed),
+  };
+}
+
+const nullifications = Array.from({ length: 130 }, (_, i): Certificate => {
+  const { keys } = epochOf(0);
+  const ballot = { kind: "nullify", epoch: keys.config.epoch, view: view(i + 1), block: zeroDigest } as const;
+  const votes = signers.map((signer, seat) => {
+    return { ...ballot, signer: seatIndex(seat), signature: signer.signBallot(keys.config, ballot) };
+  });
+  const made = assembleCertificate(keys, ballot, votes);
+  if (made.kind === "bad") throw new Error("a vote is bad");
+  return made.certificate;
+});
+
+/** Requests views of an epoch that ends at the given moment. Returns the penalized peers. */
+async function requestViews(reply: Uint8Array, ends: "before the answer" | "between two turns") {
+  const penalized: string[] = [];
+  let now = epochOf(0);
+  const options: unknown = {
+    clock: {
+      now: () => ({ monotonic: 0, wall: 0 }),
+      async yield() {
+        now = epochOf(1);
+      },
+    },
+    network: {
+      async request() {
+        if (ends === "before the answer") now = epochOf(1);
+        return { kind: "ok", bytes: reply };
+      },
+    },
+    keys: () => now.keys,
+    membership: () => now.membership,
+    state: () => now.state,
+    feed: () => {},
+    penalizePeer: (peer: string) => penalized.push(peer),
+    limits: { requestTimeoutMs: 1_000 },
+  };
+  await createViewSync(options as ViewSyncOptions)({
+    kind: "fetch-views",
+    above: view(0),
+    below: view(200),
+    from: seatIndex(0),
+  });
+  return penalized;
+}
+
+test("no peer is penalized for certificates of an epoch that ends while they are verified", async () => {
+  const heights = { finalizedHeight: height(0), lowestHeight: height(1) };
+  const reply = { blocks: [], finalization: undefined, outcomes: [], ...heights, certificates: nullifications };
+  expect(await requestViews(encodeBlocks(reply), "between two turns")).toEqual([]);
+});
+
+test("the sender of a malformed reply is penalized, not the next holder of its seat", async () => {
+  const [first] = await requestViews(Uint8Array.of(255), "before the answer");
+  expect(first).toBe(members[0]!.peerKey);
+});

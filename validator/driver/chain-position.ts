@@ -1,0 +1,69 @@
+/** This validator's position on the chain: the executed ledger and the current epoch. All components read it. */
+import { type Block, digest } from "../../protocol/consensus/types.ts";
+import { type MemberKeys, memberKeys } from "../../protocol/crypto/bls.ts";
+import type { SettlementLedger } from "../../protocol/ledger/execute.ts";
+import { type ChainView, createChainView } from "./chain-view.ts";
+import { ledgerFromCheckpoint, ledgerFromGenesis } from "./execution/open-ledger.ts";
+import { createMembership, type Membership } from "./membership.ts";
+import type { DriverOptions } from "./options.ts";
+
+interface Epoch {
+  readonly keys: MemberKeys;
+  readonly membership: Membership;
+}
+
+export interface ChainPosition {
+  readonly ledger: () => SettlementLedger;
+  readonly view: ChainView;
+  readonly keys: () => MemberKeys;
+  readonly membership: () => Membership;
+  /** Called when the ledger has executed the block. */
+  passed(block: Block): void;
+  /** Returns the epoch that begins after an executed closing block. */
+  epochAfter(closing: Block): Epoch;
+  enter(epoch: Epoch): void;
+  /** Replaces the ledger; `time` is that of its newest block. */
+  jump(ledger: SettlementLedger, time: number): void;
+}
+
+/** Opens the position at the newest checkpoint on the volume, else at genesis. `ownKey`: peer key, hexadecimal. */
+export function openChainPosition(
+  options: Pick<DriverOptions, "chain" | "store" | "peerName" | "parameters">,
+  ownKey: string,
+): ChainPosition {
+  const { chain, store, peerName, parameters } = options;
+  const kept = store.recovered.checkpoint;
+  const statement = chain.genesis.restored?.statement;
+  const opened = kept ? ledgerFromCheckpoint(chain, store.keys, kept.parts) : ledgerFromGenesis(chain, store.keys);
+  if (!opened) throw new Error(`the checkpoint at height ${kept?.height} is no snapshot`);
+  let ledger = opened;
+  let epoch = epochOf(ledger.epochConfig);
+  let time = epoch.keys.config.anchor.time;
+
+  function epochOf(config: MemberKeys["config"]): Epoch {
+    const keys = memberKeys({ ...config, parameters: { ...config.parameters, ...parameters } });
+    return { keys, membership: createMembership(keys.config, ownKey, peerName) };
+  }
+
+  return {
+    ledger: () => ledger,
+    view: createChainView(
+      () => ledger,
+      () => time,
+      statement && { chainId: digest(statement.chainId), height: statement.height },
+    ),
+    keys: () => epoch.keys,
+    membership: () => epoch.membership,
+    passed(block) {
+      time = block.header.time;
+    },
+    epochAfter: (closing) => epochOf(ledger.nextEpoch(closing)),
+    enter(next) {
+      epoch = next;
+    },
+    jump(other, at) {
+      ledger = other;
+      time = at;
+    },
+  };
+}

@@ -1,0 +1,309 @@
+import { expect, test } from "vitest";
+import { buildBatch } from "../../../protocol/codec/batch.ts";
+import { encodeBatches } from "../../../protocol/codec/peer-requests.ts";
+import { samplePayments } from "../../../protocol/codec/testing/samples.ts";
+import { testConfig } from "../../../protocol/consensus/testing/cluster.ts";
+import { type Digest, digest, type Input, seatIndex } from "../../../protocol/consensus/types.ts";
+import { createSimClock, createSimWorld } from "../../simulator/ports/sim-clock.ts";
+import { createMembership } from "../membership.ts";
+import { type BatchFetcherOptions, createBatchFetcher } from "./batch-fetcher.ts";
+import type { BatchReceiver } from "./batch-receiver.ts";
+import { referenceOf } from "./batch-store.ts";
+
+test("a needed batch that is on the volume is given to the core without a request to any peer", async () => {
+  const batch = buildBatch(samplePayments.header.zone, [samplePayments]);
+  const fed: Input[] = [];
+  const asked: string[] = [];
+  const options: unknown = {
+    clock: createSimClock(createSimWorld(1)),
+    network: { request: async (peer: string) => void asked.push(peer) },
+    batches: { isHeld: () => true, load: async () => ({ batch, authenticUnder: [] }) },
+    chain: () => ({ zoneName: () => "EU" }),
+    guard: { persist: async () => {} },
+    feed: (input: Input) => fed.push(input),
+  };
+  createBatchFetcher(options as BatchFetcherOptions).fetch([batch], []);
+  await new Promise(setImmediate);
+  expect(fed).toEqual([{ kind: "batch-held", batch: referenceOf(batch, "EU"), creator: undefined }]);
+  expect(asked).toEqual([]);
+});
+
+/**
+ * A member in virtual time that has one batch without its private payloads. `answer`: what a peer says to a request.
+ */
+function lackingPrivates(answer: (peer: string) => Promise<unknown>) {
+  const batch = buildBatch(samplePayments.header.zone, [samplePayments]);
+  const config = testConfig({ powers: [1, 1, 1, 1] });
+  const world = createSimWorld(1);
+  const fed: Input[] = [];
+  /** `isNew`: the core still remembers that a final block has the batch. Later it only awaits its private payloads. */
+  const log = { hasBatch: true, hasAll: false, isNew: true };
+  const [ordered, none] = [new Map([[batch.digest, 1]]), new Map<Digest, number>()];
+  const members = createMembership(config, config.members[0]?.peerKey ?? "", (key) => key);
+  const options: unknown = {
+    clock: createSimClock(world),
+    network: { request: answer },
+    batches: {
+      isHeld: () => log.hasAll,
+      lacks: () => (log.hasBatch ? "" : undefined),
+      load: async () => ({ batch, authenticUnder: [] }),
+    },
+    membership: () => members,
+    catchUp: () => ({ successors: { membership: () => members } }),
+    receiving: { isComing: () => false },
+    state: () => ({
+      finalBatches: log.isNew ? ordered : none,
+      fetchingBatches: none,
+      awaitedBatches: log.isNew ? none : ordered,
+    }),
+    chain: () => ({ zoneName: () => "" }),
+    feed: (input: Input) => fed.push(input),
+    guard: { persist: async () => {} },
+    limits: { replyBatches: 16, requestTimeoutMs: 5_000 },
+  };
+  const fetching = createBatchFetcher(options as BatchFetcherOptions);
+  fetching.fetch([batch], []);
+  return { batch, config, world, fed, log, fetching };
+}
+
+const nothing = { kind: "ok", bytes: encodeBatches([]) };
+
+/** One of seven members in virtual time that lacks every batch. `answer`: what a peer says to a request. */
+function lackingAll(
+  answer: (peer: string) => Promise<unknown>,
+  fetched: BatchReceiver["receiveFetched"],
+  changes: object = {},
+) {
+  const config = testConfig({ powers: Array(7).fill(1) });
+  const world = createSimWorld(1);
+  const members = createMembership(config, config.members[0]?.peerKey ?? "", (key) => key);
+  const options: unknown = {
+    clock: createSimClock(world),
+    network: { request: answer },
+    batches: { isHeld: () => false, lacks: () => undefined },
+    membership: () => members,
+    catchUp: () => ({ successors: { membership: () => members } }),
+    receiving: { isComing: () => false, fetched },
+    state: () => ({
+      finalBatches: new Map(),
+      fetchingBatches: { has: (digest: Digest) => digest !== batchOfSample.digest, get: () => undefined },
+    }),
+    quotas: { hasRoom: () => true },
+    limits: { replyBatches: 16, requestTimeoutMs: 5_000, batchBytes: 1, batchPrivateBytes: 1 },
+    ...changes,
+  };
+  return {
+    world,
+    peers: config.members.map(({ peerKey }) => peerKey),
+    ...createBatchFetcher(options as BatchFetcherOptions),
+  };
+}
+
+const batchOfSample = buildBatch(samplePayments.header.zone, [samplePayments]);
+const sample = { kind: "ok", bytes: encodeBatches([{ batch: batchOfSample.bytes, privates: [] }]) };
+const digestOf = (n: number) => digest(`0${n}`.repeat(32));
+
+test("the announcer of a batch is charged for it, even if it arrives after the last fetch attempt", async () => {
+  const paying: unknown[] = [];
+  const { world, peers, announced } = lackingAll(
+    async (peer) => {
+      if (peer !== peers[6]) return nothing;
+      await new Promise<void>((resolve) => world.schedule(4_900, resolve));
+      return sample;
+    },
+    async (_push, _isWanted, { payerOf }) => {
+      paying.push(payerOf(batchOfSample.digest));
+      return { kind: "held" };
+    },
+  );
+  announced(seatIndex(6), batchOfSample.digest, [seatIndex(6)]);
+  await world.runFor(6_000);
+  expect(paying).toEqual([peers[6]]);
+});
+
+test("however many members are silent, the others are asked within a second", async () => {
+  const asked = new Set<string>();
+  const { world, peers, fetch } = lackingAll(
+    (peer) => {
+      asked.add(peer);
+      return new Promise(() => {});
+    },
+    async () => ({ kind: "held" }),
+  );
+  for (const [n, silent] of [1, 1, 2, 2].entries()) fetch([{ digest: digestOf(n) }], [seatIndex(silent)]);
+  await world.runFor(900);
+  expect([...asked]).toEqual([peers[1], peers[2]]);
+  await world.runFor(200);
+  expect(asked.size).toBeGreaterThan(2);
+});
+
+test("after a restart a batch is held only once it was read and lacks no private payload; what it lacks is fetched", async () => {
+  const fed: Input[] = [];
+  const asked: string[] = [];
+  let isRead = false;
+  const answer = async (peer: string) => {
+    asked.push(peer);
+    return nothing;
+  };
+  const { world, fetch } = lackingAll(answer, async () => ({ kind: "held" }), {
+    batches: {
+      isHeld: () => !isRead,
+      lacks: () => (isRead ? "" : undefined),
+      async load() {
+        isRead = true;
+        return { batch: batchOfSample, authenticUnder: [] };
+      },
+    },
+    state: () => ({
+      rounds: new Map(),
+      finalBatches: new Map(),
+      awaitedBatches: new Map(),
+      fetchingBatches: { has: () => true, get: () => undefined },
+    }),
+    chain: () => ({ zoneName: () => "" }),
+    guard: { persist: async () => {} },
+    feed: (input: Input) => fed.push(input),
+  });
+  fetch([batchOfSample], [seatIndex(1)]);
+  await world.runFor(100);
+  expect(fed).toEqual([{ kind: "batch-partial", batch: referenceOf(batchOfSample, "") }]);
+  expect(asked.length).toBeGreaterThan(0);
+});
+
+/** A block of a leader whose account is full. The member lacks its batch. */
+function leaderOverQuota() {
+  const asked = new Set<string>();
+  const votes = new Map<number, { readonly block: string }>();
+  const [finalBatches, rounds] = [new Map<Digest, number>(), new Map<number, object>()];
+  const block = { hash: "block", header: { view: 1, parent: "anchor" }, body: { batches: [{ digest: digestOf(1) }] } };
+  const state = () => ({
+    finalBatches,
+    fetchingBatches: new Map([[digestOf(1), "a leader"]]),
+    rounds,
+    blocks: new Map([["block", block]]),
+    finalized: { view: 0 },
+  });
+  const answer = async (peer: string) => {
+    asked.add(peer);
+    return nothing;
+  };
+  const quotas = { mayName: (leader: string) => leader !== "a leader" };
+  const member = lackingAll(answer, async () => ({ kind: "held" }), { state, quotas });
+  rounds.set(1, { proposal: { block }, votes: { notarize: votes } });
+  member.fetch([{ digest: digestOf(1) }], [seatIndex(1)]);
+  return { ...member, asked, votes, finalBatches, rounds };
+}
+
+test("a batch of a leader that is over its quota is fetched once an honest member has voted for its block", async () => {
+  const { world, asked, votes } = leaderOverQuota();
+  for (const seat of [1, 2]) votes.set(seat, { block: "block" });
+  votes.set(3, { block: "another" });
+  await world.runFor(1_000);
+  expect(asked.size).toBe(0);
+  votes.set(3, { block: "block" });
+  await world.runFor(100);
+  expect(asked.size).toBeGreaterThan(0);
+});
+
+test("no batch of a certified or final block waits for its leader's quota", async () => {
+  for (const become of [
+    ({ rounds }: ReturnType<typeof leaderOverQuota>) => rounds.set(1, { notarization: { block: "block" } }),
+    ({ finalBatches }: ReturnType<typeof leaderOverQuota>) => finalBatches.set(digestOf(1), 1),
+    ({ fetchFinal }: ReturnType<typeof leaderOverQuota>) => fetchFinal({ digest: digestOf(1) }),
+  ]) {
+    const member = leaderOverQuota();
+    become(member);
+    await member.world.runFor(100);
+    expect(member.asked.size).toBeGreaterThan(0);
+  }
+});
+
+test("a member is not late because its batches take long to check", async () => {
+  const asked: string[] = [];
+  const { world, peers, fetch } = lackingAll(
+    async (peer) => {
+      asked.push(peer);
+      return sample;
+    },
+    async () => {
+      await new Promise<void>((resolve) => world.schedule(2_000, resolve));
+      return { kind: "held" };
+    },
+  );
+  fetch([{ digest: digestOf(1) }], [seatIndex(3)]);
+  await world.runFor(1_900);
+  expect(asked).toEqual([peers[3]]);
+});
+
+test("a silent peer delays giving up on a notarized block's private payloads by a second at most", async () => {
+  const silent = testConfig({ powers: [1, 1, 1, 1] }).members[3]?.peerKey;
+  const { batch, world, fed } = lackingPrivates((peer) =>
+    peer === silent ? new Promise(() => {}) : Promise.resolve(nothing),
+  );
+  await world.runFor(900);
+  const partial = { kind: "batch-partial", batch: referenceOf(batch, "") };
+  expect(fed).toEqual([partial]);
+  await world.runFor(200);
+  expect(fed).toEqual([partial, { kind: "batch-held", batch: referenceOf(batch, ""), creator: undefined }]);
+});
+
+test("a slow or unhelpful member does not block a fetch, and is ranked lower", async () => {
+  const asked: string[] = [];
+  const { batch, config, world, log, fetching } = lackingPrivates((peer) => {
+    asked.push(peer);
+    if (asked.length === 3) log.hasAll = true;
+    return asked.length === 1 ? new Promise(() => {}) : Promise.resolve(nothing);
+  });
+  const [, first, second, third] = config.members.map(({ peerKey }) => peerKey);
+  await world.runFor(1_100);
+  expect(asked).toEqual([first, second, third]);
+  log.hasAll = false;
+  fetching.fetch([batch], [1, 2].map(seatIndex));
+  await world.runFor(50);
+  expect(asked[3]).toBe(third);
+});
+
+test("private payloads are asked for as long as the core awaits them, however many batches became final since", async () => {
+  const asked: string[] = [];
+  const { world, log } = lackingPrivates(async (peer) => {
+    asked.push(peer);
+    return { kind: "failed" };
+  });
+  log.isNew = false;
+  await world.runFor(10_000);
+  asked.length = 0;
+  await world.runFor(5_000);
+  expect(asked.length).toBeGreaterThan(0);
+});
+
+test("a member that awaits lost private payloads again in a new epoch proceeds without them as before", async () => {
+  const { world, fed, log, fetching } = lackingPrivates(async () => nothing);
+  const given = () => fed.filter(({ kind }) => kind === "batch-held").length;
+  await world.runFor(5_000);
+  expect(given()).toBe(1);
+  log.isNew = false;
+  fetching.begin();
+  await world.runFor(5_000);
+  expect(given()).toBe(2);
+});
+
+test("private payloads that seem lost are asked for now and then, in later epochs too, until the log drops their batch", async () => {
+  const asked: string[] = [];
+  const { world, log, fetching } = lackingPrivates(async (peer) => {
+    asked.push(peer);
+    return nothing;
+  });
+  const askedWithin = async (minutes: number) => {
+    asked.length = 0;
+    await world.runFor(minutes * 60_000);
+    return asked.length;
+  };
+  expect(await askedWithin(60)).toBeLessThan(80);
+  for (const _ of ["an epoch", "the next"]) {
+    expect(await askedWithin(11)).toBeGreaterThan(0);
+    expect(new Set(asked).size).toBe(3);
+    fetching.begin();
+  }
+  log.hasBatch = false;
+  expect(await askedWithin(60)).toBe(0);
+});

@@ -1,0 +1,203 @@
+import { expect, test } from "vitest";
+import { createCooperativeScheduler, runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
+import { buildBatch, maxBatchPrivateBytes } from "../../../protocol/codec/batch.ts";
+import { messageHash } from "../../../protocol/codec/payment-message.ts";
+import { encodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
+import { encodePrivatePayload } from "../../../protocol/codec/private-payload.ts";
+import { samplePayments, samplePrivate } from "../../../protocol/codec/testing/samples.ts";
+import { type Digest, seatIndex } from "../../../protocol/consensus/types.ts";
+import { createSimClock, createSimWorld } from "../../simulator/ports/sim-clock.ts";
+import { type BatchReceiverOptions, createBatchReceiver, matchPrivatePayloads } from "./batch-receiver.ts";
+import type { StoredBatch } from "./batch-store.ts";
+
+const batch = buildBatch(samplePayments.header.zone, [samplePayments]);
+const pushOf = (items: typeof samplePrivate) => ({
+  batch: batch.bytes,
+  privates: [{ message: messageHash(samplePayments.bytes), content: encodePrivatePayload(items) }],
+});
+
+const ofBlock = { payerOf: () => undefined, leaderOf: () => undefined };
+
+function createTestReceiver(finalBatches = new Map(), changes: object = {}) {
+  const clock = createSimClock(createSimWorld(1));
+  const charged: number[] = [];
+  let stored = 0;
+  let wasComing = false;
+  const options: unknown = {
+    clock,
+    inTurns: createCooperativeScheduler(clock),
+    batches: {
+      isHeld: () => stored > 0,
+      lacks: () => undefined,
+      hasPrivate: () => stored > 0,
+      async store() {
+        stored += 1;
+        wasComing = made.isProcessing(batch.digest);
+      },
+      recent: () => undefined,
+    },
+    membership: () => ({ keeps: () => true, peerOf: () => "a", seatOf: () => seatIndex(1) }),
+    chain: () => ({ zoneName: () => "", keysAt: () => [], time: 0 }),
+    feed: () => {},
+    observe: () => {},
+    quotas: {
+      hasRoom: () => true,
+      charge: (_member: string, _digest: string, bytes: number) => charged.push(bytes) > 0,
+      named: (_leader: string, _digest: string, bytes: number) => charged.push(bytes),
+    },
+    state: () => ({ finalBatches }),
+    ...changes,
+  };
+  const made = createBatchReceiver(options as BatchReceiverOptions);
+  return { ...made, stored: () => stored, wasComing: () => wasComing, charged };
+}
+
+test("a batch that comes twice at a time is checked and kept once", async () => {
+  const { receivePushed, receiveFetched, isProcessing, wasComing, stored } = createTestReceiver();
+  const first = receivePushed(seatIndex(1), encodeBatchPush(pushOf(samplePrivate)));
+  const second = receiveFetched(pushOf(samplePrivate), () => true, ofBlock);
+  expect([await first, await second]).toEqual([{ kind: "held" }, { kind: "held" }]);
+  expect([wasComing(), isProcessing(batch.digest)]).toEqual([true, false]);
+  expect(stored()).toBe(1);
+});
+
+test("a copy with wrong private payloads does not prevent accepting a valid one", async () => {
+  const { receivePushed, receiveFetched, stored } = createTestReceiver();
+  const others = samplePrivate.map((item) => ({ ...item, content: Buffer.from("another") }));
+  const first = receivePushed(seatIndex(1), encodeBatchPush(pushOf(others)));
+  const second = receiveFetched(pushOf(samplePrivate), () => true, ofBlock);
+  expect((await first).kind).toBe("refused");
+  expect((await second).kind).toBe("held");
+  expect(stored()).toBe(1);
+});
+
+test("a message that a faulty member put into a batch many times brings its private payload once", () => {
+  const { privates } = pushOf(samplePrivate);
+  const copies = buildBatch(samplePayments.header.zone, Array(50).fill(samplePayments));
+  expect(runToCompletion(matchPrivatePayloads(copies, privates))).toMatchObject({ parts: [{}], missing: false });
+});
+
+test("a batch is charged with its private payloads, unless a final block has it already", async () => {
+  const first = createTestReceiver();
+  await first.receivePushed(seatIndex(1), encodeBatchPush(pushOf(samplePrivate)));
+  expect(first.charged).toEqual([batch.bytes.length + encodePrivatePayload(samplePrivate).length]);
+  const late = createTestReceiver(new Map([[batch.digest, 1]]));
+  expect(await late.receivePushed(seatIndex(1), encodeBatchPush(pushOf(samplePrivate)))).toEqual({ kind: "held" });
+  expect(late.charged).toEqual([]);
+});
+
+/** The chain from protocol version 8 on. */
+const stating = { chain: () => ({ zoneName: () => "EU", rules: { statesPrivate: true }, keysAt: () => [], time: 0 }) };
+const privateLength = encodePrivatePayload(samplePrivate).length;
+const statingBatch = (bytes: number) => buildBatch(batch.zone, batch.messages, batch.hashes, bytes);
+
+test("a batch costs the same inside and outside its zone; one that does not state its private bytes costs the most", async () => {
+  const { privates } = pushOf(samplePrivate);
+  const charged = async (keeps: boolean, { bytes } = statingBatch(privateLength)) => {
+    const membership = () => ({ keeps: () => keeps, peerOf: () => "a", seatOf: () => seatIndex(1) });
+    const one = createTestReceiver(undefined, { ...stating, membership });
+    await one.receivePushed(seatIndex(1), encodeBatchPush({ batch: bytes, privates: keeps ? privates : [] }));
+    return one.charged;
+  };
+  expect(await charged(true)).toEqual([batch.bytes.length + privateLength]);
+  expect(await charged(false)).toEqual([batch.bytes.length + privateLength]);
+  expect(await charged(false, batch)).toEqual([batch.bytes.length + maxBatchPrivateBytes]);
+});
+
+test("a batch may state its private bytes only from version 8 on, and brings no more than it states", async () => {
+  const pushed = (bytes: number, changes?: object) => {
+    const push = encodeBatchPush({ ...pushOf(samplePrivate), batch: statingBatch(bytes).bytes });
+    return createTestReceiver(undefined, changes).receivePushed(seatIndex(1), push);
+  };
+  expect(await pushed(privateLength)).toMatchObject({ kind: "refused", dishonest: false });
+  expect(await pushed(privateLength, stating)).toEqual({ kind: "held" });
+  expect(await pushed(privateLength - 1, stating)).toMatchObject({ kind: "refused", dishonest: true });
+});
+
+test("a leader's account is not charged for a batch that comes after its block is final", async () => {
+  const causes = { ...ofBlock, leaderOf: () => "a leader" };
+  const early = createTestReceiver();
+  await early.receiveFetched(pushOf(samplePrivate), () => true, causes);
+  expect(early.charged.length).toBe(1);
+  const late = createTestReceiver(new Map([[batch.digest, 1]]));
+  expect(await late.receiveFetched(pushOf(samplePrivate), () => true, causes)).toEqual({ kind: "held" });
+  expect(late.charged).toEqual([]);
+});
+
+const batchesIn = (memory: Map<Digest, StoredBatch>) => ({
+  isHeld: (digest: Digest) => memory.has(digest),
+  lacks: () => undefined,
+  hasPrivate: () => true,
+  store: async (stored: StoredBatch) => void memory.set(stored.batch.digest, stored),
+  recent: (digest: Digest) => memory.get(digest),
+});
+
+test("a batch that a block needs does not wait for signatures in others", async () => {
+  let time = 0;
+  const clock = {
+    // Each step takes a little, and each signature 0.1 ms.
+    now() {
+      time += 0.005;
+      return { monotonic: time, wall: 0 };
+    },
+    yield: () => new Promise<void>((resolve) => void setImmediate(resolve)),
+  };
+  const keysAt = () => {
+    time += 0.1;
+    return [];
+  };
+  const { receiveFetched } = createTestReceiver(undefined, {
+    clock,
+    inTurns: createCooperativeScheduler(clock),
+    chain: () => ({ zoneName: () => "", keysAt, time: 0 }),
+    batches: batchesIn(new Map()),
+  });
+  const take = (messages: number) => {
+    const { bytes } = buildBatch(samplePayments.header.zone, Array(messages).fill(samplePayments));
+    const push = { batch: bytes, privates: pushOf(samplePrivate).privates };
+    return receiveFetched(push, () => true, ofBlock);
+  };
+  await Promise.all(Array.from({ length: 60 }, (_, i) => take(100 + i)));
+  const began = time;
+  await take(99);
+  expect(time - began).toBeLessThan(10);
+});
+
+test("whatever one member pushes, no turn of the event loop is long, and no answer waits for signatures", async () => {
+  const turns = [0];
+  const ends: (() => void)[] = [];
+  let checked = 0;
+  const clock = {
+    // Each signature takes 0.1 ms.
+    now: () => ({ monotonic: 0.1 * checked, wall: 0 }),
+    yield: () => new Promise<void>((resolve) => void ends.push(resolve)),
+  };
+  const keysAt = () => {
+    checked += 1;
+    turns[turns.length - 1]! += 0.1;
+    return [];
+  };
+  const { receivePushed } = createTestReceiver(undefined, {
+    clock,
+    inTurns: createCooperativeScheduler(clock),
+    chain: () => ({ zoneName: () => "", keysAt, time: 0 }),
+    batches: batchesIn(new Map()),
+  });
+  const pushes = Array.from({ length: 20 }, (_, i) => {
+    const { bytes } = buildBatch(samplePayments.header.zone, Array(100 + i).fill(samplePayments));
+    return receivePushed(seatIndex(1), encodeBatchPush({ batch: bytes, privates: pushOf(samplePrivate).privates }));
+  });
+  let answered = 0;
+  void Promise.all(pushes).then(() => {
+    answered = checked;
+  });
+  do {
+    await new Promise((resolve) => setImmediate(resolve));
+    turns.push(0);
+    for (const end of ends.splice(0)) end();
+    await new Promise((resolve) => setImmediate(resolve));
+  } while (ends.length > 0);
+  expect(Math.max(...turns)).toBeLessThan(3);
+  expect(answered).toBeLessThan(100);
+  expect(checked).toBe(2_190);
+});

@@ -1,0 +1,113 @@
+/**
+ * The mempool: turns submissions, and other members' batches, into batches that are held here and that the core may
+ * order.
+ *
+ * In: clients' messages, members' pushes, batches that a block needs. Out: responses to both, batches on the volume and
+ * at the other members, the core's inputs about them. It reads the executed state to validate a message, and never
+ * changes it.
+ */
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import { creditBundle } from "../../../protocol/codec/payment-message.ts";
+import type { Digest } from "../../../protocol/consensus/types.ts";
+import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
+import { findUnorderedBatches } from "../catch-up/crash-recovery.ts";
+import type { DriverContext } from "../options.ts";
+import type { Queries } from "../queries/payment-queries.ts";
+import type { Status } from "../queries/status.ts";
+import type { Signing } from "../signing/signing.ts";
+import { type BatchFetcherOptions, createBatchFetcher } from "./batch-fetcher.ts";
+import { createBatchReceiver } from "./batch-receiver.ts";
+import { createBatchStore, type StoredBatch } from "./batch-store.ts";
+import { measureBatchUsage } from "./batch-usage.ts";
+import { createDissemination } from "./dissemination.ts";
+import { createMessageIndex } from "./message-index.ts";
+import { isForged } from "./message-signatures.ts";
+import { createQuotas } from "./quotas.ts";
+import { createSubmissionQueue } from "./submission-queue.ts";
+import { createSubmitHandler } from "./submit-handler.ts";
+
+export interface MempoolOptions extends DriverContext, Pick<Signing, "guard">, Pick<BatchFetcherOptions, "catchUp"> {
+  readonly answers: () => {
+    readonly status: Pick<Status, "cannotAccept">;
+    readonly queries: Pick<Queries, "executedMessage" | "executedAt">;
+  };
+}
+
+export type Mempool = ReturnType<typeof createMempool>;
+
+export function createMempool(options: MempoolOptions) {
+  const { store, guard, limits, observe, feed, state, ledger, view, membership, answers } = options;
+  const index = createMessageIndex();
+  const submissions = createSubmissionQueue(limits, options.clock, (payments, bytes) =>
+    observe({ kind: "queue", payments, bytes }),
+  );
+  const batches = createBatchStore({
+    store,
+    guard,
+    limits,
+    ownZone(zone) {
+      const name = view.zoneName(zone);
+      return name !== undefined && membership().storesZone(name) ? name : undefined;
+    },
+    held(batch, wasHere) {
+      // Private payloads may come after their batch was executed, and nothing would remove it from the index again. The
+      // core forgets in time which batches are final.
+      const height = state().finalBatches.get(batch.digest);
+      if (height === undefined ? !wasHere : height > ledger().executed.height) index.add(batch);
+    },
+  });
+  const quotas = createQuotas(options);
+  const common = { ...options, batches, quotas, chain: () => view };
+  const receiving = createBatchReceiver(common);
+  const fetching = createBatchFetcher({ ...common, receiving });
+  const dissemination = createDissemination(common);
+  const payload = createSubmitHandler({
+    ...common,
+    submissions,
+    index,
+    dissemination,
+    executed: async (institution, messageKey, hash) => {
+      const found = await answers().queries.executedMessage(institution, messageKey, hash);
+      const { height, outcome } = found ?? {};
+      return outcome && height && { height, hash: toHex(outcome.messageHash), settled: outcome.settled };
+    },
+    executedAt: (institution, messageKey) => answers().queries.executedAt(institution, messageKey),
+    notReady: () => answers().status.cannotAccept(),
+  });
+
+  return {
+    index,
+    submissions,
+    batches,
+    receiving,
+    fetching,
+    dissemination,
+    payload,
+    /** Notifies quotas, dissemination and waiting clients that these batches are in final blocks. */
+    ordered(digests: readonly Digest[]) {
+      quotas.release(digests);
+      for (const digest of digests) dissemination.done(digest);
+      if (digests.length > 0) payload.ordered(digests);
+    },
+    /** Charges the senders of an executed block's batches for the wasted bytes in them. */
+    paidFor(applied: readonly StoredBatch[], outcomes: readonly MessageOutcome[]) {
+      quotas.chargeWaste(measureBatchUsage(applied, outcomes));
+      for (const stored of applied) {
+        const { digest, messages } = stored.batch;
+        const payer = quotas.payerOf(digest);
+        // An institution's key may have changed since the batch's author checked it. A bundle names the key itself.
+        if (payer && messages.some(({ header }, i) => header.kind === creditBundle && isForged(stored, i)))
+          options.penalizePeer(payer, "a bundle that its delegate did not sign");
+      }
+    },
+    /** Offers the core stored batches that are in no final block. Called after a restart. */
+    async offerAgain() {
+      for (const batch of await findUnorderedBatches(store, view)) {
+        const stored = await batches.load(batch.digest);
+        if (!stored || !batches.isHeld(batch.digest)) continue;
+        index.add(stored.batch);
+        feed({ kind: "batch-held", batch, creator: undefined });
+      }
+    },
+  };
+}

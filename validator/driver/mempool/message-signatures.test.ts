@@ -1,0 +1,62 @@
+import { bytesToHex } from "@noble/hashes/utils.js";
+import { expect, test } from "vitest";
+import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
+import { buildBatch } from "../../../protocol/codec/batch.ts";
+import { buildMessage, checkMessage, messageKey, recordLength } from "../../../protocol/codec/payment-message.ts";
+import { buildTransaction } from "../../../protocol/ledger/governance-transaction.ts";
+import { ruleBook } from "../../../protocol/ledger/rules.ts";
+import { testChain } from "../../../protocol/ledger/testing/chain.ts";
+import { createChainView } from "../chain-view.ts";
+import { isAuthentic } from "./message-signatures.ts";
+
+const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));
+const keyOf = (fill: number) => bytesToHex(signerOf(fill).publicKey);
+
+test("a signature by an institution's previous key is valid until that key expires, and no longer", () => {
+  const bic = "QSWADEFFXXX";
+  const chain = testChain(
+    { institutions: [{ bic, key: keyOf(1) }], accounts: [], governance: { threshold: 1, keys: [keyOf(9)] } },
+    {
+      crypto: { verifyEd25519, verifyBls: () => true, provesPossession: () => true },
+      rules: new Map([[1, ruleBook.get(3)!]]),
+    },
+  );
+  const view = createChainView(
+    () => chain.ledger,
+    () => chain.blocks.at(-1)!.header.time,
+  );
+  const signed = [1, 2].map((fill) => {
+    const fields = {
+      kind: 1,
+      institution: 0,
+      zone: 0,
+      atomic: false,
+      messageKey: messageKey(`m${fill}`),
+      chainId: chain.chainId,
+      expiry: chain.genesis.time + 3_600_000,
+      privateRoot: new Uint8Array(32),
+    };
+    const bytes = buildMessage(fields, new Uint8Array(recordLength), (message) => signerOf(fill).sign(message));
+    const checked = checkMessage(bytes);
+    if (checked.kind === "refused") throw new Error(checked.error.reason);
+    return checked.value;
+  });
+  const batch = buildBatch(0, signed);
+  /** The messages of the batch, without any earlier finding about their signatures. */
+  const stored = { batch, authenticUnder: batch.messages.map((): Uint8Array | undefined => undefined) };
+  const goodAt = (time: number) => batch.messages.map((_, i) => isAuthentic(stored, i, view, time));
+
+  expect(goodAt(chain.genesis.time)).toEqual([true, false]);
+  const action = { kind: "rotate-institution", bic, key: keyOf(2), overlapSeconds: 60 } as const;
+  const governance = [
+    buildTransaction(chain.chainId, 0, action, [{ key: 0, sign: (bytes) => signerOf(9).sign(bytes) }]),
+  ];
+  expect(chain.execute([], { governance }).governance).toMatchObject([{ granted: true }]);
+  const { time } = chain.blocks.at(-1)!.header;
+  expect([goodAt(time), goodAt(time + 59_999), goodAt(time + 60_000)]).toEqual([
+    [true, true],
+    [true, true],
+    [false, true],
+  ]);
+  expect(view.keysAt(7, time)).toEqual([]);
+});

@@ -1,0 +1,133 @@
+/** The bounded queue of own submissions until a final block. They are idempotent by (institution, message id). */
+import { createQuota } from "../../../lib/async/quota.ts";
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import { messageIdOf } from "../../../protocol/codec/payment-message.ts";
+import type { Digest } from "../../../protocol/consensus/types.ts";
+import type { Clock } from "../ports.ts";
+import type { Submission } from "./submission-validation.ts";
+
+/** A queued submission. */
+export interface PendingSubmission {
+  readonly submission: Submission;
+  /** Monotonic time of its arrival, ms. */
+  readonly since: number;
+  /** Set when the submission's batch is sealed. */
+  batch: Digest | undefined;
+  /** Monotonic time of acceptance, ms. */
+  acceptedAt: number | undefined;
+  /** Called once the submission is accepted. */
+  readonly waiting: (() => void)[];
+}
+
+export interface SubmissionQueue {
+  /** Number of queued payments that are in no final block yet, including reservations. */
+  readonly payments: number;
+  readonly bytes: number;
+  /** Time for which the oldest submission has waited, ms; 0 if none waits. */
+  readonly waitedMs: number;
+  /** `id`: as returned by `idOf`. */
+  find(institution: number, id: Uint8Array): PendingSubmission | undefined;
+  /** Reserves capacity. Returns the function that releases it; undefined if the queue is full. */
+  reserve(sender: string, payments: number, bytes: number): (() => void) | undefined;
+  /** Returns undefined if the queue is full. */
+  add(submission: Submission): PendingSubmission | undefined;
+  /** Responds to all callers that wait for the submission, because enough members reported its batch durable. */
+  accept(pending: PendingSubmission, now: number): void;
+  /** Removes a submission whose block is final. */
+  complete(pending: PendingSubmission): void;
+  /**
+   * Charges the sender for the wasted part (0 to 1) of a message, because the other members charge this one: that much
+   * of the sender's quota is released only slowly. Other senders are unaffected.
+   */
+  chargeWaste(pending: PendingSubmission, part: number): void;
+  all(): Iterable<PendingSubmission>;
+}
+
+export function pendingKey(institution: number, id: Uint8Array): string {
+  return `${institution} ${toHex(id)}`;
+}
+
+const keyOf = ({ message: { header }, hash }: Submission) => pendingKey(header.institution, messageIdOf(header, hash));
+const sizeOf = ({ message, private: part }: Submission) => message.bytes.length + (part?.content.length ?? 0);
+
+/** Maximum fraction of the queue that one sender may fill. */
+const maxSenderFraction = 3 / 4;
+/** Time in which a sender regains a full queue's worth of wasted quota. */
+const refillMs = 3_600_000;
+
+export function createSubmissionQueue(
+  bounds: { readonly queuePayments: number; readonly queueBytes: number },
+  clock: Pick<Clock, "now">,
+  changed: (payments: number, bytes: number) => void,
+): SubmissionQueue {
+  const pending = new Map<string, PendingSubmission>();
+  const shared = (capacity: number) => createQuota(capacity, capacity * maxSenderFraction);
+  const payments = shared(bounds.queuePayments);
+  const bytes = shared(bounds.queueBytes);
+  const bytesPerMs = bounds.queueBytes / refillMs;
+  /** For each sender that wasted quota, the monotonic time at which it is fully refilled, ms. */
+  const refilledAt = new Map<string, number>();
+  const lostTime = (sender: string) => Math.max(0, (refilledAt.get(sender) ?? 0) - clock.now().monotonic);
+
+  function acquire(sender: string, count: number, size: number): boolean {
+    if (!payments.tryAcquire(sender, count)) return false;
+    const lost = Math.ceil(lostTime(sender) * bytesPerMs);
+    const fits = bytes.tryAcquire(sender, size + lost);
+    if (fits) bytes.release(sender, lost);
+    else payments.release(sender, count);
+    return fits;
+  }
+
+  function release(sender: string, count: number, size: number): void {
+    payments.release(sender, count);
+    bytes.release(sender, size);
+    changed(payments.used, bytes.used);
+  }
+
+  return {
+    get payments() {
+      return payments.used;
+    },
+    get bytes() {
+      return bytes.used;
+    },
+    get waitedMs() {
+      const [oldest] = pending.values();
+      return oldest ? clock.now().monotonic - oldest.since : 0;
+    },
+    find: (institution, id) => pending.get(pendingKey(institution, id)),
+    reserve: (sender, count, size) => (acquire(sender, count, size) ? () => release(sender, count, size) : undefined),
+    add(submission) {
+      if (!acquire(submission.sender, submission.message.header.count, sizeOf(submission))) return undefined;
+      const entry: PendingSubmission = {
+        submission,
+        since: clock.now().monotonic,
+        batch: undefined,
+        acceptedAt: undefined,
+        waiting: [],
+      };
+      pending.set(keyOf(submission), entry);
+      changed(payments.used, bytes.used);
+      return entry;
+    },
+    accept(entry, now) {
+      entry.acceptedAt ??= now;
+      for (const accept of entry.waiting.splice(0)) accept();
+    },
+    complete({ submission }) {
+      const key = keyOf(submission);
+      const entry = pending.get(key);
+      if (!entry) return;
+      pending.delete(key);
+      const { sender, message } = entry.submission;
+      release(sender, message.header.count, sizeOf(entry.submission));
+    },
+    chargeWaste({ submission: { message, sender, key } }, part) {
+      // A gateway signs bundles of several banks. They must not pay for one of them.
+      if (part === 0 || sender === toHex(key)) return;
+      const time = (part * message.bytes.length) / bytesPerMs;
+      refilledAt.set(sender, clock.now().monotonic + lostTime(sender) + time);
+    },
+    all: () => pending.values(),
+  };
+}

@@ -1,0 +1,196 @@
+/** Handles clients' signed messages. Submission is idempotent: the same message gets the same response again. */
+import type { CooperativeScheduler, Request } from "../../../lib/async/cooperative-scheduler.ts";
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import { messageIdOf } from "../../../protocol/codec/payment-message.ts";
+import type { State } from "../../../protocol/consensus/state.ts";
+import type { Digest, Height } from "../../../protocol/consensus/types.ts";
+import type { AuditLogger } from "../audit-logger.ts";
+import type { ChainView } from "../chain-view.ts";
+import { type Limits, maxBatchesPerMember } from "../limits.ts";
+import type { Membership } from "../membership.ts";
+import type { Clock } from "../ports.ts";
+import type { Observer, SubmitResult, ValidatorServices } from "../services.ts";
+import { measureSteps } from "../signing/stage-timing.ts";
+import { createAdmission } from "./admission.ts";
+import { createSealer, maxPaymentBytes, type SealedBatch } from "./batch-sealer.ts";
+import { type Dissemination, tracesOf } from "./dissemination.ts";
+import type { MessageIndex } from "./message-index.ts";
+import { isSignedBy } from "./message-signatures.ts";
+import type { PendingSubmission, SubmissionQueue } from "./submission-queue.ts";
+import { type IngressContext, type Submission, validateSubmission } from "./submission-validation.ts";
+
+export interface SubmitHandler extends Pick<ValidatorServices, "submit" | "shed"> {
+  /** Called with the batches of each final block, which may free capacity. */
+  ordered(batches: readonly Digest[]): void;
+}
+
+export interface SubmitHandlerOptions {
+  readonly clock: Clock;
+  readonly observe: Observer;
+  readonly inTurns: CooperativeScheduler;
+  readonly membership: () => Membership;
+  readonly chain: () => ChainView;
+  readonly submissions: SubmissionQueue;
+  readonly index: MessageIndex;
+  readonly dissemination: Dissemination;
+  readonly limits: Limits;
+  /**
+   * Finds a message that a block already has, by its key, or by its hash if it was rejected as a whole. Returns the
+   * block's height, the message's hash (hexadecimal) and how many of its payments settled.
+   */
+  readonly executed: (
+    institution: number,
+    messageKey: Uint8Array,
+    hash: Uint8Array,
+  ) => Promise<{ readonly height: Height; readonly hash: string; readonly settled: number } | undefined>;
+  /** Returns the block whose execution used up the message's id, even if it is no longer kept here. */
+  readonly executedAt: (institution: number, messageKey: Uint8Array) => Height | undefined;
+  readonly noting: Pick<AuditLogger, "logBatch">;
+  readonly state: () => Pick<State, "finalBatches">;
+  /** Returns why nothing can be accepted now; "" if messages can. */
+  readonly notReady: () => string;
+}
+
+/** Thousands of messages may wait to be checked. There are two queues, so that payments do not wait for files. */
+const [payments, files] = [{ sender: "clients" }, { sender: "clients" }];
+
+const queueOf = (bytes: number): Request => (bytes > maxPaymentBytes ? files : payments);
+
+function ingressContext({ membership, chain, clock, limits }: SubmitHandlerOptions): IngressContext {
+  const { config, self, inZone } = membership();
+  return {
+    chainId: config.chainId,
+    chain: chain(),
+    wall: clock.now().wall,
+    maxClockDrift: config.parameters.maxClockDrift,
+    maxBatchMessageBytes: limits.batchBytes,
+    maxBatchPrivateBytes: limits.batchPrivateBytes,
+    inZone: (zone) => self !== undefined && inZone(self, zone),
+    verifySignature: isSignedBy,
+  };
+}
+
+export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandler {
+  const { clock, observe, inTurns, membership, chain, submissions, index, dissemination, limits } = options;
+  const admission = createAdmission(options);
+  /** Clients whose message is in another member's batch, by batch. */
+  const foreignBatchWaiters = new Map<Digest, (() => void)[]>();
+  const sealer = createSealer({
+    ...limits,
+    clock,
+    chain,
+    inFlight: limits.batchesInFlight,
+    hasCapacity: () => dissemination.size < maxBatchesPerMember(membership().seats.length) / 2,
+    sealed: (sealed) => void publishBatch(sealed),
+  });
+
+  async function publishBatch(sealed: SealedBatch): Promise<void> {
+    const { digest, messages, payments, bytes } = sealed.batch;
+    const traceparents = tracesOf(sealed);
+    observe({ kind: "batch-sealed", digest, messages: messages.length, payments, bytes: bytes.length, traceparents });
+    // Another member may have made the same batch of the same messages, and no block has one twice.
+    if (options.state().finalBatches.has(digest)) sealed.entries.forEach(submissions.complete);
+    else {
+      options.noting.logBatch(sealed.batch);
+      index.add(sealed.batch);
+      await dissemination.disseminate(sealed);
+    }
+    for (const entry of sealed.entries) submissions.accept(entry, clock.now().monotonic);
+    sealer.releaseSlot(sealed);
+  }
+
+  /** Resolves to "accepted" when the function that it adds to `waiting` is called, or after the time to `not-ready`. */
+  function awaitAcceptance(
+    waiting: (() => void)[],
+    messageHash: Uint8Array,
+    timeoutReason: string,
+  ): Promise<SubmitResult> {
+    return new Promise((resolve) => {
+      const cancel = clock.after(limits.acceptTimeoutMs, () => {
+        waiting.splice(waiting.indexOf(accept), 1);
+        resolve({ kind: "not-ready", reason: timeoutReason });
+      });
+      const accept = () => {
+        cancel();
+        resolve({ kind: "accepted", messageHash });
+      };
+      waiting.push(accept);
+    });
+  }
+
+  /** Resolves when the message is accepted, or after the time allowed; the message stays queued. */
+  async function whenAccepted({ acceptedAt, waiting, submission: { hash } }: PendingSubmission): Promise<SubmitResult> {
+    if (acceptedAt !== undefined) return { kind: "accepted", messageHash: hash };
+    return awaitAcceptance(waiting, hash, "too few members have reported the message's batch durable");
+  }
+
+  /**
+   * Resolves when a final block has another member's batch, or on timeout. Members acknowledge a batch only to its
+   * author, and one member's claim about others proves nothing.
+   */
+  async function whenOrdered(batch: Digest, messageHash: Uint8Array): Promise<SubmitResult> {
+    if (options.state().finalBatches.has(batch)) return { kind: "accepted", messageHash };
+    const waiting = foreignBatchWaiters.get(batch) ?? [];
+    foreignBatchWaiters.set(batch, waiting);
+    const answer = await awaitAcceptance(
+      waiting,
+      messageHash,
+      "the message came by another member, and no block has it yet",
+    );
+    if (waiting.length === 0) foreignBatchWaiters.delete(batch);
+    return answer;
+  }
+
+  /** Returns the answer for a message id that is already known; undefined if it is new. */
+  async function checkDuplicate({ message, hash }: Submission): Promise<SubmitResult | undefined> {
+    const { institution } = message.header;
+    const id = messageIdOf(message.header, hash);
+    const name = toHex(hash);
+    const duplicate: SubmitResult = {
+      kind: "refused",
+      code: "DU01",
+      reason: "another message of this institution has this message id",
+    };
+    const pending = submissions.find(institution, id);
+    if (pending) return toHex(pending.submission.hash) === name ? whenAccepted(pending) : duplicate;
+    const held = index.find(institution, id);
+    // Another message under this id that only waits refuses nothing: a faulty member may have forged it, and would forge
+    // the next one once it is executed. Whichever the chain executes first uses the id up.
+    if (held?.hash === name) return whenOrdered(held.batch, hash);
+    const done = await options.executed(institution, id, hash);
+    if (done?.hash === name) return { kind: "accepted", messageHash: hash, height: done.height };
+    const height = done ? undefined : options.executedAt(institution, id);
+    if (height !== undefined)
+      return { ...duplicate, reason: `block ${height}, which is no longer kept here, has a message with this id` };
+    // Only executed payments use a message id up.
+    return done && done.settled > 0 ? duplicate : undefined;
+  }
+
+  return {
+    ordered(digests) {
+      sealer.sealDue();
+      for (const digest of digests) for (const accept of foreignBatchWaiters.get(digest)?.splice(0) ?? []) accept();
+    },
+    shed: (header) => (options.notReady() === "" ? admission.shed(header) : undefined),
+    async submit(bytes, privatePayload, traceparent) {
+      const reason = options.notReady();
+      if (reason !== "") return { kind: "not-ready", reason };
+      const size = bytes.length + (privatePayload?.length ?? 0);
+      const free = admission.reserve(bytes, size);
+      if (!free) return admission.refuse(size);
+      const check = validateSubmission(bytes, privatePayload, traceparent, ingressContext(options));
+      const checked = await inTurns(queueOf(size), measureSteps(clock, observe, "ingress-check", check)).finally(free);
+      if (checked.kind === "refused") return checked;
+      const known = await checkDuplicate(checked.submission);
+      if (known) return known;
+      // Another call with the same id may have arrived during the lookup in the log.
+      const { message, hash } = checked.submission;
+      if (submissions.find(message.header.institution, messageIdOf(message.header, hash)))
+        return (await checkDuplicate(checked.submission)) ?? admission.refuse(size);
+      const entry = submissions.add(checked.submission);
+      if (!entry) return admission.refuse(size);
+      sealer.add(entry);
+      return whenAccepted(entry);
+    },
+  };
+}

@@ -1,0 +1,30 @@
+import { expect, test } from "vitest";
+import { blockHash } from "../../../protocol/codec/block.ts";
+import { finalityDocument, verifyFinality } from "../../../protocol/ledger/proof-finality.ts";
+import { createSwarm } from "../testing/swarm.ts";
+import { anchorOf } from "../testing/trust-anchor.ts";
+
+test("every final block is shown with its proof, through the ends of epochs too, and the same by every member", async () => {
+  const swarm = createSwarm({ seed: 44, parameters: { epochBlocks: 4, idleInterval: 50 } });
+  await swarm.startAll();
+  const newest = () => swarm.driver(0).services.status().finalizedHeight;
+  await swarm.until(() => newest() >= 11 && swarm.driver(1).services.status().finalizedHeight >= 11, 60_000);
+  const anchor = anchorOf(swarm);
+  async function shown(node: number, height: number) {
+    const proof = await swarm.driver(node).services.finality(height);
+    const verified = verifyFinality(proof && JSON.parse(JSON.stringify(finalityDocument(proof))), anchor);
+    if (verified.kind === "refused") throw new Error(`height ${height} of ${node}: ${verified.reason}`);
+    return verified.headers;
+  }
+  for (let height = 1; height <= 10; height++) {
+    const [one, other] = [await shown(0, height), await shown(1, height)].map((headers) =>
+      headers.find((header) => header.height === height),
+    );
+    expect(blockHash(one!)).toBe(blockHash(other!));
+    // A closing block is shown after the block before it, because carriers have the same height.
+    const [first] = await shown(0, height);
+    expect(first?.height).toBe(one?.closing ? height - 1 : height);
+  }
+  expect((await shown(0, 0)).at(-1)?.height).toBeGreaterThan(8);
+  expect(await swarm.driver(0).services.finality(newest() + 1)).toBeUndefined();
+});

@@ -1,0 +1,62 @@
+/** Reads messages of final blocks as they were signed, with their private payloads. */
+import { bytesEqual, toHex } from "../../../protocol/codec/bytes.ts";
+import { creditBundle, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
+import { decodePrivatePayload, type PrivateItem } from "../../../protocol/codec/private-payload.ts";
+import type { Height } from "../../../protocol/consensus/types.ts";
+import type { Store } from "../../storage/types.ts";
+import type { BatchStore } from "../mempool/batch-store.ts";
+import { BoundedMap } from "../mempool/bounded-map.ts";
+
+interface MessageWithPayload {
+  readonly signed: PaymentMessage;
+  /** Undefined if this validator does not have it. */
+  readonly content: Uint8Array | undefined;
+  /** Items of a bundle, one for each entry; empty for other messages. */
+  readonly items: readonly PrivateItem[];
+}
+
+export interface MessageReader {
+  /** Returns the signed message with this hash from the block at this height. */
+  readSigned(height: Height, hash: Uint8Array): Promise<PaymentMessage | undefined>;
+  /** Like `readSigned`, with the message's private payload. */
+  readWithPayload(height: Height, hash: Uint8Array): Promise<MessageWithPayload | undefined>;
+}
+
+/** Bundles cached, with up to 2 MiB of private payload each, because clients request their entries one by one. */
+const maxCachedBundles = 8;
+
+export function createMessageReader(store: Store, batches: BatchStore): MessageReader {
+  const bundles = new BoundedMap<string, MessageWithPayload>(maxCachedBundles);
+
+  async function readSigned(height: Height, hash: Uint8Array): Promise<PaymentMessage | undefined> {
+    const final = await store.finalBlock(height);
+    for (const { digest } of final?.block.body.batches ?? []) {
+      const stored = await batches.load(digest, height);
+      const at = stored?.batch.hashes.findIndex((other) => bytesEqual(other, hash)) ?? -1;
+      if (stored && at >= 0) return stored.batch.messages[at];
+    }
+    return undefined;
+  }
+
+  return {
+    readSigned,
+    async readWithPayload(height, hash) {
+      const name = toHex(hash);
+      const known = bundles.get(name);
+      if (known) return known;
+      const message = await readSigned(height, hash);
+      if (!message) return undefined;
+      const content = (await store.privatePayload(name, height)) ?? emptyPayloadOf(message);
+      if (message.header.kind !== creditBundle || !content) return { signed: message, content, items: [] };
+      const decoded = decodePrivatePayload(content);
+      const opened = { signed: message, content, items: decoded.kind === "ok" ? decoded.value : [] };
+      bundles.set(name, opened);
+      return opened;
+    },
+  };
+}
+
+/** Returns the empty payload if the message commits to none. */
+function emptyPayloadOf({ header }: PaymentMessage): Uint8Array | undefined {
+  return header.privateRoot.every((byte) => byte === 0) ? new Uint8Array(0) : undefined;
+}

@@ -1,0 +1,60 @@
+import { expect, test } from "vitest";
+import { buildBatch } from "../../../protocol/codec/batch.ts";
+import { readRecord } from "../../../protocol/codec/payment-message.ts";
+import { samplePayments } from "../../../protocol/codec/testing/samples.ts";
+import { createQueries, type QueriesOptions } from "./payment-queries.ts";
+
+test("concurrent payment lookups scan cached batches for at most a millisecond per event loop iteration", async () => {
+  const batch = buildBatch(samplePayments.header.zone, [samplePayments]);
+  const { institution, messageKey } = samplePayments.header;
+  let time = 0;
+  let turn = 0;
+  let longest = 0;
+  const options: unknown = {
+    clock: {
+      now: () => ({ monotonic: time }),
+      yield: async () => {
+        await new Promise(setImmediate);
+        turn = time;
+      },
+    },
+    store: { keys: { find: () => undefined } },
+    settlement: { heightOfMessage: () => undefined },
+    index: { find: () => ({ batch: batch.digest }) },
+    state: () => ({ finalBatches: new Map() }),
+    batches: {
+      recentDigests: () => [batch.digest, ...Array.from({ length: 500 }, (_, i) => i)],
+      recent(digest: unknown) {
+        time += 0.01;
+        longest = Math.max(longest, time - turn);
+        return { batch: digest === batch.digest ? batch : { messages: [] } };
+      },
+    },
+  };
+  const queries = createQueries(options as QueriesOptions);
+  const { uetr } = readRecord(samplePayments.records, 0);
+  const sought = [uetr, ...Array.from({ length: 20 }, (_, i) => new Uint8Array(16).fill(i + 1))];
+  const found = await Promise.all(sought.map((each) => queries.payment(institution, each)));
+  const record = samplePayments.records.slice(0, 64);
+  expect(found).toEqual([{ kind: "pending", messageKey, record }, ...sought.slice(1).map(() => ({ kind: "unknown" }))]);
+  expect(longest).toBeLessThan(1.1);
+});
+
+test("a private payload is sought in recent blocks only if its block is not named", async () => {
+  const read: number[] = [];
+  const options: unknown = {
+    clock: { yield: async () => {} },
+    store: { lowestHeight: 1 },
+    settlement: {
+      height: 100_000,
+      heightOfHash: () => undefined,
+      async outcome(at: number) {
+        read.push(at);
+        return { messages: [] };
+      },
+    },
+  };
+  const { privatePayload } = createQueries(options as QueriesOptions);
+  expect(await privatePayload(new Uint8Array(32))).toMatchObject({ kind: "none" });
+  expect([read[0], read.length]).toEqual([100_000, 64]);
+});

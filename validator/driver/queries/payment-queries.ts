@@ -1,0 +1,210 @@
+/** Serves clients' queries for messages, payments, proofs and private payloads, from memory or the log. */
+import { bytesEqual } from "../../../protocol/codec/bytes.ts";
+import { creditTransfer, entryLength } from "../../../protocol/codec/payment-message.ts";
+import { encodePrivatePayload } from "../../../protocol/codec/private-payload.ts";
+import type { Height } from "../../../protocol/consensus/types.ts";
+import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import { findEntryOutcome, isUndecided, readEntryOutcome } from "../../../protocol/ledger/bundle-entries.ts";
+import { messageHashKind, messageKeyKind } from "../../../protocol/ledger/key-kinds.ts";
+import type { BlockOutcome } from "../../../protocol/ledger/outcome.ts";
+import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
+import type { ChainView } from "../chain-view.ts";
+import type { Settlement } from "../execution/settlement.ts";
+import type { BatchStore } from "../mempool/batch-store.ts";
+import type { MessageIndex } from "../mempool/message-index.ts";
+import type { DriverContext } from "../options.ts";
+import type { MessageState, PaymentState, PrivateResult, ValidatorServices } from "../services.ts";
+import { createMessageReader } from "./message-reader.ts";
+import { createRecentPayments, recordAt } from "./recent-payments.ts";
+
+export interface QueriesOptions extends Pick<DriverContext, "clock" | "store" | "state"> {
+  readonly batches: BatchStore;
+  readonly index: MessageIndex;
+  readonly settlement: Settlement;
+  readonly chain: ChainView;
+}
+
+interface ExecutedMessage {
+  readonly height: Height;
+  readonly outcome: MessageOutcome;
+}
+
+export interface Queries extends Pick<ValidatorServices, "message" | "payment" | "privatePayload"> {
+  /**
+   * Returns the executed message with this key; undefined if none is remembered. A message whose payments were all
+   * rejected is found by `hash`, as long as its executed keys exist. After such a lookup its key is enough.
+   */
+  executedMessage(institution: number, messageKey: Uint8Array, hash?: Uint8Array): Promise<ExecutedMessage | undefined>;
+  /** Returns the block whose execution used up the message's id, even if it is no longer kept here. */
+  executedAt(institution: number, messageKey: Uint8Array): Height | undefined;
+}
+
+/** Newest settled blocks that are searched for a message whose block the caller does not name. */
+const recentBlocks = 64;
+
+export function createQueries(options: QueriesOptions): Queries {
+  const { clock, store, batches, index, settlement, state } = options;
+  const messageReader = createMessageReader(store, batches);
+  const recentPayments = createRecentPayments(options);
+
+  function executedAt(institution: number, messageKey: Uint8Array): Height | undefined {
+    const location = store.keys.find(creditTransfer | messageKeyKind, institution, messageKey, 0);
+    return location && toHeight(location.height);
+  }
+
+  async function executedMessage(
+    institution: number,
+    messageKey: Uint8Array,
+    hash?: Uint8Array,
+  ): Promise<ExecutedMessage | undefined> {
+    const known = executedAt(institution, messageKey);
+    const byHash = known === undefined ? hash : undefined;
+    const rejected = byHash && store.keys.find(creditTransfer | messageHashKind, institution, byHash, 0);
+    const height = known ?? rejected?.height ?? settlement.heightOfMessage(institution, messageKey);
+    const block = height === undefined ? undefined : await settlement.outcome(toHeight(height));
+    // Several rejected messages of one block may share an id, so these are looked up by hash.
+    const query = rejected ? { institution, name: byHash } : { institution, messageKey };
+    const outcome = block && findOutcome(block.messages, query)?.outcome;
+    if (!block || !outcome) return undefined;
+    if (rejected) settlement.cacheHeight(block.height, outcome);
+    return { height: block.height, outcome };
+  }
+
+  async function message(institution: number, messageKey: Uint8Array): Promise<MessageState> {
+    const done = await executedMessage(institution, messageKey);
+    if (done) {
+      const { height, outcome } = done;
+      return height <= settlement.height ? { kind: "settled", height, outcome } : { kind: "ordered", height };
+    }
+    // Its block may be missing because this validator came by a checkpoint, while a late copy of its batch is held.
+    const executed = executedAt(institution, messageKey);
+    if (executed !== undefined)
+      return executed > settlement.height
+        ? { kind: "ordered", height: executed }
+        : { kind: "settled", height: executed, outcome: undefined };
+    const held = index.find(institution, messageKey);
+    const height = held && state().finalBatches.get(held.batch);
+    return height === undefined ? { kind: held ? "pending" : "unknown" } : { kind: "ordered", height };
+  }
+
+  async function findExecutedPayment(institution: number, uetr: Uint8Array): Promise<PaymentState | undefined> {
+    const location = store.keys.find(creditTransfer, institution, uetr, 0);
+    if (!location) return undefined;
+    const height = toHeight(location.height);
+    const block = await settlement.outcome(height);
+    const found = block && atPosition(block, location.position);
+    const signed = found && (await messageReader.readSigned(height, found.message.messageHash));
+    if (!found || !signed) return undefined;
+    const { message, offset } = found;
+    const record = recordAt(signed, offset);
+    // In keys from a peer's checkpoint only the order of positions is certified: this may be another payment.
+    if (!bytesEqual(record.subarray(0, 16), uetr)) return undefined;
+    const { messageKey } = message.rows ? readEntryOutcome(message.rows, message.codes, offset) : message;
+    if (height > settlement.height) return { kind: "ordered", height, messageKey, record };
+    return { kind: "settled", height, code: message.codes[offset] ?? 0, messageKey, record };
+  }
+
+  /** Finds a payment that used up no key, because it waits or was rejected recently. Searches only memory. */
+  async function findUnexecutedPayment(institution: number, uetr: Uint8Array): Promise<PaymentState> {
+    for await (const { messageKey, record, offset } of recentPayments(institution, uetr)) {
+      const common = { messageKey, record };
+      const status = await message(institution, messageKey);
+      if (status.kind === "unknown") continue;
+      if (status.kind === "pending") return { kind: "pending", ...common };
+      if (status.kind === "ordered") return { kind: "ordered", height: status.height, ...common };
+      if (!status.outcome) continue;
+      return { kind: "settled", height: status.height, code: status.outcome.codes[offset] ?? 0, ...common };
+    }
+    return { kind: "unknown" };
+  }
+
+  /** Returns the height of the message with this hash, from memory or from the outcomes of recent blocks. */
+  async function heightOfHash(hash: Uint8Array): Promise<Height | undefined> {
+    const known = settlement.heightOfHash(hash);
+    if (known !== undefined) return known;
+    const oldest = Math.max(1, store.lowestHeight, settlement.height - recentBlocks + 1);
+    for (let at = settlement.height; at >= oldest; at = toHeight(at - 1)) {
+      await clock.yield();
+      const block = await settlement.outcome(at);
+      if (block && findOutcome(block.messages, { name: hash })) return at;
+    }
+    return undefined;
+  }
+
+  async function privatePayload(hash: Uint8Array, of?: Height): Promise<PrivateResult> {
+    const height = of ?? (await heightOfHash(hash));
+    if (height === undefined || height > settlement.height)
+      return { kind: "none", reason: "the message is not settled" };
+    const block = await settlement.outcome(height);
+    const found = block && findOutcome(block.messages, { name: hash });
+    const whole = found && (await messageReader.readWithPayload(height, found.message.messageHash));
+    if (!whole) return { kind: "none", reason: "its block is no longer kept here" };
+    const { signed, content, items } = whole;
+    if (!content) return { kind: "none", reason: "this validator is not of the message's zone, or keeps it no longer" };
+    const { institution, creditors } = found.outcome;
+    if (found.entry === undefined) return { kind: "found", content, signed: signed.bytes, institution, creditors };
+    // A client that may read one entry may not read the others.
+    const entry = signed.records.slice(found.entry * entryLength, (found.entry + 1) * entryLength);
+    const item = items[found.entry];
+    const own = item ? encodePrivatePayload([item]) : new Uint8Array(0);
+    return { kind: "found", content: own, signed: entry, institution, creditors };
+  }
+
+  return {
+    executedMessage,
+    executedAt,
+    message,
+    async payment(institution, uetr) {
+      const found = (await findExecutedPayment(institution, uetr)) ?? (await findUnexecutedPayment(institution, uetr));
+      if (found.kind !== "unknown") return found;
+      // Only payments that settled have a key, and it is remembered for longer than the block may be kept.
+      const location = store.keys.find(creditTransfer, institution, uetr, 0);
+      if (!location) return found;
+      const unknown = { height: toHeight(location.height), messageKey: new Uint8Array(32), record: new Uint8Array(0) };
+      return location.height > settlement.height
+        ? { kind: "ordered", ...unknown }
+        : { kind: "settled", code: 0, ...unknown };
+    },
+    privatePayload,
+  };
+}
+
+/** Returns the message and the payment in it at a position of a block, counted over the executed messages. */
+function atPosition(
+  block: BlockOutcome,
+  position: number,
+): { readonly message: MessageOutcome; readonly offset: number } | undefined {
+  let first = 0;
+  for (const message of block.messages) {
+    if (position < first + message.payments) return { message, offset: position - first };
+    first += message.payments;
+  }
+  return undefined;
+}
+
+/** An outcome and its location: a message of the block, or an entry of a bundle in it. */
+interface FoundOutcome {
+  readonly outcome: MessageOutcome;
+  readonly message: MessageOutcome;
+  readonly entry: number | undefined;
+}
+
+/** Finds a message by its institution and id, or by name: its hash, or an entry's. A bundle itself has no name. */
+function findOutcome(
+  messages: readonly MessageOutcome[],
+  query: { readonly institution?: number; readonly messageKey?: Uint8Array; readonly name?: Uint8Array },
+): FoundOutcome | undefined {
+  const { institution, messageKey, name } = query;
+  for (const message of messages) {
+    const entry = findEntryOutcome(message, query);
+    if (message.rows && entry >= 0)
+      return { outcome: readEntryOutcome(message.rows, message.codes, entry), message, entry };
+    if (institution !== undefined && message.institution !== institution) continue;
+    if (isUndecided(message) || (message.rows && name)) continue;
+    const matches = name
+      ? bytesEqual(message.messageHash, name)
+      : messageKey && bytesEqual(message.messageKey, messageKey);
+    if (matches) return { outcome: message, message, entry: undefined };
+  }
+  return undefined;
+}

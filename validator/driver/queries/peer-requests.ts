@@ -1,0 +1,281 @@
+/** Serves batches, blocks and checkpoints to other validators, each reply within a bound. */
+import { parseBatchInSteps } from "../../../protocol/codec/batch.ts";
+import { type BlockBytes, encodeBlock } from "../../../protocol/codec/block.ts";
+import { toHex } from "../../../protocol/codec/bytes.ts";
+import {
+  type BatchPush,
+  decodeFetchBatches,
+  decodeFetchBlocks,
+  decodeFetchCheckpoint,
+  encodeBatches,
+  encodeBlocks,
+  encodeCheckpointPart,
+  type FetchBlocksReply,
+} from "../../../protocol/codec/peer-requests.ts";
+import type { Block, Certificate, Digest, Height } from "../../../protocol/consensus/types.ts";
+import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
+import type { HeldCheckpoint } from "../../storage/types.ts";
+import { encodeHandovers, handoversPart } from "../catch-up/handover-transfer.ts";
+import { certificatesOf } from "../catch-up/view-sync.ts";
+import type { ChainView } from "../chain-view.ts";
+import type { Limits } from "../limits.ts";
+import type { BatchReceiver } from "../mempool/batch-receiver.ts";
+import type { DriverContext } from "../options.ts";
+import type { PeerName, StreamProtocol } from "../ports.ts";
+import type { StaleStateCheck } from "../signing/stale-state-check.ts";
+import type { Proofs } from "./settlement-proofs.ts";
+
+export interface PeerRequestOptions extends Pick<DriverContext, "store" | "membership" | "state" | "inTurns"> {
+  readonly chain: () => ChainView;
+  /** The newest settled height. */
+  readonly settled: () => Height;
+  readonly receiving: BatchReceiver;
+  readonly proofs: Pick<Proofs, "handoverPath">;
+  readonly witnesses: Pick<StaleStateCheck, "signedBy">;
+  readonly penalize: (peer: PeerName, reason: string) => void;
+  readonly limits: Pick<
+    Limits,
+    "replyBytes" | "replyBlocks" | "replyBatches" | "replyCertificates" | "batchPrivateBytes"
+  >;
+}
+
+/** Returns the handler of peers' requests. The message of a rejection is sent to the peer. */
+export function createPeerRequestHandler(
+  options: PeerRequestOptions,
+): (from: PeerName, protocol: StreamProtocol, bytes: Uint8Array) => Promise<Uint8Array> {
+  const { store, membership, chain, state, receiving, penalize, limits } = options;
+
+  function rejectMalformed(from: PeerName, reason: string): never {
+    penalize(from, reason);
+    throw new Error(reason);
+  }
+
+  async function handlePush(from: PeerName, bytes: Uint8Array): Promise<Uint8Array> {
+    const seat = membership().seatOf(from);
+    if (seat === undefined) throw new Error("only members make batches");
+    const received = await receiving.receivePushed(seat, bytes);
+    if (received.kind === "held") return new Uint8Array(0);
+    if (received.dishonest) return rejectMalformed(from, received.reason);
+    throw new Error(received.reason);
+  }
+
+  async function serveBatches(from: PeerName, bytes: Uint8Array): Promise<Uint8Array> {
+    const request = decodeFetchBatches(bytes);
+    if (request.kind === "refused") return rejectMalformed(from, request.error.reason);
+    const of = request.value.height === 0 ? undefined : request.value.height;
+    const found: BatchPush[] = [];
+    let size = 0;
+    for (const digest of request.value.digests.slice(0, limits.replyBatches)) {
+      const batch = await store.batch(digest, of);
+      if (!batch) continue;
+      const privates = request.value.private ? await loadPrivatePayloads(batch, from, of) : [];
+      size += batch.length + privates.reduce((sum, part) => sum + part.content.length, 0);
+      if (found.length > 0 && size > limits.replyBytes) break;
+      found.push({ batch, privates });
+    }
+    return encodeBatches(found);
+  }
+
+  /**
+   * Private payloads go only to members of their zone, those without a zone also to the chain's learners. An honest
+   * batch has no more private bytes than it declares, or than fit a reply; of other batches only the first payloads are
+   * served, since no peer accepts more. For an old block (`of`) all that fit are served, because the requester needs
+   * what the block decided.
+   */
+  async function loadPrivatePayloads(
+    bytes: Uint8Array,
+    from: PeerName,
+    of: Height | undefined,
+  ): Promise<BatchPush["privates"]> {
+    // A peer may send requests continuously.
+    const parsed = await options.inTurns({ sender: `member ${from}` }, parseBatchInSteps(bytes, sha256));
+    if (parsed.kind === "refused") return [];
+    const seat = membership().seatOf(from);
+    const zone = chain().zoneName(parsed.value.zone);
+    if (zone === undefined || !(seat === undefined ? zone === "" : membership().inZone(seat, zone))) return [];
+    const parts: { message: Uint8Array; content: Uint8Array }[] = [];
+    let remainingBytes = (of === undefined ? parsed.value.privateBytes : undefined) ?? limits.batchPrivateBytes;
+    // A faulty member's batch may have the same message many times.
+    for (const [name, message] of new Map(parsed.value.hashes.map((hash) => [toHex(hash), hash]))) {
+      const content = await store.privatePayload(name, of);
+      remainingBytes -= content?.length ?? 0;
+      if (remainingBytes < 0) break;
+      if (content) parts.push({ message, content });
+    }
+    return parts;
+  }
+
+  async function serveBlocks(from: PeerName, bytes: Uint8Array): Promise<Uint8Array> {
+    const request = decodeFetchBlocks(bytes);
+    if (request.kind === "refused") return rejectMalformed(from, request.error.reason);
+    const { tip, above, settled, views } = request.value;
+    const limit = Math.min(request.value.limit, limits.replyBlocks);
+    const { height: finalizedHeight } = state().finalized;
+    // A validator that has just started from an epoch's last block has no blocks yet.
+    const heights = { finalizedHeight, lowestHeight: toHeight(store.lowestHeight || finalizedHeight + 1) };
+    if (views) {
+      const certificates = certificatesOf(state(), views, limits.replyCertificates);
+      return encodeBlocks({ blocks: [], finalization: undefined, ...heights, outcomes: [], certificates });
+    }
+    if (settled) return encodeBlocks({ ...(await settledBlocks(above, limit)), ...heights });
+    const found = tip === undefined ? await finalBlocks(above, limit) : await chainTo(tip, above, limit);
+    return encodeBlocks({
+      ...found,
+      ...(tip === undefined ? advertisedHeights(found, heights, above) : heights),
+      outcomes: [],
+    });
+  }
+
+  /** Returns settled blocks from `above + limit` downwards, however old, as many as are kept here and fit. */
+  async function settledBlocks(above: Height, limit: number): Promise<BlockRange & Pick<FetchBlocksReply, "outcomes">> {
+    const found: { readonly block: BlockBytes; readonly outcome: Uint8Array }[] = [];
+    let size = 0;
+    for (let at = Math.min(above + limit, options.settled()); at > above; at--) {
+      const final = await store.finalBlock(toHeight(at));
+      const outcome = final && (await store.outcome(toHeight(at)));
+      if (!outcome) break;
+      const block = encodeBlock(final.block);
+      size += sizeOf(block) + outcome.length;
+      if (found.length > 0 && size > limits.replyBytes) break;
+      found.push({ block, outcome });
+    }
+    found.reverse();
+    const [blocks, outcomes] = [found.map(({ block }) => block), found.map(({ outcome }) => outcome)];
+    return { blocks, outcomes, finalization: undefined };
+  }
+
+  async function blockOf(hash: Digest): Promise<Block | undefined> {
+    return state().blocks.get(hash) ?? (await store.block(hash));
+  }
+
+  /** Returns the newest `limit` blocks of the chain that ends in `tip`. */
+  async function chainTo(tip: Digest, above: Height, limit: number): Promise<BlockRange> {
+    const chain: BlockBytes[] = [];
+    let size = 0;
+    for (let block = await blockOf(tip); block && chain.length < limit; block = await blockOf(block.header.parent)) {
+      // A carrier has its parent's height.
+      if (block.header.height < above || (block.header.height === above && !block.header.closing)) break;
+      const bytes = encodeBlock(block);
+      size += sizeOf(bytes);
+      if (size > limits.replyBytes) break;
+      chain.push(bytes);
+    }
+    return { blocks: chain.reverse(), finalization: undefined };
+  }
+
+  /** Returns final blocks above a height that one certificate of one epoch makes final, the certified one last. */
+  async function finalBlocks(above: Height, limit: number): Promise<BlockRange> {
+    const chain: BlockBytes[] = [];
+    let whole: BlockRange = { blocks: [], finalization: undefined };
+    let size = 0;
+    let epoch: number | undefined;
+    // Older blocks are useless to a peer that has to execute them: their batches are no longer in the log.
+    if (above + 1 < store.lowestHeight) return whole;
+    for (let at = above + 1; ; at++) {
+      const final = await store.finalBlock(toHeight(at));
+      if (!final) return whole;
+      const { block, finalization } = final;
+      epoch ??= block.header.epoch;
+      if (epoch !== block.header.epoch) return whole;
+      const bytes = encodeBlock(block);
+      chain.push(bytes);
+      size += sizeOf(bytes);
+      if (finalization.block === block.hash) whole = { blocks: [...chain], finalization };
+      else if (block.header.closing) {
+        const behind = await loadCarriers(block, finalization, 4 * limit - chain.length);
+        return behind ? { blocks: [...chain, ...behind], finalization } : rangeOrTip(whole, finalization);
+      }
+      const enough = chain.length >= limit || size > limits.replyBytes;
+      if (enough && (whole.blocks.length > 0 || chain.length >= 4 * limit)) return rangeOrTip(whole, finalization);
+    }
+  }
+
+  /**
+   * Returns the carriers from a closing block to the certified one; undefined if any is missing or they exceed
+   * `maxCount`.
+   */
+  async function loadCarriers(closing: Block, finalization: Certificate, maxCount: number) {
+    const found: BlockBytes[] = [];
+    for (let at = finalization.block; at !== closing.hash; ) {
+      const block = await blockOf(at);
+      if (!block || found.length === maxCount) return undefined;
+      found.push(encodeBlock(block));
+      at = block.header.parent;
+    }
+    return found.reverse();
+  }
+
+  async function serveCheckpoint(from: PeerName, bytes: Uint8Array): Promise<Uint8Array> {
+    const request = decodeFetchCheckpoint(bytes);
+    if (request.kind === "refused") return rejectMalformed(from, request.error.reason);
+    const { height, part } = request.value;
+    const held = await store.holdCheckpoint(height === 0 ? undefined : height);
+    if (!held)
+      return encodeCheckpointPart({ height: toHeight(0), parts: 0, content: new Uint8Array(0), proof: undefined });
+    try {
+      return await checkpointPart(held, part);
+    } finally {
+      held.release();
+    }
+  }
+
+  async function checkpointPart({ checkpoint, state, keys }: HeldCheckpoint, part: number): Promise<Uint8Array> {
+    const { height, proof } = checkpoint;
+    const parts = state.parts + keys.parts;
+    // A part number beyond the last part asks for the handovers from the requester's epoch to the checkpoint's.
+    const handovers = part >= parts ? encodeHandovers(options.proofs.handoverPath(part - parts)) : undefined;
+    const isState = part < state.parts;
+    const content = handovers ?? (await (isState ? state.part(part) : keys.part(part - state.parts)));
+    const tagged = new Uint8Array(content.length + 1);
+    tagged[0] = handovers ? handoversPart : isState ? statePart : keysPart;
+    tagged.set(content, 1);
+    return encodeCheckpointPart({ height, parts, content: tagged, proof });
+  }
+
+  return (from, protocol, bytes) => {
+    switch (protocol) {
+      case "batch":
+        return handlePush(from, bytes);
+      case "fetch-batches":
+        return serveBatches(from, bytes);
+      case "fetch-blocks":
+        return serveBlocks(from, bytes);
+      case "fetch-checkpoint":
+        return serveCheckpoint(from, bytes);
+      case "fetch-signed":
+        return Promise.resolve(options.witnesses.signedBy(from));
+    }
+  };
+}
+
+/**
+ * The first byte of a checkpoint part says what follows: ledger state, executed keys, or handovers (`handoversPart`).
+ */
+export const statePart = 0;
+export const keysPart = 1;
+
+type Heights = Pick<FetchBlocksReply, "finalizedHeight" | "lowestHeight">;
+type BlockRange = { readonly blocks: readonly BlockBytes[]; readonly finalization: Certificate | undefined };
+
+/**
+ * Returns the range of final blocks. If one certificate makes more final than fit an answer, it comes alone: the peer
+ * then asks for its chain in parts.
+ */
+const rangeOrTip = (range: BlockRange, finalization: Certificate): BlockRange =>
+  range.blocks.length > 0 ? range : { blocks: [], finalization };
+
+/**
+ * Returns the heights to claim beside the final blocks above a height. If the next one is not among them because a slow
+ * or failed disk does not have it yet, it is not claimed either.
+ */
+function advertisedHeights(
+  { blocks }: { readonly blocks: readonly BlockBytes[] },
+  heights: Heights,
+  above: Height,
+): Heights {
+  if (blocks.length > 0 || above + 1 < heights.lowestHeight) return heights;
+  return { ...heights, finalizedHeight: toHeight(Math.min(above, heights.finalizedHeight)) };
+}
+
+const sizeOf = ({ header, body }: BlockBytes): number => header.length + body.length;

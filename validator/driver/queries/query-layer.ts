@@ -1,0 +1,69 @@
+/**
+ * Serves clients, probes and other members.
+ *
+ * In: their requests. Out: responses from the other components' state and from the volume, with proofs where the reader
+ * needs them. Read-only: submissions and governance are delegated to the components that own them.
+ */
+import type { Height } from "../../../protocol/consensus/types.ts";
+import type { Execution } from "../execution/execution.ts";
+import type { Mempool } from "../mempool/mempool.ts";
+import type { DriverContext } from "../options.ts";
+import type { ValidatorServices } from "../services.ts";
+import type { Signing } from "../signing/signing.ts";
+import { createBackups } from "./backup.ts";
+import { createChainReports } from "./chain-report.ts";
+import { createFinalityProver } from "./finality-proofs.ts";
+import { createQueries } from "./payment-queries.ts";
+import { createPeerRequestHandler } from "./peer-requests.ts";
+import { createReceivedPaymentLookup } from "./received-payments.ts";
+import { createProofs } from "./settlement-proofs.ts";
+import { createStatus } from "./status.ts";
+
+export interface QueryLayerOptions
+  extends DriverContext,
+    Pick<Signing, "guard" | "voting" | "shadow" | "witnesses" | "governance">,
+    Pick<Mempool, "batches" | "index" | "submissions" | "receiving" | "dissemination" | "payload">,
+    Pick<Execution, "settlement" | "governed" | "rehearsal"> {
+  /** Newest final height according to other members. */
+  readonly target: () => Height;
+}
+
+export type QueryLayer = ReturnType<typeof createQueryLayer>;
+
+export function createQueryLayer(options: QueryLayerOptions) {
+  const { store, view, ledger, voting, witnesses, governance, dissemination, payload, settlement } = options;
+  const proofs = createProofs(options);
+  const status = createStatus({
+    ...options,
+    executed: () => ledger().executed,
+    waitingSince: () => dissemination.waitingSince,
+    fault: () => voting.fault,
+    diverged: () => voting.diverged,
+    unheard: () => witnesses.isOverdue,
+  });
+  const queries = createQueries({ ...options, chain: view });
+  const services: ValidatorServices = {
+    ...queries,
+    received: createReceivedPaymentLookup({ ...options, chain: view }, queries),
+    proof: (institution, uetr, from = 0) => proofs.proof(institution, uetr, from),
+    submit: payload.submit,
+    shed: payload.shed,
+    settlements: settlement.stream,
+    directory: view.directory,
+    accounts: view.accounts,
+    status: status.current,
+    watchStatus: status.watch,
+    submitGovernance: (transaction) => Promise.resolve(governance.submit(transaction)),
+    backup: createBackups({ ...options, proofs, status }),
+    finality: createFinalityProver(store, proofs),
+    chainReport: createChainReports({ ...options, proofs }),
+  };
+  const serve = createPeerRequestHandler({
+    ...options,
+    chain: () => view,
+    proofs,
+    settled: () => settlement.height,
+    penalize: options.penalizePeer,
+  });
+  return { proofs, status, queries, services, serve };
+}

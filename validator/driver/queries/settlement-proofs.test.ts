@@ -1,0 +1,26 @@
+import { expect, test } from "vitest";
+import type { Block } from "../../../protocol/consensus/types.ts";
+import { createProofs, type ProofsOptions } from "./settlement-proofs.ts";
+
+test("however many proofs are asked for, one block at a time is read for them", async () => {
+  let [reading, most] = [0, 0];
+  const options: unknown = {
+    settlement: { outcome: async () => ({ messages: [], granted: [] }) },
+    batches: {
+      async load() {
+        most = Math.max(most, ++reading);
+        await new Promise((resolve) => setImmediate(resolve));
+        reading -= 1;
+        return { batch: { messages: [], hashes: [] } };
+      },
+    },
+  };
+  const { executedBlock } = createProofs(options as ProofsOptions);
+  const block: unknown = {
+    header: { height: 1 },
+    body: { batches: [{ digest: "a" }, { digest: "b" }], governance: [] },
+  };
+  const read = await Promise.all(Array.from({ length: 3 }, () => executedBlock(block as Block)));
+  expect(read).toEqual(Array(3).fill({ messages: [], governance: [] }));
+  expect(most).toBe(1);
+});

@@ -1,0 +1,225 @@
+/**
+ * Builds settlement proofs from this validator's data: the receipt, its block, and a newer header whose finalization
+ * covers the payment's regions and that a trust anchor can verify.
+ */
+import { createMutex } from "../../../lib/async/mutex.ts";
+import { creditTransfer } from "../../../protocol/codec/payment-message.ts";
+import type { Block, Certificate, Digest, Header, Height } from "../../../protocol/consensus/types.ts";
+import { height as toHeight } from "../../../protocol/consensus/types.ts";
+import { sha256 } from "../../../protocol/crypto/hash.ts";
+import { parseHandoverSet, selectHandoverPath } from "../../../protocol/ledger/handover.ts";
+import { type BlockOutcome, createOutcomeMatcher } from "../../../protocol/ledger/outcome.ts";
+import { buildProof, satisfiesCoverage } from "../../../protocol/ledger/proof.ts";
+import { decodeHandover, encodeHandover, type Handover, maxHandovers } from "../../../protocol/ledger/proof-codec.ts";
+import { type GovernanceReceipt, type ReceiptSource, receiptSource } from "../../../protocol/ledger/receipt-tree.ts";
+import type { AuditLogger } from "../audit-logger.ts";
+import { readEraLeaves } from "../execution/history-eras.ts";
+import type { Settlement } from "../execution/settlement.ts";
+import type { BatchStore } from "../mempool/batch-store.ts";
+import type { DriverContext } from "../options.ts";
+import type { ProofResult } from "../services.ts";
+import type { DiskGuard } from "../signing/disk-guard.ts";
+
+export interface Proofs {
+  /** Takes a finalization with its block, whether new or extended by late votes. */
+  finalized(block: Block, finalization: Certificate): void;
+  /** Returns a payment's proof for a reader who trusts the validator set of epoch `from`. */
+  proof(institution: number, uetr: Uint8Array, from: number): Promise<ProofResult>;
+  /** Returns the newest final header with its finalization. */
+  newest(): { readonly header: Header; readonly finalization: Certificate } | undefined;
+  /**
+   * Returns the handovers from the set of epoch `from` to that of epoch `to`, which defaults to the newest header's;
+   * `to` is included. If there are many, only the first of them; empty if some are no longer kept here.
+   */
+  handoverPath(from: number, to?: number): readonly Uint8Array[];
+  /** Returns the handovers from genesis to the set of this epoch, included; undefined if some are not kept here. */
+  handoversFromGenesis(epoch: number): readonly Uint8Array[] | undefined;
+  /**
+   * Returns the data from which a final block's receipts are made; undefined if the block is not executed or its
+   * batches are no longer kept here. It may have more than a hundred megabytes, so one block is read at a time: drop it
+   * before anything else is awaited.
+   */
+  executedBlock(block: Block): Promise<ReceiptsOfBlock | undefined>;
+}
+
+export interface ReceiptsOfBlock {
+  readonly messages: readonly ReceiptSource[];
+  readonly governance: readonly GovernanceReceipt[];
+}
+
+export interface ProofsOptions extends Pick<DriverContext, "store" | "ledger" | "keys" | "chain" | "onFatal"> {
+  readonly batches: BatchStore;
+  readonly settlement: Settlement;
+  readonly noting: Pick<AuditLogger, "logHandover">;
+  readonly guard: Pick<DiskGuard, "report">;
+}
+
+/** Number of headers remembered. The newest covered header proves every older payment. */
+const maxCachedHeaders = 32;
+/** Maximum number and size of the handovers in a report. A reader that has followed these requests more. */
+const maxPathLength = 64;
+const maxPathBytes = 2 << 20;
+const none = (reason: string): ProofResult => ({ kind: "none", reason });
+
+export function createProofs(options: ProofsOptions): Proofs {
+  const { store, batches, settlement, ledger } = options;
+  const config = () => options.keys().config;
+  /** The newest epoch's handover until it is on disk. */
+  let saving: { readonly epoch: number; readonly bytes: Uint8Array } | undefined;
+  const headers = new Map<Digest, { readonly block: Block; readonly finalization: Certificate }>();
+
+  /** Returns the newest header with a root at or above the height whose finalization covers the payment. */
+  function findCoveringHeader(height: Height, zone: number, leaves: Uint8Array | undefined) {
+    for (const { block, finalization } of [...headers.values()].reverse()) {
+      const { header } = block;
+      if (header.rootHeight < height || header.epoch !== config().epoch) continue;
+      const state = ledger().stateProof(height, header.rootHeight, leaves);
+      if (state && satisfiesCoverage(config(), state, zone, finalization.signers))
+        return { header, finalization, state };
+    }
+    return undefined;
+  }
+
+  /** Returns the block's executed messages with their records, in order. */
+  async function loadReceiptSources(
+    block: Block,
+    { messages }: BlockOutcome,
+  ): Promise<readonly ReceiptSource[] | undefined> {
+    const found: ReceiptSource[] = [];
+    const next = createOutcomeMatcher(messages);
+    for (const { digest } of block.body.batches) {
+      const stored = await batches.load(digest, block.header.height);
+      if (!stored) return undefined;
+      for (const [i, message] of stored.batch.messages.entries()) {
+        const outcome = next(stored.batch.hashes[i] as Uint8Array);
+        if (outcome) found.push(receiptSource(message, outcome.messageHash, outcome.codes));
+      }
+    }
+    return found.length === messages.length ? found : undefined;
+  }
+
+  /** Stores an epoch's first header that proves its set, because proofs for readers of older sets lead through it. */
+  function storeHandover({ header }: Block, finalization: Certificate): void {
+    const { epoch, anchor } = config();
+    if (header.epoch !== epoch || epoch === 0 || epoch === saving?.epoch || store.handovers.has(epoch)) return;
+    // The epoch's set is under the roots from the anchor's height on.
+    const state =
+      header.rootHeight < anchor.height ? undefined : ledger().stateProof(header.rootHeight, header.rootHeight);
+    if (!state) return;
+    const { set, setPath } = state;
+    saving = { epoch, bytes: encodeHandover({ set, setPath, header, finalization }) };
+    options.noting.logHandover(epoch, saving.bytes);
+    store.saveHandover(epoch, saving.bytes).catch((error: unknown) => {
+      saving = undefined;
+      if (!options.guard.report(error)) options.onFatal(error);
+    });
+  }
+
+  /** Returns an epoch's validator set; undefined if it is not kept here. */
+  function setAt(epoch: number) {
+    if (epoch === config().epoch) return config();
+    if (epoch === 0) return { ...options.chain.genesis, epoch };
+    const bytes = store.handovers.get(epoch);
+    const handover = bytes && decodeHandover(bytes);
+    return handover && parseHandoverSet(handover);
+  }
+
+  /** Returns the handovers from the set of an epoch to that of the header; undefined if some are not kept here. */
+  function findHandovers(from: number, last: Handover, maxCount = maxHandovers): readonly Handover[] | undefined {
+    const newer = [...store.handovers].filter(([epoch]) => epoch > from && epoch < last.header.epoch);
+    const known = newer.map((kept) => () => decodeHandover(kept[1]));
+    const trusted = setAt(from);
+    if (trusted) return selectHandoverPath(trusted, known, last, maxCount);
+    // A validator that joined by checkpoint lacks some epochs' sets. The next stored one is the likeliest to be
+    // trusted.
+    const next = known.shift()?.();
+    const set = next && parseHandoverSet(next);
+    if (!set) return [];
+    const path = selectHandoverPath(set, known, last, maxCount - 1);
+    return path && [next, ...path];
+  }
+
+  async function readExecuted(block: Block): Promise<ReceiptsOfBlock | undefined> {
+    const outcome = await settlement.outcome(block.header.height);
+    const messages = outcome && (await loadReceiptSources(block, outcome));
+    if (!messages) return undefined;
+    const governance = block.body.governance.map((transaction, i) => {
+      return { hash: sha256(transaction.bytes), granted: outcome.granted[i] === true, reason: "" };
+    });
+    return { messages, governance };
+  }
+  const reads = createMutex();
+  const executedBlock = (block: Block) => reads(() => readExecuted(block));
+
+  function newest() {
+    const last = [...headers.values()].at(-1);
+    return last && { header: last.block.header, finalization: last.finalization };
+  }
+
+  return {
+    newest,
+    executedBlock,
+    handoverPath(from, epoch = newest()?.header.epoch ?? 0) {
+      const own = store.handovers.get(epoch) ?? (saving?.epoch === epoch ? saving.bytes : undefined);
+      const bytes = from < epoch ? own : undefined;
+      const last = bytes && decodeHandover(bytes);
+      const path = last && findHandovers(from, last, Number.POSITIVE_INFINITY);
+      if (!path) return [];
+      const included: Uint8Array[] = [];
+      let size = 0;
+      for (const each of [...path.map(encodeHandover), bytes]) {
+        size += each.length;
+        if (included.length === maxPathLength || size > maxPathBytes) break;
+        included.push(each);
+      }
+      return included;
+    },
+    handoversFromGenesis(epoch) {
+      if (epoch === 0) return [];
+      const bytes = store.handovers.get(epoch) ?? (saving?.epoch === epoch ? saving.bytes : undefined);
+      const last = bytes && decodeHandover(bytes);
+      const path = last && findHandovers(0, last, Number.POSITIVE_INFINITY);
+      return path && [...path.map(encodeHandover), bytes];
+    },
+    finalized(block, finalization) {
+      storeHandover(block, finalization);
+      const known = headers.get(block.hash);
+      if (known && known.finalization.signers.length >= finalization.signers.length) return;
+      headers.set(block.hash, { block, finalization });
+      for (const hash of headers.keys()) {
+        if (headers.size <= maxCachedHeaders) break;
+        headers.delete(hash);
+      }
+    },
+    async proof(institution, uetr, from) {
+      if (from > config().epoch) return none(`epoch ${from} has not begun`);
+      const location = store.keys.find(creditTransfer, institution, uetr, 0);
+      if (!location) return none("no payment of this UETR was executed");
+      const height = toHeight(location.height);
+      if (height > settlement.height) return none("its block is not settled yet");
+      const final = await store.finalBlock(height);
+      const leaves = await readEraLeaves(store, height);
+      const executed = final && (await executedBlock(final.block));
+      if (!executed) return none("its block is no longer kept here");
+      const anchor = findCoveringHeader(height, zoneAt(executed.messages, location.position), leaves);
+      if (!anchor) return none("no settled block names a state root after it yet: ask again after the next block");
+      const { position } = location;
+      const { set, setPath } = anchor.state;
+      const path = findHandovers(from, { set, setPath, header: anchor.header, finalization: anchor.finalization });
+      if (!path) return none(`the way from the validator set of epoch ${from} is not kept here`);
+      const source = { height, time: final.block.header.time, position, ...executed, ...anchor };
+      const bytes = buildProof({ ...source, handovers: path });
+      return bytes ? { kind: "proof", bytes } : none("the payment did not settle");
+    },
+  };
+}
+
+/** Returns the zone of the message whose payment has this position in its block. */
+function zoneAt(messages: readonly ReceiptSource[], position: number): number {
+  let first = 0;
+  for (const { codes, zone } of messages) {
+    if (position < first + codes.length) return zone;
+    first += codes.length;
+  }
+  return 0;
+}

@@ -1,0 +1,60 @@
+/**
+ * Detects that no blocks are produced, or that they omit messages accepted here. The validator then reports the stall
+ * to clients and probes, and accepts no message.
+ */
+import type { Clock } from "../ports.ts";
+
+export interface StallDetector {
+  /** Describes the stall; "" while payments are being ordered. */
+  readonly reason: string;
+  /** Records that a block became final. */
+  recordProgress(): void;
+  stop(): void;
+}
+
+export interface StallDetectorOptions {
+  readonly clock: Clock;
+  /** Interval at which an idle swarm makes a block, ms. */
+  readonly idleInterval: () => number;
+  /** Monotonic time since when this member's oldest batch has waited for a block; undefined if none waits. */
+  readonly waitingSince: () => number | undefined;
+  readonly onChange: () => void;
+}
+
+/** Longest normal delay, ms: several failing leaders in a row take less. */
+const stallThresholdMs = 5_000;
+const checkIntervalMs = 1_000;
+
+export function createStallDetector({
+  clock,
+  idleInterval,
+  waitingSince,
+  onChange,
+}: StallDetectorOptions): StallDetector {
+  let lastProgressAt = clock.now().monotonic;
+  let reported = "";
+
+  function reason(): string {
+    const now = clock.now().monotonic;
+    if (now - lastProgressAt > idleInterval() + stallThresholdMs) return "no block becomes final";
+    return now - (waitingSince() ?? now) > stallThresholdMs ? "payments wait too long for a block" : "";
+  }
+
+  function checkStall(): void {
+    cancel = clock.after(checkIntervalMs, checkStall);
+    if (reason() === reported) return;
+    reported = reason();
+    onChange();
+  }
+  let cancel = clock.after(checkIntervalMs, checkStall);
+
+  return {
+    get reason() {
+      return reason();
+    },
+    recordProgress() {
+      lastProgressAt = clock.now().monotonic;
+    },
+    stop: () => cancel(),
+  };
+}

@@ -1,0 +1,189 @@
+import { ed25519 } from "@noble/curves/ed25519.js";
+import { bytesToNumberLE, concatBytes } from "@noble/curves/utils.js";
+import { sha512 } from "@noble/hashes/sha2.js";
+import { expect, test } from "vitest";
+import { ballotBytes } from "../../../protocol/codec/certificate.ts";
+import { decodeGossip } from "../../../protocol/codec/gossip.ts";
+import { SafetyViolationError } from "../../../protocol/consensus/certificates.ts";
+import { startEpoch } from "../../../protocol/consensus/step.ts";
+import type { Ballot, Statement, VoteKind } from "../../../protocol/consensus/types.ts";
+import { digest, epoch, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
+import { memberKeys } from "../../../protocol/crypto/bls.ts";
+import { createMemoryKeys } from "../../../protocol/ledger/memory-keys.ts";
+import { alterProposal, type ByzantineMember, type Strategy, signVote } from "../../simulator/strategies/strategy.ts";
+import { ledgerFromGenesis } from "../execution/open-ledger.ts";
+import { createByzantineSwarm } from "../testing/byzantine.ts";
+import { seeded } from "../testing/messages.ts";
+import { createSwarm, type Swarm } from "../testing/swarm.ts";
+import { submitUntilAccepted } from "../testing/swarm-helpers.ts";
+import { createEquivocationDetector } from "./equivocation-detector.ts";
+
+const parameters = { idleInterval: 50 };
+const liar = 3;
+
+/** Sends one thing to the first two members and another to the third, so that no single member receives both. */
+function equivocate(
+  say: (
+    puppet: ByzantineMember,
+    tell: (to: readonly number[], kind: VoteKind, of: Ballot) => void,
+  ) => ReturnType<Strategy["misbehave"]>,
+): Strategy {
+  return {
+    name: "two-faced",
+    misbehave: (puppet) =>
+      say(puppet, (to, kind, { epoch, view, block }) => {
+        const vote = signVote(puppet, { kind, epoch, view, block });
+        for (const seat of to) puppet.send(seatIndex(seat), { kind: "vote", vote });
+      }),
+  };
+}
+
+const lies: Record<string, Strategy> = {
+  "proposes two blocks": equivocate((puppet) => ({
+    speak(message, bytes) {
+      if (message.kind !== "proposal") return puppet.broadcast(bytes);
+      const { proposal } = message;
+      const other = alterProposal(puppet, proposal, { time: proposal.block.header.time + 1 });
+      for (const seat of [0, 1]) puppet.send(seatIndex(seat), { kind: "proposal", proposal });
+      puppet.send(seatIndex(2), { kind: "proposal", proposal: other });
+    },
+  })),
+  "votes for a block that nobody made, too": equivocate((puppet, tell) => ({
+    speak(message, bytes) {
+      if (message.kind !== "vote" || message.vote.kind !== "notarize") return puppet.broadcast(bytes);
+      tell([0, 1], "notarize", message.vote);
+      tell([2], "notarize", { ...message.vote, block: puppet.config.chainId });
+    },
+  })),
+  "finalizes and nullifies": equivocate((puppet, tell) => ({
+    speak(message, bytes) {
+      if (message.kind !== "vote" || message.vote.kind !== "finalize") return puppet.broadcast(bytes);
+      tell([0, 1], "finalize", message.vote);
+      tell([2], "nullify", { ...message.vote, block: zeroDigest });
+    },
+  })),
+};
+
+const offenders = (swarm: Swarm) =>
+  swarm.nodes.flatMap(({ events }) =>
+    events.flatMap((event) => (event.kind === "equivocation" ? [event.offender] : [])),
+  );
+
+test.each(Object.keys(lies))(
+  "who %s, and tells each member only one of it, is found out and loses its power",
+  async (name) => {
+    const swarm = createByzantineSwarm(liar, lies[name]!, { seed: 51, parameters: { ...parameters, epochBlocks: 16 } });
+    await swarm.startAll();
+    for (let i = 0; i < 3; i++) await submitUntilAccepted(swarm, i, `m${i}`);
+    await swarm.until(() => offenders(swarm).length > 0, 5_000);
+    const powers = () =>
+      swarm
+        .driver(0)
+        .services.directory()
+        .members.map(({ power }) => power);
+    await swarm.until(() => powers()[liar] === 0, 10_000);
+    expect(powers()).toEqual([1, 1, 1, 0]);
+    expect(new Set(offenders(swarm))).toEqual(new Set(["seat-3"]));
+  },
+);
+
+/**
+ * Members that compare what the Byzantine member signed in one view. `found`: their evidence and penalties against it.
+ */
+function createDetectors(protocolVersion = 1) {
+  const { genesisConfig: config, chain, signersOf } = createSwarm({ seed: 52, protocolVersion });
+  const keys = memberKeys(config);
+  const at = { epoch: epoch(0), view: view(1) };
+  const said = (byte: string, kind: VoteKind = "notarize") => {
+    const ballot = { ...at, kind, block: digest(byte.repeat(32)) };
+    return { ...ballot, signer: seatIndex(liar), signature: signersOf(liar).bls.signBallot(config, ballot) };
+  };
+  const found: string[] = [];
+  const passedOn: Statement[] = [];
+  const ends: (() => void)[] = [];
+  const state = startEpoch(config, seatIndex(0), ledgerFromGenesis(chain, createMemoryKeys()).executed);
+  const witness = (name: string, hears: (statement: Statement) => void) =>
+    createEquivocationDetector({
+      clock: {
+        after(_, call) {
+          ends.push(call);
+          return () => {};
+        },
+      },
+      network: {
+        broadcast(bytes) {
+          const gossip = decodeGossip(bytes);
+          if (gossip.kind === "ok" && gossip.value.kind === "heard") hears(gossip.value.statement);
+        },
+      },
+      keys: () => keys,
+      state: () => state,
+      isAccused: () => false,
+      charge: ({ first, second }) => found.push(`${name}: ${first.kind} and ${second.kind} of ${first.signer}`),
+      penalize: (peer) => found.push(`${name}: ${peer} forges`),
+    });
+  const other = witness("other", () => {});
+  const one = witness("one", (statement) => {
+    passedOn.push(statement);
+    other.receiveRelayed("one", statement);
+  });
+  return { config, one, other, said, found, passedOn, ends };
+}
+
+test("certificates that contradict each other end the process only after members compared who signed both", () => {
+  const { one, other, said, found, ends } = createDetectors();
+  one.receiveDirect("liar", said("aa"));
+  other.receiveDirect("liar", said("bb"));
+  expect(found).toEqual([]);
+  const certificate = { ...said("aa"), signers: [] };
+  one.relayBeforeExit(new SafetyViolationError("two blocks", certificate), () => found.push("ended"));
+  expect(found).toEqual(["other: notarize and notarize of 3"]);
+  for (const end of ends) end();
+  expect(found.at(-1)).toBe("ended");
+});
+
+test.each(["before", "after"])(
+  "who nullifies a view and tells others to finalize it is found out, also if the nullify vote comes %s a quorum's votes",
+  (order) => {
+    const { one, other, said, found } = createDetectors();
+    other.receiveDirect("liar", said("aa", "finalize"));
+    const steps = [
+      () => one.receiveDirect("liar", said("00", "nullify")),
+      () => one.certified({ ...said("aa"), signers: [] }),
+    ];
+    for (const step of order === "before" ? steps : steps.reverse()) step();
+    expect(found).toEqual(["other: finalize and nullify of 3"]);
+  },
+);
+
+test.each(["aa", "bb"])("a forged vote for %s hides no genuine one", (byte) => {
+  const { one, other, said, found } = createDetectors();
+  const forged = { signature: said("cc").signature };
+  other.receiveDirect("liar", { ...said("aa"), ...forged });
+  other.receiveDirect("liar", said("aa"));
+  one.certified({ ...said("aa"), signers: [] });
+  one.receiveDirect("liar", { ...said(byte), ...forged });
+  one.receiveDirect("liar", said("bb"));
+  expect(found).toEqual(["other: notarize and notarize of 3"]);
+  one.receiveDirect("liar", { ...said("bb"), ...forged });
+  expect(found.at(-1)).toBe("one: liar forges");
+});
+
+/** Returns a genuine signature whose nonce the signer chose. Honest ones derive it from the message. */
+function signedWith(nonce: bigint, seed: Uint8Array, message: Uint8Array): Uint8Array {
+  const { Fn, BASE } = ed25519.Point;
+  const { scalar, pointBytes } = ed25519.utils.getExtendedPublicKey(seed);
+  const point = BASE.multiply(nonce).toBytes();
+  const challenge = Fn.create(bytesToNumberLE(sha512(concatBytes(point, pointBytes, message))));
+  return concatBytes(point, Fn.toBytes(Fn.create(nonce + challenge * scalar)));
+}
+
+test("a vote that its member signs repeatedly is relayed once", () => {
+  const { config, one, said, found, passedOn } = createDetectors(6);
+  one.certified({ ...said("aa"), signers: [] });
+  const message = ballotBytes(config.chainId, said("bb"));
+  for (const nonce of [1n, 2n, 3n])
+    one.receiveDirect("liar", { ...said("bb"), signature: signedWith(nonce, seeded(`peer ${liar}`), message) });
+  expect(passedOn).toHaveLength(1);
+  expect(found).toEqual(["one: liar forges", "one: liar forges"]);
+});

@@ -1,0 +1,98 @@
+/** What gossip costs a member before any of it reaches the core. */
+import { expect, test } from "vitest";
+import { createCooperativeScheduler } from "../../../lib/async/cooperative-scheduler.ts";
+import { sealBlock } from "../../../protocol/codec/block.ts";
+import { encodeGossip, type Gossip } from "../../../protocol/codec/gossip.ts";
+import { electLeader } from "../../../protocol/consensus/leader-election.ts";
+import { roundOf } from "../../../protocol/consensus/state.ts";
+import { startEpoch, step } from "../../../protocol/consensus/step.ts";
+import { height, type Input, type SeatIndex, seatIndex, view, zeroDigest } from "../../../protocol/consensus/types.ts";
+import { signProposal } from "../../../protocol/crypto/proposals.ts";
+import { testMembers } from "../../../protocol/crypto/testing/members.ts";
+import { createGossipRouter, type GossipRouterOptions } from "./gossip-router.ts";
+import { createInboundQueue } from "./inbound-queue.ts";
+
+const set = testMembers([1, 1, 1, 1]);
+const { config, members } = set;
+const time = { monotonic: 0, wall: 0 };
+const clock = { now: () => time, after: () => () => {}, yield: () => Promise.resolve() };
+const turn = view(1);
+const limits = { clock, messagesPerPeer: 4, bytesPerPeer: 1 << 20 };
+const nextIteration = () => new Promise((resolve) => setImmediate(resolve));
+
+/**
+ * A member in a view that has timed out. `taken`: the core's inputs; `checked`: transactions looked at in proposals.
+ */
+function receiver(inTurns = createCooperativeScheduler(clock)) {
+  const executed = { height: height(0), root: zeroDigest, coverage: { degraded: [], modeSeq: 0 }, sequence: 0 };
+  let state = startEpoch(config, seatIndex(0), executed);
+  state = { ...state, rounds: new Map([[turn, { ...roundOf(state, turn), giveUp: "timeout" }]]) };
+  const taken: string[] = [];
+  const checked: number[] = [];
+  const handle = createGossipRouter({
+    clock,
+    observe() {},
+    membership: () => ({ config, seatOf: (name: string) => (name === "learner" ? undefined : Number(name)) }),
+    keys: () => members,
+    ledger: () => ({ isAdmissibleInBlock: (_: unknown, at: number) => checked.push(at) === 0 }),
+    state: () => state,
+    feed(input: Input) {
+      taken.push(input.kind);
+      state = step(state, input, time).state;
+    },
+    inTurns,
+    governance: () => taken.push("governance"),
+    noting: { taken: () => undefined },
+    comparing: { heard() {}, told() {} },
+  } as unknown as GossipRouterOptions);
+  return { ...createInboundQueue({ ...limits, handle }), taken, checked };
+}
+
+/** A proposal that no honest leader makes. `number` distinguishes several of one view. */
+function proposal(proposer: SeatIndex, at: number, number: number): Uint8Array {
+  const { chainId, epoch, anchor } = config;
+  const place = { chainId, epoch, view: view(at), height: height(number), parentView: view(0), parent: anchor.hash };
+  const block = sealBlock(
+    { ...place, time: 1, proposer, closing: false, rootHeight: anchor.rootHeight, root: anchor.root },
+    { batches: [], governance: [{ bytes: Uint8Array.of(1), closesEpoch: false }], coverage: [] },
+    undefined,
+  );
+  const signed = signProposal(set.peer(proposer), config, { block, finalization: undefined });
+  return encodeGossip({ kind: "proposal", proposal: signed });
+}
+
+test("of a leader's proposals only those of its turn are checked, and only until one is refused", async () => {
+  const liar = electLeader(config, turn);
+  const other = seatIndex((liar + 1) % 4);
+  const { push, checked, taken } = receiver();
+  for (const number of [1, 2, 3]) {
+    push(`${other}`, proposal(other, turn, number));
+    push(`${liar}`, proposal(liar, 1_000_000, number));
+    push(`${liar}`, proposal(liar, turn, number + 3));
+    await nextIteration();
+  }
+  expect([checked, taken]).toEqual([[4], ["invalid-proposal"]]);
+});
+
+test("messages that cost their sender nothing wait for its time share, and do not delay votes", async () => {
+  const { push, taken } = receiver(() => new Promise(() => {}));
+  const ballot = { epoch: config.epoch, view: turn, block: zeroDigest } as const;
+  const send = (from: string, message: Gossip) => push(from, encodeGossip(message));
+  const certificate = { ...ballot, kind: "nullify", signers: [0, 1, 2].map(seatIndex), signature: new Uint8Array(96) };
+  send("1", { kind: "governance", transaction: Uint8Array.of(1) });
+  send("learner", { kind: "certificate", certificate } as Gossip);
+  send("2", { kind: "vote", vote: set.vote(2, { ...ballot, kind: "nullify" }) });
+  await nextIteration();
+  expect(taken).toEqual(["vote"]);
+});
+
+test("messages of the next epoch wait for it, however many another peer sends", async () => {
+  const handled: string[] = [];
+  const inbound = createInboundQueue({ ...limits, handle: async (from) => void handled.push(from) });
+  for (let i = 0; i < 100; i++) inbound.postpone("liar", Uint8Array.of(i));
+  inbound.postpone("honest", Uint8Array.of(1));
+  expect(handled).toEqual([]);
+  inbound.epochChanged();
+  await nextIteration();
+  expect(handled.toSorted()).toEqual(["honest", "liar", "liar", "liar", "liar"]);
+});

@@ -1,0 +1,176 @@
+import { bytesToHex } from "@noble/hashes/utils.js";
+import { expect, test } from "vitest";
+import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
+import { encodeGossip } from "../../../protocol/codec/gossip.ts";
+import { buildInstitutionTransaction, buildSeatTransaction } from "../../../protocol/ledger/governance-transaction.ts";
+import { epochEnding } from "../../simulator/strategies/epoch-ending.ts";
+import { createByzantineSwarm } from "../testing/byzantine.ts";
+import { buildKeyRotation, evidenceAgainst } from "../testing/governance-transactions.ts";
+import { seeded } from "../testing/messages.ts";
+import { createSwarm, type Swarm } from "../testing/swarm.ts";
+import { allMembers, allSettled, submitUntilAccepted, submitUntilSettled } from "../testing/swarm-helpers.ts";
+
+const parameters = { idleInterval: 50 };
+const submit = (swarm: Swarm, { bytes }: { readonly bytes: Uint8Array }, node = 0) =>
+  swarm.driver(node).services.submitGovernance(bytes);
+const epochs = (swarm: Swarm) => allMembers.map((node) => swarm.driver(node).services.status().epoch);
+/** Returns these members' votes against a leader's block. */
+const refusals = (swarm: Swarm, nodes: readonly number[] = allMembers) =>
+  nodes.flatMap((node) =>
+    swarm.nodes[node]!.events.filter((event) => event.kind === "vote-cast" && event.reason === "invalid-proposal"),
+  );
+
+/** Runs until a new block of each of these members is final, so that whatever their pools hold has been proposed. */
+async function untilEachHasLed(swarm: Swarm, nodes: readonly number[] = allMembers): Promise<void> {
+  const before = swarm.nodes.map(({ events }) => events.length);
+  const blocks = (node: number, kind: "proposed" | "finalized") =>
+    swarm.nodes[node]!.events.slice(before[node]).flatMap((event) =>
+      event.kind === "consensus" && event.event.kind === kind ? [event.event.block] : [],
+    );
+  const hasLed = (node: number) => blocks(node, "proposed").some((own) => blocks(node, "finalized").includes(own));
+  await swarm.until(() => nodes.every(hasLed), 5_000);
+}
+
+test("a pending transaction of a replaced governance set is void, and blocks no leader", async () => {
+  const swarm = createSwarm({ seed: 41, parameters });
+  await swarm.startAll();
+  const keys = [bytesToHex(ed25519Signer(new Uint8Array(32).fill(7)).publicKey)];
+  const replace = swarm.governance(0, { kind: "set-governance", threshold: 1, keys });
+  const fund = swarm.governance(1, { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1000 });
+  for (const transaction of [replace, fund]) expect((await submit(swarm, transaction)).kind).toBe("accepted");
+  await swarm.until(() => epochs(swarm).every((at) => at === 1), 5_000);
+  await submitUntilAccepted(swarm, 1, "after");
+  await swarm.until(allSettled(swarm, 10), 1_000);
+  await untilEachHasLed(swarm);
+  expect(refusals(swarm)).toEqual([]);
+  expect(await submit(swarm, fund)).toMatchObject({ kind: "refused" });
+});
+
+test("pending evidence against a seat's replaced keys is void, and blocks no leader", async () => {
+  const swarm = createSwarm({ seed: 42, parameters, learners: 1 });
+  await swarm.startAll();
+  const [old, next] = [swarm.signersOf(3), swarm.signersOf(4)];
+  const evidence = evidenceAgainst(swarm, 3);
+  const rotate = swarm.governance(0, {
+    kind: "rotate-seat",
+    epoch: 0,
+    seat: "seat-3",
+    currentKey: bytesToHex(old.bls.publicKey),
+    blsKey: bytesToHex(next.bls.publicKey),
+    peerKey: bytesToHex(next.peer.publicKey),
+    proofOfPossession: bytesToHex(next.bls.provePossession(next.peer.publicKey)),
+  });
+  expect((await submit(swarm, rotate)).kind).toBe("accepted");
+  const { events, port } = swarm.nodes[0]!;
+  // The block that ends the epoch is already proposed, so it cannot carry the evidence any more.
+  await swarm.until(() => events.some((event) => event.kind === "vote-cast"), 5_000);
+  port.send(swarm.nodes[1]!.name, encodeGossip({ kind: "governance", transaction: evidence.bytes }));
+  port.send(swarm.nodes[2]!.name, encodeGossip({ kind: "governance", transaction: evidence.bytes }));
+  const nodes = [0, 1, 2, 4];
+  await swarm.until(() => nodes.every((node) => swarm.driver(node).services.status().epoch === 1), 5_000);
+  await submitUntilAccepted(swarm, 1, "after");
+  await swarm.until(allSettled(swarm, 10, nodes), 1_000);
+  await untilEachHasLed(swarm, nodes);
+  expect(refusals(swarm, nodes)).toEqual([]);
+  expect(await submit(swarm, evidence)).toMatchObject({ kind: "refused" });
+});
+
+const owner = ed25519Signer(new Uint8Array(32).fill(9));
+const ownerKey = bytesToHex(owner.publicKey);
+
+test("a leader who repeats a transaction that ended an epoch ends no other", async () => {
+  const swarm = createByzantineSwarm(3, epochEnding, { seed: 43, parameters });
+  await swarm.startAll();
+  const change = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 60 } });
+  expect((await submit(swarm, change)).kind).toBe("accepted");
+  await swarm.until(() => epochs(swarm).every((at) => at === 1), 5_000);
+  for (let i = 0; i < 4; i++) await submitUntilSettled(swarm, i % 3, `m${i}`);
+  await swarm.until(() => refusals(swarm, [0, 1, 2]).length >= 6, 5_000);
+  expect(epochs(swarm)).toEqual([1, 1, 1, 1]);
+});
+
+test("what a seat's owner signed for a later epoch waits for that one, and ends it once", async () => {
+  const swarm = createSwarm({ seed: 44, parameters, owners: () => ({ owner: ownerKey }) });
+  await swarm.startAll();
+  const action = { kind: "delegate-seat", epoch: 1, seat: "seat-2", delegate: "ab".repeat(32) } as const;
+  const signer = { key: 0, sign: (bytes: Uint8Array) => owner.sign(bytes) };
+  const delegate = buildSeatTransaction(swarm.genesisConfig.chainId, action, signer);
+  expect((await submit(swarm, delegate)).kind).toBe("accepted");
+  await submitUntilSettled(swarm, 1, "before");
+  await swarm.world.runFor(200);
+  expect(epochs(swarm)).toEqual([0, 0, 0, 0]);
+  await submit(swarm, swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 60 } }));
+  await swarm.until(() => epochs(swarm).every((at) => at === 2), 5_000);
+  await swarm.world.runFor(200);
+  expect(epochs(swarm)).toEqual([2, 2, 2, 2]);
+  expect(refusals(swarm)).toEqual([]);
+});
+
+test("an owner who signed for every epoch ahead leaves others the time to sign for one", async () => {
+  const [hasty, other] = [owner, ed25519Signer(new Uint8Array(32).fill(10))];
+  const owners = (seat: number) => ({ owner: bytesToHex((seat === 2 ? hasty : other).publicKey) });
+  const swarm = createSwarm({ seed: 47, parameters: { idleInterval: 500 }, owners });
+  await swarm.startAll();
+  const request = (seat: number, epoch: number) => {
+    const signer = { key: 0, sign: (bytes: Uint8Array) => (seat === 2 ? hasty : other).sign(bytes) };
+    const delegate = (epoch + 1).toString(16).padStart(64, "0");
+    const action = { kind: "delegate-seat", epoch, seat: `seat-${seat}`, delegate } as const;
+    return buildSeatTransaction(swarm.genesisConfig.chainId, action, signer);
+  };
+  for (let epoch = 0; epoch < 60; epoch++) expect((await submit(swarm, request(2, epoch))).kind).toBe("accepted");
+  for (const seen of [1, 3]) {
+    await swarm.until(() => epochs(swarm).every((at) => at >= seen), 15_000);
+    const signed = request(1, seen);
+    await swarm.world.runFor(5_000);
+    expect((await submit(swarm, signed, 1)).kind).toBe("accepted");
+    await swarm.until(() => epochs(swarm).every((at) => at === seen + 1), 1_000);
+  }
+  expect(refusals(swarm)).toEqual([]);
+});
+
+test("a bank that floods requests is throttled, and crowds out neither evidence nor another bank", async () => {
+  const swarm = createSwarm({ seed: 45, parameters, protocolVersion: 5 });
+  await swarm.startAll();
+  const answers = await Promise.all(Array.from({ length: 66 }, (_, n) => submit(swarm, buildKeyRotation(swarm, 0, n))));
+  expect(answers.filter(({ kind }) => kind === "accepted")).toHaveLength(64);
+  expect(answers.at(-1)).toEqual({ kind: "overloaded", retryAfterMs: 1_000 });
+  const evidence = evidenceAgainst(swarm, 3);
+  expect((await submit(swarm, buildKeyRotation(swarm, 1, 99))).kind).toBe("accepted");
+  expect((await submit(swarm, evidence)).kind).toBe("accepted");
+  // The bank's requests fill eight blocks.
+  const heights = () => allMembers.map((node) => swarm.driver(node).services.status().executedHeight);
+  await swarm.until(() => heights().every((height) => height >= 3), 5_000);
+  expect(Math.max(...heights())).toBeLessThan(6);
+  for (const node of allMembers) expect(await submit(swarm, evidence, node)).toMatchObject({ kind: "refused" });
+});
+
+test("evidence convicts its member even if all validators restart before a block has it", async () => {
+  const swarm = createSwarm({ seed: 46, parameters });
+  await swarm.startAll();
+  const evidence = evidenceAgainst(swarm, 3);
+  for (const node of [2, 3]) swarm.crash(node);
+  expect((await submit(swarm, evidence)).kind).toBe("accepted");
+  await swarm.world.runFor(500);
+  for (const node of [0, 1]) swarm.crash(node);
+  await swarm.startAll();
+  await submitUntilSettled(swarm, 1, "after");
+  await swarm.until(() => allMembers.every((node) => swarm.driver(node).services.status().executedHeight > 8), 20_000);
+  for (const node of allMembers) expect(await submit(swarm, evidence, node)).toMatchObject({ kind: "refused" });
+});
+
+test("requests that a Byzantine member sends to one member only are relayed, so that it times out on no leader", async () => {
+  const swarm = createSwarm({ seed: 48, protocolVersion: 6 });
+  await swarm.startAll();
+  await swarm.world.runFor(1_000);
+  const [lonely, liar] = [swarm.nodes[0]!, swarm.nodes[3]!];
+  const { sign } = ed25519Signer(seeded("institution 0"));
+  for (let i = 0; i < 10; i++) {
+    const signedAt = Math.floor(lonely.clock.now().wall);
+    const action = { kind: "delegate-institution", bic: "QSWADEFFXXX", signedAt } as const;
+    const transaction = buildInstitutionTransaction(swarm.genesisConfig.chainId, action, sign).bytes;
+    liar.port.send(lonely.name, encodeGossip({ kind: "governance", transaction }));
+    await swarm.world.runFor(500);
+  }
+  expect(swarm.driver(1).services.status().executedHeight).toBeGreaterThan(9);
+  expect(lonely.events.filter((event) => event.kind === "vote-cast" && event.vote === "nullify")).toEqual([]);
+});

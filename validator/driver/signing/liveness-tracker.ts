@@ -1,0 +1,49 @@
+/** Tracks which members' votes arrived lately, as this validator's view of who is alive. */
+import type { Round } from "../../../protocol/consensus/round.ts";
+import type { State } from "../../../protocol/consensus/state.ts";
+import type { SeatIndex } from "../../../protocol/consensus/types.ts";
+
+/** A member counts as live for this many views after its last vote. */
+const livenessWindowViews = 8;
+
+export interface LivenessTracker {
+  /** Returns the ids of members whose votes arrived in the last views, this one's included, ascending. */
+  liveMembers(state: State): readonly string[];
+  /** Carries the last views of this epoch over to the next. */
+  epochChanged(previous: State): void;
+}
+
+type LivenessState = Pick<State, "config" | "view" | "rounds">;
+
+export function createLivenessTracker(): LivenessTracker {
+  /** Number of views since each member's last vote at the end of the previous epoch. */
+  let before: ReadonlyMap<string, number> = new Map();
+
+  function ages({ config, view, rounds }: LivenessState): ReadonlyMap<string, number> {
+    const found = new Map<string, number>();
+    // Views count from 1 in each epoch.
+    for (const [id, age] of before) if (age + view - 1 <= livenessWindowViews) found.set(id, age + view - 1);
+    for (const round of rounds.values()) {
+      const age = Math.max(0, view - round.view);
+      if (age > livenessWindowViews) continue;
+      for (const seat of votersIn(round)) {
+        const id = config.members[seat]?.id;
+        if (id !== undefined) found.set(id, Math.min(age, found.get(id) ?? age));
+      }
+    }
+    return found;
+  }
+
+  return {
+    liveMembers: (state) => [...ages(state).keys()].sort(),
+    epochChanged(previous) {
+      before = ages(previous);
+    },
+  };
+}
+
+/** Returns the seats with a vote in the view, received alone or in a certificate. */
+function* votersIn({ votes, notarization, nullification, finalization }: Round): Generator<SeatIndex> {
+  for (const slot of Object.values(votes)) yield* slot.keys();
+  for (const certificate of [notarization, nullification, finalization]) yield* certificate?.signers ?? [];
+}

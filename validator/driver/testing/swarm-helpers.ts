@@ -1,0 +1,58 @@
+/** Helpers for tests of whole swarms. */
+import { expect } from "vitest";
+import type { SimNetworkPort } from "../../simulator/ports/sim-network.ts";
+import type { Network, StreamProtocol } from "../ports.ts";
+import type { SubmitResult } from "../services.ts";
+import type { Swarm } from "./swarm.ts";
+
+export const allMembers = [0, 1, 2, 3] as const;
+export const allSettled =
+  (swarm: Swarm, payments: number, who: readonly number[] = allMembers) =>
+  () =>
+    who.every((i) => swarm.settled(i) === payments);
+
+/** Runs until all these nodes have executed the same height, and compares their state roots there. */
+export async function expectSameRoots(swarm: Swarm, who: readonly number[] = allMembers): Promise<void> {
+  const statuses = () => who.map((i) => swarm.driver(i).services.status());
+  await swarm.until(() => new Set(statuses().map(({ executedHeight }) => executedHeight)).size === 1, 10_000);
+  expect(new Set(statuses().map(({ stateRoot }) => stateRoot)).size).toBe(1);
+}
+
+/** Creates nodes that change their answers to requests. */
+export const tamperWithReplies =
+  (answer: (index: number, protocol: StreamProtocol, truth: Uint8Array) => Uint8Array) =>
+  (index: number, port: SimNetworkPort): Network => ({
+    ...port,
+    onRequest: (handler) =>
+      port.onRequest(async (from, protocol, bytes) => answer(index, protocol, await handler(from, protocol, bytes))),
+  });
+
+export async function submitAndAwait(swarm: Swarm, index: number, id: string): Promise<SubmitResult | undefined> {
+  const sent = swarm.submit(index, swarm.message({ id }));
+  await swarm.until(() => sent.result !== undefined, 20_000);
+  return sent.result;
+}
+
+/** Submits a message and runs until the node has accepted it. */
+export async function submitUntilAccepted(
+  swarm: Swarm,
+  index: number,
+  id: string,
+  payments = 10,
+  amount = 1,
+): Promise<void> {
+  const sent = swarm.submit(index, swarm.message({ id, payments, amount }));
+  await swarm.until(() => sent.result !== undefined, 10_000);
+  expect(sent.result).toMatchObject({ kind: "accepted" });
+}
+
+/** Submits a message and runs until the node has executed all that it accepted, and those blocks are settled. */
+export async function submitUntilSettled(swarm: Swarm, index: number, id: string, payments = 10): Promise<void> {
+  const status = () => swarm.driver(index).services.status();
+  const before = swarm.settled(index);
+  await submitUntilAccepted(swarm, index, id, payments);
+  await swarm.until(() => status().queuedPayments === 0, 20_000);
+  const { executedHeight } = status();
+  await swarm.until(() => status().settledHeight >= executedHeight, 20_000);
+  expect(swarm.settled(index)).toBeGreaterThanOrEqual(before + payments);
+}

@@ -1,0 +1,117 @@
+/** Keeps dialling allowed peers that are not connected, each with its own backoff. */
+import type { PeerAddress, PeerName } from "../driver/ports.ts";
+import type { NetworkLimits } from "./limits.ts";
+
+export interface Dialer {
+  /** Replaces the peers that are dialled, and their addresses. */
+  setPeers(peers: readonly PeerAddress[]): void;
+  /** Called when a ready connection ended. The peer is dialled at once, then less and less often. */
+  lost(peer: PeerName): void;
+  stop(): void;
+}
+
+export interface DialerOptions {
+  readonly self: PeerName;
+  readonly limits: NetworkLimits;
+  /** "ready": nothing to do. "connecting": a connection is up, but both sides have not agreed on it yet. */
+  readonly state: (peer: PeerName) => "none" | "connecting" | "ready";
+  /** Returns whether the peer is banned from being dialled now. */
+  readonly banned: (peer: PeerName) => boolean;
+  /** Makes one attempt at an address. Resolves when it is over, however it ended, to whether the peer answered. */
+  readonly dial: (peer: PeerName, address: string) => Promise<boolean>;
+}
+
+interface Target {
+  peer: PeerAddress;
+  delay: number;
+  timer: NodeJS.Timeout | undefined;
+  dialling: boolean;
+}
+
+/** Returns the wait after this one, ms. `answered`: the peer answered, but no lasting connection followed. */
+export function nextDelay(
+  delay: number,
+  answered: boolean,
+  { redialMaxMs, refusedMaxMs }: Pick<NetworkLimits, "redialMaxMs" | "refusedMaxMs">,
+): number {
+  return Math.min(delay * 2, answered ? refusedMaxMs : redialMaxMs);
+}
+
+/**
+ * Tries one address after the other until one connects. Each has its own time, or one that swallows everything would
+ * use up that of the next. Returns whether the peer answered at any.
+ */
+async function dialEach({ state, dial }: DialerOptions, { peer, addresses }: PeerAddress): Promise<boolean> {
+  let answered = false;
+  for (const address of addresses) {
+    if (state(peer) !== "none") break;
+    if (await dial(peer, address)) answered = true;
+  }
+  return answered;
+}
+
+export function createDialer(options: DialerOptions): Dialer {
+  const { self, limits } = options;
+  const targets = new Map<PeerName, Target>();
+
+  function schedule(target: Target, delay: number): void {
+    clearTimeout(target.timer);
+    target.timer = setTimeout(() => void attempt(target), delay);
+  }
+
+  /** Returns the head start of the peer with the smaller id, ms, so that two peers do not dial each other at once. */
+  function grace(target: Target): number {
+    return self < target.peer.peer ? 0 : limits.dialGraceMs;
+  }
+
+  async function attempt(target: Target): Promise<void> {
+    if (target.dialling) return;
+    const state = options.state(target.peer.peer);
+    if (state === "ready") return;
+    let answered = false;
+    if (state === "none" && !options.banned(target.peer.peer)) {
+      target.dialling = true;
+      answered = await dialEach(options, target.peer);
+      target.dialling = false;
+    }
+    // A dial follows even after success, because the other side may still refuse, and each refusal adds to the wait.
+    if (targets.get(target.peer.peer) !== target) return;
+    const jitter = 1 + Math.random() / 2;
+    schedule(target, target.delay * jitter);
+    target.delay = nextDelay(target.delay, answered, limits);
+  }
+
+  function startDialling(target: Target): void {
+    target.delay = limits.redialMs;
+    schedule(target, grace(target));
+  }
+
+  return {
+    setPeers(peers) {
+      const wanted = new Map(peers.filter((peer) => peer.addresses.length > 0).map((peer) => [peer.peer, peer]));
+      for (const [name, target] of targets) {
+        if (wanted.has(name)) continue;
+        clearTimeout(target.timer);
+        targets.delete(name);
+      }
+      for (const peer of wanted.values()) {
+        const known = targets.get(peer.peer);
+        if (known) {
+          known.peer = peer;
+          continue;
+        }
+        const target: Target = { peer, delay: limits.redialMs, timer: undefined, dialling: false };
+        targets.set(peer.peer, target);
+        startDialling(target);
+      }
+    },
+    lost(peer) {
+      const target = targets.get(peer);
+      if (target) startDialling(target);
+    },
+    stop() {
+      for (const target of targets.values()) clearTimeout(target.timer);
+      targets.clear();
+    },
+  };
+}

@@ -1,0 +1,71 @@
+/**
+ * Rate-limits gossip per author, whichever peer relays it. The excess is dropped before the signature check, which
+ * takes most of the time.
+ */
+import { performance } from "node:perf_hooks";
+import { peerIdFromString } from "@libp2p/peer-id";
+import type { PeerName } from "../driver/ports.ts";
+import type { GossipCipher } from "./gossip-encryption.ts";
+
+/** Limits per author. An honest one sends about five messages for each block. */
+const maxMessagesPerSecond = 512;
+const maxBytesPerSecond = 4 * 1024 * 1024;
+
+/** `used`: fraction of the quota. `until`: end of the window, ms. */
+interface RateWindow {
+  used: number;
+  readonly until: number;
+}
+
+export interface GossipRateLimiter {
+  /** Returns whether the signature of a message deserves a check. `id`: its author, as the message names it. */
+  admits(id: Uint8Array, frame: Uint8Array): boolean;
+  /** Counts a message whose signature is its author's. */
+  count(id: Uint8Array, frame: Uint8Array): void;
+}
+
+/** `admission`: the members and learners, by name. `now` in ms. */
+export function createGossipRateLimiter(
+  sealing: Pick<GossipCipher, "classify">,
+  admission: { readonly allowed: ReadonlyMap<PeerName, unknown> },
+  now = () => performance.now(),
+): GossipRateLimiter {
+  const windows = new Map<string, RateWindow>();
+  let allowed: ReadonlyMap<PeerName, unknown> | undefined;
+  let names: ReadonlyMap<string, PeerName> = new Map();
+
+  function nameOf(id: Uint8Array): PeerName | undefined {
+    if (allowed !== admission.allowed) {
+      allowed = admission.allowed;
+      names = new Map([...allowed.keys()].map((name) => [text(peerIdFromString(name).toMultihash().bytes), name]));
+      windows.clear();
+    }
+    return names.get(text(id));
+  }
+
+  /** Returns undefined for an author that is not listed, and for a frame that came before. */
+  function windowOf(id: Uint8Array, frame: Uint8Array): RateWindow | undefined {
+    const name = nameOf(id);
+    const frameClass = name === undefined ? "replayed" : sealing.classify(name, frame);
+    if (frameClass === "replayed") return undefined;
+    // Frames under an unknown key have a separate quota, because any peer can replay an author's old ones.
+    const key = `${frameClass} ${name}`;
+    const last = windows.get(key);
+    if (last && now() < last.until) return last;
+    const next = { used: 0, until: now() + 1_000 };
+    windows.set(key, next);
+    return next;
+  }
+
+  return {
+    admits: (id, frame) => (windowOf(id, frame)?.used ?? 1) < 1,
+    count(id, frame) {
+      const current = windowOf(id, frame);
+      if (current) current.used += 1 / maxMessagesPerSecond + frame.length / maxBytesPerSecond;
+    },
+  };
+}
+
+function text(id: Uint8Array): string {
+  return Buffer.from(id).toString("latin1");
+}

@@ -1,0 +1,89 @@
+/** Creates a member's libp2p host: TCP, TLS, yamux and gossip, only for listed peers, without discovery or relays. */
+import type { GossipSub } from "@chainsafe/libp2p-gossipsub";
+import { type Identify, identify } from "@libp2p/identify";
+import type { PrivateKey } from "@libp2p/interface";
+import { tcp } from "@libp2p/tcp";
+import { createLibp2p, type Libp2p } from "libp2p";
+import { lookup } from "../../lib/net/dns-lookup.ts";
+import type { PeerName } from "../driver/ports.ts";
+import { createGossipService } from "./gossip.ts";
+import type { GossipRateLimiter } from "./gossip-rate-limit.ts";
+import type { NetworkLimits } from "./limits.ts";
+import { createMuxer } from "./muxer.ts";
+import { directTls } from "./tls.ts";
+
+/** Decides who may connect, after the TLS handshake has shown the peer's identity. */
+export interface PeerGater {
+  /** Returns whether the peer is listed and not banned. */
+  readonly isAllowed: (peer: PeerName) => boolean;
+  readonly denyInbound: (peer: PeerName) => boolean;
+  readonly denyOutbound: (peer: PeerName) => boolean;
+  /**
+   * Called when a peer has answered an own dial and its handshake begins. A TCP connection is no answer: a balancer
+   * makes one while no peer is behind it.
+   */
+  readonly handshaking: (peer: PeerName) => void;
+}
+
+export interface PeerHostOptions {
+  readonly privateKey: PrivateKey;
+  readonly chainId: string;
+  readonly listen: readonly string[];
+  readonly announce: readonly string[];
+  readonly limits: NetworkLimits;
+  readonly gate: PeerGater;
+  /** Returns what penalties take off a peer's gossip score, at most 0. */
+  readonly score: (peer: PeerName) => number;
+  readonly rateLimiter: GossipRateLimiter;
+}
+
+export type PeerHost = Libp2p<{ identify: Identify; gossip: GossipSub }>;
+
+/** Settings of own TCP connections. The library hands them all to Node, although its types name only some. */
+export const dialOpts = { noDelay: true, lookup };
+
+const maxConnections = 1_024;
+/**
+ * Maximum connections per second from one address, and maximum concurrent handshakes. An address has at most 500
+ * unfinished ones, each for `dialTimeoutMs`, so it takes three addresses to lock others out.
+ */
+const connectionsPerSecond = 100;
+const maxHandshakes = 1_024;
+
+/** Creates a host that is not started yet. */
+export function createPeerHost({ gate, limits, ...options }: PeerHostOptions): Promise<PeerHost> {
+  return createLibp2p({
+    start: false,
+    privateKey: options.privateKey,
+    addresses: { listen: [...options.listen], announce: [...options.announce] },
+    transports: [tcp({ dialOpts, listenOpts: { noDelay: true } })],
+    connectionEncrypters: [directTls(gate.handshaking)],
+    streamMuxers: [createMuxer],
+    // Pings on the urgent stream measure round trips and notice silence instead.
+    connectionMonitor: { enabled: false },
+    connectionManager: {
+      maxConnections,
+      inboundConnectionThreshold: connectionsPerSecond,
+      maxIncomingPendingConnections: maxHandshakes,
+      dialTimeout: limits.dialTimeoutMs,
+      inboundUpgradeTimeout: limits.dialTimeoutMs,
+      reconnectRetries: 0,
+    },
+    connectionGater: {
+      denyDialMultiaddr: () => false,
+      denyDialPeer: (peer) => !gate.isAllowed(peer.toString()),
+      denyOutboundConnection: (peer) => gate.denyOutbound(peer.toString()),
+      denyInboundEncryptedConnection: (peer) => gate.denyInbound(peer.toString()),
+      denyOutboundEncryptedConnection: (peer) => gate.denyOutbound(peer.toString()),
+      denyInboundRelayReservation: () => true,
+      denyInboundRelayedConnection: () => true,
+      denyOutboundRelayedConnection: () => true,
+      // Peers' addresses come only from the configuration.
+      filterMultiaddrForPeer: () => false,
+    },
+    services: {
+      identify: identify({ maxObservedAddresses: 0 }),
+      gossip: createGossipService(options.chainId, options.score, limits, options.rateLimiter),
+    },
+  });
+}

@@ -1,0 +1,119 @@
+/**
+ * Converts settled blocks for the streams that report them. A block may have thousands of bundle entries. As objects of
+ * the protobuf library they would cost a validator ten times as much, so they are encoded in place.
+ */
+import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+import { copyWords, viewOf } from "../../protocol/codec/bytes.ts";
+import { multipleInstitutions } from "../../protocol/codec/payment-message.ts";
+import {
+  entryOutcomeLength,
+  isInconclusiveCode,
+  isUndecided,
+  outcomeOffset,
+  outcomesOf,
+} from "../../protocol/ledger/bundle-entries.ts";
+import type { MessageOutcome } from "../../protocol/ledger/types.ts";
+import { MessageOutcomeSchema, SettledBlockSchema } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { SettledBlock } from "../driver/services.ts";
+import { bytesOf, outcomeMessage } from "./to-proto.ts";
+
+/**
+ * Returns the block with the messages that this institution sent or receives; all if it is undefined. Bundle entries
+ * count as messages.
+ */
+export function settledBlockMessage(
+  block: SettledBlock,
+  wanted: number | undefined,
+): MessageInitShape<typeof SettledBlockSchema> {
+  const head = {
+    height: BigInt(block.height),
+    view: BigInt(block.view),
+    epoch: BigInt(block.epoch),
+    time: BigInt(block.time),
+    block: bytesOf(block.block),
+    receiptsRoot: block.receiptsRoot,
+  };
+  const isWanted = ({ institution, creditors }: MessageOutcome) =>
+    wanted === undefined || institution === wanted || creditors.includes(wanted);
+  if (!block.messages.some(({ rows }) => rows))
+    return { ...head, messages: block.messages.flatMap(outcomesOf).filter(isWanted).map(outcomeMessage) };
+  const encoded = create(SettledBlockSchema, head);
+  // The library writes a field that it does not know as a tag and its data, which may go on with further fields.
+  encoded.$unknown = block.messages.flatMap((message) => {
+    const { rows, codes } = message;
+    if (!rows && (isUndecided(message) || !isWanted(message))) return [];
+    const data = rows ? encodeEntries(rows, codes, wanted).subarray(1) : encodeMessage(message);
+    return data.length > 0 ? [{ no: messagesField, wireType: WireType.LengthDelimited, data }] : [];
+  });
+  return encoded;
+}
+
+/** Encodes the outcome of a message as the data of a field: its length and its bytes. */
+function encodeMessage(message: MessageOutcome): Uint8Array {
+  const bytes = toBinary(MessageOutcomeSchema, create(MessageOutcomeSchema, outcomeMessage(message)));
+  return new BinaryWriter().bytes(bytes).finish();
+}
+
+const messagesField = SettledBlockSchema.field.messages.number;
+const tagOf = (name: keyof typeof MessageOutcomeSchema.field, type: WireType) =>
+  (MessageOutcomeSchema.field[name].number << 3) | type;
+const institutionTag = tagOf("institution", WireType.Varint);
+const messageKeyTag = tagOf("messageKey", WireType.LengthDelimited);
+const messageTag = tagOf("message", WireType.LengthDelimited);
+const settledTag = tagOf("settled", WireType.Varint);
+const rejectedTag = tagOf("rejected", WireType.Varint);
+const reasonsTag = tagOf("reasons", WireType.LengthDelimited);
+const creditorsTag = tagOf("creditors", WireType.LengthDelimited);
+/** Maximum size of an encoded entry. Below 128 bytes, its length takes one byte. */
+const maxEntryBytes = 96;
+
+/** Encodes each entry's outcome as one of a block's messages, as the library would, omitting fields that are zero. */
+function encodeEntries(entries: Uint8Array, codes: Uint8Array, wanted: number | undefined): Uint8Array {
+  const out = new Uint8Array(maxEntryBytes * codes.length);
+  const [from, to] = [viewOf(entries), viewOf(out)];
+  let at = 0;
+  const writeVarint = (value: number) => {
+    let rest = value;
+    for (; rest > 0x7f; rest >>>= 7) out[at++] = (rest & 0x7f) | 0x80;
+    out[at++] = rest;
+  };
+  for (const [i, code] of codes.entries()) {
+    const entryStart = entryOutcomeLength * i;
+    const institution = from.getUint32(entryStart, true);
+    const creditor = from.getUint32(entryStart + outcomeOffset.credited, true);
+    if (isInconclusiveCode(code) || (wanted !== undefined && institution !== wanted && creditor !== wanted)) continue;
+    out[at] = (messagesField << 3) | WireType.LengthDelimited;
+    const start = at + 2;
+    at = start;
+    if (institution > 0) {
+      out[at++] = institutionTag;
+      writeVarint(institution);
+    }
+    for (const [tag, offset] of [
+      [messageKeyTag, outcomeOffset.messageKey],
+      [messageTag, outcomeOffset.name],
+    ] as const) {
+      out[at] = tag;
+      out[at + 1] = 32;
+      copyWords(from, entryStart + offset, to, at + 2, 8);
+      at += 34;
+    }
+    out[at++] = code === 0 ? settledTag : rejectedTag;
+    out[at++] = 1;
+    if (code !== 0) {
+      out[at++] = reasonsTag;
+      out[at++] = 1;
+      out[at++] = code;
+    }
+    if (creditor !== multipleInstitutions) {
+      out[at] = creditorsTag;
+      const length = at + 1;
+      at += 2;
+      writeVarint(creditor);
+      out[length] = at - length - 1;
+    }
+    out[start - 1] = at - start;
+  }
+  return out.subarray(0, at);
+}

@@ -1,0 +1,296 @@
+/** The settlement service for gateways and institutions (protocol/proto/validator/v1/validator.proto). */
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
+import { institutionsOf } from "../../protocol/codec/bundle.ts";
+import {
+  creditBundle,
+  maxMessagePayments,
+  messageHeaderLength,
+  multipleInstitutions,
+  type PaymentMessage,
+  parseMessage,
+  recordLength,
+} from "../../protocol/codec/payment-message.ts";
+import { height as toHeight } from "../../protocol/consensus/types.ts";
+import { readEntryOutcome } from "../../protocol/ledger/bundle-entries.ts";
+import {
+  SubmitResponse_Outcome as Outcome,
+  SettlementService,
+  GetMessageResponse_State as State,
+  type SubmitResponseSchema,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
+import {
+  BlockPrunedError,
+  type MessageState,
+  type PrivateResult,
+  type SettledBlock,
+  type SubmitResult,
+  type ValidatorServices,
+} from "../driver/services.ts";
+import { callerKey, mayActFor, mayOperate } from "./authorization.ts";
+import { callerGone, forbidden, invalid, noChain, queueFull, retryLater } from "./errors.ts";
+import { type Host, statusWithoutChain } from "./host.ts";
+import type { Metrics } from "./metrics.ts";
+import type { Middleware } from "./middleware.ts";
+import { settledBlockMessage } from "./settled-block-encoding.ts";
+import type { Watchers } from "./stream-limits.ts";
+import type { Telemetry } from "./telemetry.ts";
+import { accountsMessage, directoryMessage, messageStateMessage, paymentStateMessage } from "./to-proto.ts";
+
+export interface SettlementOptions {
+  readonly host: Host;
+  readonly calls: Middleware;
+  readonly metrics: Metrics;
+  readonly telemetry: Telemetry;
+  readonly watchers: Watchers;
+  /** Client subjects that may read everything. */
+  readonly operators: readonly string[];
+  /** Client subjects that may act for every institution. */
+  readonly gateways: readonly string[];
+}
+
+/** Largest payment message in bytes (`docs/reference/formats.md`). */
+export const maxPaymentMessageBytes = messageHeaderLength + maxMessagePayments * recordLength;
+/** Largest answer with private payloads in bytes, unless a single one is larger. */
+const maxPrivateResponseBytes = 4 << 20;
+/** Stands for every institution in `WatchSettlements`. */
+export const allInstitutions = 0xffff_ffff;
+
+export function routeSettlement(router: ConnectRouter, options: SettlementOptions): void {
+  const { host, calls, metrics, telemetry } = options;
+  const { unary, stream } = calls;
+  const requireServices = (): ValidatorServices => {
+    const services = host.services();
+    if (!services) throw noChain(statusWithoutChain(host).notReady);
+    return services;
+  };
+  const actsForAll = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), options.gateways);
+  const actsFor = (context: HandlerContext, institutions: readonly number[]): boolean =>
+    actsForAll(context) || mayActFor(context.values.get(callerKey), institutions, requireServices().directory());
+  /** Returns whether the caller may submit the message. For a bundle it must act for the institution of every entry. */
+  const maySubmit = (context: HandlerContext, { header, records }: PaymentMessage): boolean => {
+    if (header.kind !== creditBundle) return actsFor(context, [header.institution]);
+    return (
+      actsForAll(context) ||
+      institutionsOf(records)
+        .values()
+        .every((each) => actsFor(context, [each]))
+    );
+  };
+  const isOperator = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), options.operators);
+  /** Returns whether the institution exists. Requests may contain any u32. */
+  const exists = (institution: number): boolean => institution < requireServices().directory().institutions.length;
+  /** Returns whether the caller may read a message's outcome: its sender, credited institutions, operators. */
+  const mayRead = async (context: HandlerContext, institution: number, messageKey: Uint8Array): Promise<boolean> => {
+    if (isOperator(context) || actsFor(context, [institution])) return true;
+    const state = await requireServices().message(institution, messageKey);
+    return state.kind === "settled" && state.outcome !== undefined && actsFor(context, state.outcome.creditors);
+  };
+  /** Returns a bundle's state to callers that may submit it. For others it does not exist. */
+  const bundleFor = async (context: HandlerContext, hash: Uint8Array): Promise<MessageState> => {
+    const state = await requireServices().message(multipleInstitutions, hash);
+    if (actsForAll(context)) return state;
+    const { rows, codes } = (state.kind === "settled" && state.outcome) || {};
+    const isOwn = rows && codes?.every((_, i) => actsFor(context, [readEntryOutcome(rows, codes, i).institution]));
+    return isOwn ? state : { kind: "unknown" };
+  };
+
+  router.rpc(
+    SettlementService.method.submit,
+    unary(async (request, context) => {
+      const services = requireServices();
+      if (request.message.length > maxPaymentMessageBytes)
+        throw invalid("message", `at most ${maxPaymentMessageBytes} bytes`);
+      const caller = context.values.get(callerKey);
+      // Callers on this machine may submit for anyone, because the message's own signature decides what it moves.
+      if (caller.kind === "certificate") {
+        const message = parseMessage(request.message);
+        if (message.kind === "refused") throw invalid("message", message.error.reason);
+        if (!maySubmit(context, message.value)) {
+          metrics.count("ingress_messages_total", { outcome: "forbidden" });
+          throw forbidden("submit for this institution");
+        }
+      }
+      const started = performance.now();
+      const span = telemetry.submission(request.traceparent);
+      const content = request.private.length > 0 ? request.private : undefined;
+      const result = await services.submit(request.message, content, span.traceparent);
+      span.end(result.kind);
+      metrics.count("ingress_messages_total", { outcome: result.kind });
+      if (result.kind === "accepted")
+        metrics.record("ingress_accept_seconds", {}, (performance.now() - started) / 1000);
+      return toSubmitResponse(result);
+    }),
+  );
+
+  router.rpc(
+    SettlementService.method.watchSettlements,
+    stream(async function* ({ institution, fromHeight }, context) {
+      const isPrivileged = isOperator(context) || actsForAll(context);
+      const isAllowed = () => isPrivileged || (institution !== allInstitutions && actsFor(context, [institution]));
+      if (!isAllowed()) throw forbidden("watch these settlements");
+      requireProtobuf(context);
+      const caller = context.values.get(callerKey);
+      const release = options.watchers.acquire(caller);
+      try {
+        const wanted = institution === allInstitutions ? undefined : institution;
+        const blocks = requireServices().settlements(safeNumber("from_height", fromHeight), context.signal);
+        // Up to 50 gateways of the swarm share one certificate, and all read the newest block at once.
+        for await (const block of isPrivileged
+          ? blocks
+          : options.watchers.read(caller, whileAllowed(isAllowed, blocks)))
+          yield settledBlockMessage(block, wanted);
+      } catch (error) {
+        throw error instanceof BlockPrunedError ? outOfRange(error) : error;
+      } finally {
+        release();
+      }
+    }),
+  );
+
+  router.rpc(
+    SettlementService.method.getMessage,
+    unary(async ({ institution, messageKey }, context) => {
+      requireLength("message_key", messageKey, 32);
+      if (institution === multipleInstitutions) return messageStateMessage(await bundleFor(context, messageKey));
+      if (!exists(institution)) return messageStateMessage({ kind: "unknown" });
+      if (!(await mayRead(context, institution, messageKey))) throw forbidden("read this message");
+      return messageStateMessage(await requireServices().message(institution, messageKey));
+    }),
+  );
+
+  router.rpc(
+    SettlementService.method.getPayment,
+    unary(async ({ institution, uetr }, context) => {
+      requireLength("uetr", uetr, 16);
+      if (!exists(institution)) return paymentStateMessage({ kind: "unknown" });
+      const state = await requireServices().payment(institution, uetr);
+      if (!(await mayRead(context, institution, state.kind === "unknown" ? uetr : state.messageKey)))
+        throw forbidden("read this payment");
+      return paymentStateMessage(state);
+    }),
+  );
+
+  router.rpc(
+    SettlementService.method.getReceivedPayment,
+    unary(async ({ institution, uetr }, context) => {
+      requireLength("uetr", uetr, 16);
+      if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read this payment");
+      const found = await requireServices().received(institution, uetr, context.signal);
+      return found ? { ...paymentStateMessage(found.state), sender: found.sender } : { state: State.UNKNOWN };
+    }),
+  );
+
+  router.rpc(
+    SettlementService.method.getProof,
+    unary(async ({ institution, uetr, fromEpoch }, context) => {
+      requireLength("uetr", uetr, 16);
+      const from = safeNumber("from_epoch", fromEpoch);
+      if (!exists(institution)) throw new ConnectError("the chain has no such institution", Code.NotFound);
+      const state = await requireServices().payment(institution, uetr);
+      if (!(await mayRead(context, institution, state.kind === "unknown" ? uetr : state.messageKey)))
+        throw forbidden("read this payment");
+      const proof = await requireServices().proof(institution, uetr, from);
+      if (proof.kind === "none") throw new ConnectError(proof.reason, Code.NotFound);
+      return { proof: proof.bytes };
+    }),
+  );
+
+  router.rpc(
+    SettlementService.method.getPrivate,
+    unary(async ({ messages, height }, context) => {
+      if (messages.length === 0) throw invalid("messages", "must name one");
+      for (const message of messages) requireLength("messages", message, 32);
+      const of = height === 0n ? undefined : toHeight(safeNumber("height", height));
+      // A caller takes NOT_FOUND for a denial, and this validator will have the block's payloads.
+      if (of !== undefined && of > requireServices().status().settledHeight)
+        throw retryLater(Code.Unavailable, `block ${of} has not settled here yet`, 1_000);
+      return collectPrivatePayloads(messages, context.signal, async (message) => {
+        const found = await requireServices().privatePayload(message, of);
+        // Absent payloads and those of others get the same answer, so that a caller learns nothing by asking.
+        const isTheirs = found.kind === "none" || actsFor(context, [found.institution, ...found.creditors]);
+        return isTheirs ? found : { kind: "none", reason: "no private payload of this message for this caller" };
+      });
+    }),
+  );
+
+  router.rpc(
+    SettlementService.method.getDirectory,
+    unary(() => directoryMessage(requireServices().directory())),
+  );
+
+  router.rpc(
+    SettlementService.method.getAccounts,
+    unary(({ institution }, context) => {
+      if (!isOperator(context) && !(exists(institution) && actsFor(context, [institution])))
+        throw forbidden("read these accounts");
+      return accountsMessage(requireServices().accounts(institution));
+    }),
+  );
+}
+
+/** Throws `ConnectError` with a time to wait when the message may be accepted later. */
+function toSubmitResponse(result: SubmitResult): MessageInitShape<typeof SubmitResponseSchema> {
+  switch (result.kind) {
+    case "accepted":
+      return { outcome: Outcome.ACCEPTED, message: result.messageHash, height: BigInt(result.height ?? 0) };
+    case "refused":
+      return { outcome: Outcome.REFUSED, reasonCode: result.code, reason: result.reason };
+    case "overloaded":
+      throw queueFull(result.retryAfterMs);
+    case "not-ready":
+      throw retryLater(Code.Unavailable, result.reason, 1_000);
+  }
+}
+
+/** Returns the payloads that exist, as many as fit into an answer. Throws if none does. */
+async function collectPrivatePayloads(
+  messages: readonly Uint8Array[],
+  signal: AbortSignal,
+  find: (message: Uint8Array) => Promise<PrivateResult>,
+): Promise<{ readonly contents: Uint8Array[]; readonly signed: Uint8Array[] }> {
+  const contents: Uint8Array[] = [];
+  const signed: Uint8Array[] = [];
+  let bytes = 0;
+  let reason = "";
+  for (const message of messages) {
+    if (signal.aborted) throw callerGone();
+    const found = await find(message);
+    if (found.kind === "none") {
+      reason = found.reason;
+      continue;
+    }
+    bytes += found.content.length + found.signed.length;
+    if (signed.length > 0 && bytes > maxPrivateResponseBytes) break;
+    contents.push(found.content);
+    signed.push(found.signed);
+  }
+  if (signed.length === 0) throw new ConnectError(reason, Code.NotFound);
+  return { contents, signed };
+}
+
+/** Passes blocks on as long as the caller may see them: the chain can name another certificate for its institution. */
+async function* whileAllowed(isAllowed: () => boolean, blocks: AsyncIterable<SettledBlock>) {
+  for await (const block of blocks) {
+    if (!isAllowed()) throw forbidden("watch these settlements");
+    yield block;
+  }
+}
+
+function outOfRange({ message, keptFrom }: BlockPrunedError): ConnectError {
+  return new ConnectError(message, Code.OutOfRange, { "kept-from": String(keptFrom) });
+}
+
+/** To write a large block as JSON takes half a second, in which the validator does nothing else. */
+function requireProtobuf({ requestHeader }: HandlerContext): void {
+  if (/json/i.test(requestHeader.get("content-type") ?? "")) throw invalid("content-type", "must be protobuf");
+}
+
+function requireLength(field: string, bytes: Uint8Array, length: number): void {
+  if (bytes.length !== length) throw invalid(field, `must be ${length} bytes, got ${bytes.length}`);
+}
+
+function safeNumber(field: string, value: bigint): number {
+  if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw invalid(field, "above 2^53 - 1");
+  return Number(value);
+}

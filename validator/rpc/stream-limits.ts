@@ -1,0 +1,55 @@
+/** Limits streaming calls, each of which holds a cursor and a stream, and their unread blocks. */
+import { Code } from "@connectrpc/connect";
+import type { SettledBlock } from "../driver/services.ts";
+import type { Caller } from "./authorization.ts";
+import { retryLater } from "./errors.ts";
+
+export interface Watchers {
+  /** Takes a slot or throws RESOURCE_EXHAUSTED. Returns a function that releases the slot, once. */
+  readonly acquire: (caller: Caller) => () => void;
+  /**
+   * Passes blocks on to a reader, each once the one before was read. Throws RESOURCE_EXHAUSTED if too much is in memory
+   * because the caller's readers do not read: the stream ends, and may be opened again at the same height.
+   */
+  readonly read: (caller: Caller, blocks: AsyncIterable<SettledBlock>) => AsyncIterable<SettledBlock>;
+}
+
+/** Maximum fraction of all slots for one caller. */
+const maxCertificateFraction = 1 / 4;
+/** Maximum unread messages of one caller, including bundle entries: those of two of the largest blocks. */
+const maxUnreadMessages = 1 << 17;
+
+/** Allows at most `limit` open streams. */
+export function createWatchers(limit: number): Watchers {
+  const open = new Set<Caller>();
+  const maxPerCertificate = Math.ceil(limit * maxCertificateFraction);
+  const unread = new Map<string, number>();
+  return {
+    acquire: (caller) => {
+      const own = [...open].filter(
+        (other) => caller.kind === "certificate" && other.kind === "certificate" && other.subject === caller.subject,
+      );
+      if (open.size >= limit) throw retryLater(Code.ResourceExhausted, `${limit} watchers are open already`, 1_000);
+      if (own.length >= maxPerCertificate)
+        throw retryLater(Code.ResourceExhausted, `${maxPerCertificate} of your watchers are open already`, 1_000);
+      const slot = { ...caller };
+      open.add(slot);
+      return () => void open.delete(slot);
+    },
+    async *read(caller, blocks) {
+      const subject = caller.kind === "certificate" ? caller.subject : "";
+      for await (const block of blocks) {
+        const messages = block.messages.reduce((sum, { rows, payments }) => sum + (rows ? payments : 1), 0);
+        const before = unread.get(subject) ?? 0;
+        if (before + messages > maxUnreadMessages)
+          throw retryLater(Code.ResourceExhausted, "your watchers have not read the blocks that they got", 1_000);
+        unread.set(subject, before + messages);
+        try {
+          yield block;
+        } finally {
+          unread.set(subject, (unread.get(subject) ?? 0) - messages);
+        }
+      }
+    },
+  };
+}

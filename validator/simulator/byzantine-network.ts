@@ -1,0 +1,59 @@
+/** Puts a strategy between a faulty member's driver and its network. */
+import { decodeGossip, encodeGossip, type Gossip } from "../../protocol/codec/gossip.ts";
+import type { SeatIndex } from "../../protocol/consensus/types.ts";
+import type { Network, PeerName } from "../driver/ports.ts";
+import type { SimNetworkPort } from "./ports/sim-network.ts";
+import type { ByzantineMember, Strategy } from "./strategies/strategy.ts";
+
+/** A puppet without its functions for sending. `names`: peer names by seat. */
+export type StrategyEnvironment = Omit<ByzantineMember, "broadcast" | "send" | "push"> & {
+  readonly names: readonly PeerName[];
+};
+
+/** Time that a strategy's push may take, ms. */
+const pushMs = 1_000;
+
+export function createByzantineNetwork(port: SimNetworkPort, strategy: Strategy, body: StrategyEnvironment): Network {
+  const { names } = body;
+  const encoded = (message: Gossip | Uint8Array) => (message instanceof Uint8Array ? message : encodeGossip(message));
+  const { speak, hear, ask, refuse, answer } = strategy.misbehave({
+    ...body,
+    broadcast: (message) => port.broadcast(encoded(message)),
+    send(to, message) {
+      const name = names[to];
+      if (name !== undefined) port.send(name, encoded(message));
+    },
+    push(to, batch) {
+      const name = names[to];
+      if (name !== undefined) void port.request(name, "batch", batch, pushMs);
+    },
+  });
+  const seatOf = (name: PeerName) => names.indexOf(name) as SeatIndex;
+  return {
+    ...port,
+    broadcast(bytes) {
+      const decoded = decodeGossip(bytes);
+      if (speak && decoded.kind === "ok") speak(decoded.value, bytes);
+      else port.broadcast(bytes);
+    },
+    onBroadcast: (handler) =>
+      port.onBroadcast((from, bytes) => {
+        const decoded = hear && decodeGossip(bytes);
+        if (decoded?.kind === "ok") hear?.(seatOf(from), decoded.value);
+        handler(from, bytes);
+      }),
+    request(peer, protocol, bytes, timeoutMs) {
+      const made = ask?.(seatOf(peer), protocol, bytes);
+      if (made === undefined || made instanceof Uint8Array)
+        return port.request(peer, protocol, made ?? bytes, timeoutMs);
+      return Promise.resolve(made);
+    },
+    onRequest: (handler) =>
+      port.onRequest((from, protocol, bytes) => {
+        const refusal = refuse?.(seatOf(from), protocol);
+        if (refusal !== undefined) return Promise.reject(new Error(refusal));
+        const made = handler(from, protocol, bytes);
+        return answer ? made.then((reply) => answer(seatOf(from), protocol, bytes, reply)) : made;
+      }),
+  };
+}

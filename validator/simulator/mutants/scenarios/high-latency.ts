@@ -1,0 +1,23 @@
+/**
+ * Every message takes far longer than the first timeout. Timeouts must grow until a view is long enough (internals/consensus.md,
+ * Why the chain goes on).
+ */
+import { createHarness } from "../harness.ts";
+import type { Scenario } from "../violation.ts";
+
+export const highLatency: Scenario = {
+  name: "high-latency",
+  async run(seed) {
+    const harness = createHarness({ seed });
+    const { swarm } = harness;
+    for (const a of swarm.nodes)
+      for (const b of swarm.nodes) if (a !== b) swarm.network.link(a.name, b.name, { delay: [2_500, 3_000] });
+    await swarm.startAll();
+    await harness.until(
+      () => harness.correct.every((i) => swarm.driver(i).services.status().finalizedHeight >= 3),
+      300_000,
+      "liveness",
+      "three blocks are final although a message takes 3 s",
+    );
+  },
+};

@@ -1,0 +1,29 @@
+/** A faulty leader repeats a transaction that ended an epoch. Each repetition would end another one for nothing. */
+import { createByzantinePort } from "../../../driver/testing/byzantine.ts";
+import { epochEnding } from "../../strategies/epoch-ending.ts";
+import { createHarness, type Harness } from "../harness.ts";
+import { type Scenario, Violation } from "../violation.ts";
+
+export const replayedTransaction: Scenario = {
+  name: "replayed-transaction",
+  async run(seed) {
+    const harness: Harness = createHarness({
+      seed,
+      faulty: [3],
+      port: createByzantinePort(() => harness.swarm, 3, epochEnding),
+    });
+    const { swarm } = harness;
+    await swarm.startAll();
+    const change = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 60 } });
+    await swarm.driver(0).services.submitGovernance(change.bytes);
+    const epoch = () => Math.max(...harness.correct.map((member) => swarm.driver(member).services.status().epoch));
+    await harness.until(() => epoch() > 0, 5_000, "liveness", "the change ends the epoch");
+    const ids = Array.from({ length: 8 }, (_, i) => `m${i}`);
+    for (const [i, id] of ids.entries()) {
+      harness.pay(id, i % 3);
+      await harness.runFor(100);
+    }
+    if (epoch() > 1) throw new Violation("an epoch ends for a change", `one change, and epoch ${epoch()}`);
+    await harness.settled(ids, 20_000, "liveness");
+  },
+};

@@ -1,0 +1,27 @@
+import { encodeBlock } from "../../../protocol/codec/block.ts";
+import { decodeBlocks, encodeBlocks, type FetchBlocksReply } from "../../../protocol/codec/peer-requests.ts";
+import { height } from "../../../protocol/consensus/types.ts";
+import type { Misbehaviour, Strategy } from "./strategy.ts";
+
+/** Votes honestly, but claims that its chain is far longer, or that it no longer keeps any blocks, or both. */
+export const falseHeights: Strategy = {
+  name: "false-heights",
+  misbehave: (puppet) => ({
+    answer: rewriteBlockReplies(({ finalizedHeight }) => ({
+      ...(puppet.random() < 0.5 ? { finalizedHeight: height(finalizedHeight + 100_000) } : {}),
+      ...(puppet.random() < 0.5 ? { lowestHeight: height(finalizedHeight + 1) } : {}),
+    })),
+  }),
+};
+
+/** Rewrites the Byzantine member's replies to `fetch-blocks`. */
+export function rewriteBlockReplies(
+  change: (truth: FetchBlocksReply) => Partial<FetchBlocksReply>,
+): NonNullable<Misbehaviour["answer"]> {
+  return (_, protocol, __, answer) => {
+    const truth = protocol === "fetch-blocks" ? decodeBlocks(answer) : undefined;
+    if (truth?.kind !== "ok") return answer;
+    const { blocks, ...reply } = { ...truth.value, ...change(truth.value) };
+    return encodeBlocks({ ...reply, blocks: blocks.map(encodeBlock) });
+  };
+}

@@ -1,0 +1,46 @@
+import type { Ballot, SeatIndex } from "../../../protocol/consensus/types.ts";
+import { zeroDigest } from "../../../protocol/consensus/types.ts";
+import {
+  alterProposal,
+  type ByzantineMember,
+  type Misbehaviour,
+  type Strategy,
+  signVote,
+  splitPeers,
+} from "./strategy.ts";
+
+/**
+ * Sends each member consistent but different proposals, notarize and finalize votes. Only members that compare what
+ * they received can detect it.
+ */
+export const splitEquivocator: Strategy = { name: "split-equivocator", misbehave };
+
+function misbehave(puppet: ByzantineMember): Misbehaviour {
+  const [one, rest] = splitPeers(puppet);
+  // With an empty half the puppet would be honest.
+  const [some, others] =
+    one.length === 0
+      ? [rest.slice(1), rest.slice(0, 1)]
+      : rest.length === 0
+        ? [one.slice(1), one.slice(0, 1)]
+        : [one, rest];
+
+  function sendVote(to: readonly SeatIndex[], ballot: Ballot): void {
+    const vote = signVote(puppet, ballot);
+    for (const seat of to) puppet.send(seat, { kind: "vote", vote });
+  }
+
+  return {
+    speak(message, bytes) {
+      if (message.kind === "proposal") {
+        const { proposal } = message;
+        const other = alterProposal(puppet, proposal, { time: proposal.block.header.time + 1 });
+        for (const seat of some) puppet.send(seat, message);
+        for (const seat of others) puppet.send(seat, { kind: "proposal", proposal: other });
+      } else if (message.kind === "vote" && message.vote.kind === "finalize") {
+        sendVote(some, message.vote);
+        sendVote(others, { ...message.vote, kind: "nullify", block: zeroDigest });
+      } else puppet.broadcast(bytes);
+    },
+  };
+}

@@ -1,0 +1,141 @@
+/**
+ * Keeps the newest checkpoints on the volume, each with the files of executed keys that it names. A checkpoint is not
+ * removed while it has readers, and the boot marker requires the newest one at the next start.
+ */
+import type { Height } from "../../protocol/consensus/types.ts";
+import { checkpointPath, listCheckpoints, readCheckpoint, readPart, writeCheckpoint } from "./checkpoint-files.ts";
+import type { Disk } from "./disk.ts";
+import type { DurableExecutedKeys } from "./executed-keys.ts";
+import type { Log } from "./log.ts";
+import { asStorageFault } from "./log.ts";
+import { type Checkpoint, type HeldCheckpoint, StorageFaultError } from "./types.ts";
+
+export type CheckpointStore = Awaited<ReturnType<typeof openCheckpoints>>;
+
+/** The newest one, and the one before because peers may still be reading it. The newest proven one stays as well. */
+const maxRetained = 2;
+
+/** Restores the executed keys of the newest checkpoint. Throws `StorageFaultError` if one is damaged or gone. */
+export async function openCheckpoints(
+  disk: Disk,
+  directory: string,
+  keys: DurableExecutedKeys,
+  log: Pick<Log, "checkpoint" | "requireCheckpoint">,
+) {
+  const restored = await restoreNewest(disk, directory, keys);
+  let newest = restored.newest?.height ?? 0;
+  /** Peers can take only a checkpoint that a final header proves, and later ones may never be proven. */
+  let newestProven = restored.proven;
+  if (newest < log.checkpoint) {
+    const path = checkpointPath(directory, log.checkpoint as Height);
+    throw new StorageFaultError({ kind: "missing", path, offset: undefined, message: "the newest checkpoint is gone" });
+  }
+  await keys.sweep();
+  /** Heights of checkpoints being read, once for each reader. */
+  const held: Height[] = [];
+  /** Checkpoints on the volume that were opened for a reader. */
+  const opened = new Map<Height, Awaited<ReturnType<typeof openParts>>>();
+  let working: Promise<unknown> = Promise.resolve();
+
+  /** Runs work one piece at a time, because saving a checkpoint removes the oldest. */
+  function runExclusive<T>(work: () => Promise<T>): Promise<T> {
+    const next = working.then(work);
+    working = next.catch(() => {});
+    return next;
+  }
+
+  async function save(checkpoint: Checkpoint): Promise<void> {
+    try {
+      const before = await listCheckpoints(disk, directory);
+      const again = before.includes(checkpoint.height)
+        ? await readCheckpoint(disk, directory, checkpoint.height)
+        : undefined;
+      const manifest = again?.kind === "ok" ? again.stored.keys : await keys.checkpoint(checkpoint.height);
+      opened.delete(checkpoint.height);
+      await writeCheckpoint(disk, directory, { checkpoint, keys: manifest });
+      if (checkpoint.height > newest) {
+        await log.requireCheckpoint(checkpoint.height);
+        newest = checkpoint.height;
+      }
+      if (checkpoint.proof && checkpoint.height > (newestProven ?? -1)) newestProven = checkpoint.height;
+      for (const old of (await listCheckpoints(disk, directory)).slice(0, -maxRetained)) {
+        if (old === newestProven || held.includes(old)) continue;
+        opened.delete(old);
+        await disk.remove(checkpointPath(directory, old));
+        await keys.release(old);
+      }
+    } catch (error) {
+      throw asStorageFault(error, directory);
+    }
+  }
+
+  /** Holds the newest checkpoint that a final header proves, or the one of this height if proven. */
+  async function hold(at = newestProven): Promise<HeldCheckpoint | undefined> {
+    if (at === undefined || !(await listCheckpoints(disk, directory)).includes(at)) return undefined;
+    const found = opened.get(at) ?? (await openParts(disk, directory, at));
+    opened.set(at, found);
+    const { proof, root, state } = found;
+    const exported = keys.export(at);
+    if (!proof || !exported) return undefined;
+    held.push(at);
+    const release = () => void held.splice(held.indexOf(at), 1);
+    return { checkpoint: { height: at, root, proof }, state, keys: exported, release };
+  }
+
+  return {
+    /** The newest checkpoint at the start. */
+    recovered: restored.newest,
+    /** Lowest height needed here or by a peer that takes a checkpoint. */
+    get lowestNeeded() {
+      return Math.min(newest, newestProven ?? newest, ...held);
+    },
+    save: (checkpoint: Checkpoint) => runExclusive(() => save(checkpoint)),
+    hold: (wanted: Height | undefined) => runExclusive(() => hold(wanted)),
+    /** Makes the boot marker demand a checkpoint that cannot exist, so that no later opening succeeds. */
+    async demandNone() {
+      newest = Number.MAX_SAFE_INTEGER;
+      await log.requireCheckpoint(newest);
+    },
+    /** Resolves when no checkpoint is being saved. */
+    idle: () => working,
+  };
+}
+
+/** Returns the newest checkpoint, and the height of the newest proven one. */
+async function restoreNewest(disk: Disk, directory: string, keys: DurableExecutedKeys) {
+  let newest: Checkpoint | undefined;
+  let proven: Height | undefined;
+  for (const [age, at] of (await listCheckpoints(disk, directory)).toReversed().entries()) {
+    const stored = age < maxRetained || proven === undefined ? await readOrThrow(disk, directory, at) : undefined;
+    if (!stored || (age >= maxRetained && !stored.checkpoint.proof)) {
+      // A crash came between saving a newer checkpoint and removing this one. Its keys go with the next sweep.
+      await disk.remove(checkpointPath(directory, at));
+      continue;
+    }
+    if (age === 0) await keys.restore(stored.keys);
+    else keys.pin(at, stored.keys);
+    newest ??= stored.checkpoint;
+    if (stored.checkpoint.proof) proven ??= at;
+  }
+  return { newest, proven };
+}
+
+async function readOrThrow(disk: Disk, directory: string, at: Height) {
+  const found = await readCheckpoint(disk, directory, at);
+  return found.kind === "ok" ? found.stored : throwCorrupt(directory, at, found.offset);
+}
+
+/** Reads the whole file once. A peer asks for one part after the other, and each is then read by itself. */
+async function openParts(disk: Disk, directory: string, at: Height) {
+  const { checkpoint, offsets } = await readOrThrow(disk, directory, at);
+  const part = async (index: number) => {
+    const partOffset = offsets[index] as number;
+    return (await readPart(disk, directory, at, partOffset)) ?? throwCorrupt(directory, at, partOffset);
+  };
+  return { root: checkpoint.root, proof: checkpoint.proof, state: { parts: offsets.length, part } };
+}
+
+function throwCorrupt(directory: string, at: Height, offset: number): never {
+  const message = "the checkpoint does not match its checksums";
+  throw new StorageFaultError({ kind: "corrupt", path: checkpointPath(directory, at), offset, message });
+}

@@ -5,26 +5,16 @@ import { type Devnet, startDevnet } from "../devnet/devnet.ts";
 import type { ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import { delegateKey } from "../operator/objects/names.ts";
 import { currencyOf } from "../protocol/ledger/currencies.ts";
-import { letters } from "./figures/figure.ts";
 import type { LoadTarget } from "./load/protocol.ts";
 import { benchmarkSwarm } from "./manifest.ts";
-import { workingTree } from "./peers/build/checkout.ts";
 import { verifyEntry } from "./proofs.ts";
-import type { Chain, StartOptions, System } from "./system.ts";
-import { startWithGateway } from "./with-gateway.ts";
+import type { Chain, StartOptions } from "./system.ts";
 
 export interface BenchFleet extends Chain {
   readonly fleet: Devnet;
   /** Data directories by position of the seat. */
   readonly volumes: readonly string[];
 }
-
-export const validatorSwarmSystem: System = {
-  name: "validator-swarm",
-  description: "four validator processes, every region required, durable votes",
-  figures: letters,
-  start: (options) => (options.withGateway ? startWithGateway(workingTree, options) : startBenchFleet(options)),
-};
 
 export interface BenchFleetOptions extends StartOptions {
   /** Defaults to four seats, a thousand accounts and no gateway. */
@@ -63,7 +53,7 @@ export async function startBenchFleet(options: BenchFleetOptions): Promise<Bench
       release = devnet.killAndHold([leader.identity]);
       return leader.name;
     },
-    verifyRow: (row) => verifyEntry(devnet, row),
+    verifyEntry: (entry) => verifyEntry(devnet, entry),
     async close() {
       release();
       await devnet.close();

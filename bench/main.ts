@@ -15,7 +15,6 @@ import { leaderKill } from "./figures/leader-kill.ts";
 import { overload } from "./figures/overload.ts";
 import { resources, singlePaymentResources } from "./figures/resources.ts";
 import { saturation, screenSaturation } from "./figures/saturation.ts";
-import { validatorSwarmSystem } from "./fleet.ts";
 import { describeHost, isInMemory, loadAverage } from "./host-info.ts";
 import { type BenchOptions, parseOptions, usage } from "./options.ts";
 import { prepareBuilds } from "./peers/build/build.ts";
@@ -23,6 +22,7 @@ import { prepareCometBft } from "./peers/cometbft/network.ts";
 import { collectRows, type Report, type RunRecord, renderReport, replaceTable } from "./report.ts";
 import type { System } from "./system.ts";
 import { formatNumber } from "./table.ts";
+import { validatorSwarmSystem } from "./validator-swarm.ts";
 
 const figures: readonly Figure[] = [
   saturation,

@@ -17,8 +17,19 @@ test("defaults to three runs of every figure, or of the figures that the peer su
 test("with a commit as the peer, defaults to many short runs to detect small differences", () => {
   const short = { figures: ["c", "g"], runs: 10, measureMs: 6_000, warmupMs: 4_000 };
   expect(parseOptions(["--peer", "098f20d"])).toMatchObject({ options: { peer: "098f20d", ...short } });
-  const told = parseOptions(["--peer", "HEAD~3", "--figure", "a", "--runs", "2", "--seconds", "3", "--warmup", "0"]);
-  expect(told).toMatchObject({ options: { figures: ["a"], runs: 2, measureMs: 3_000, warmupMs: 0 } });
+  const explicit = parseOptions([
+    "--peer",
+    "HEAD~3",
+    "--figure",
+    "a",
+    "--runs",
+    "2",
+    "--seconds",
+    "3",
+    "--warmup",
+    "0",
+  ]);
+  expect(explicit).toMatchObject({ options: { figures: ["a"], runs: 2, measureMs: 3_000, warmupMs: 0 } });
 });
 
 test.each([

@@ -1,8 +1,8 @@
 /** Collects the figures of all runs into rows, for the document's table and the JSON output. */
-import type { Goal, Measurement } from "./figures/figure.ts";
+import type { Measurement } from "./figures/figure.ts";
 import type { HostInfo } from "./host-info.ts";
-import { type Spread, spread } from "./statistics.ts";
-import { formatResultTable, hasEnoughRuns } from "./table.ts";
+import { spread } from "./statistics.ts";
+import { formatResultTable, hasEnoughRuns, type Row } from "./table.ts";
 
 /** One run of one figure. */
 export interface RunRecord {
@@ -16,23 +16,6 @@ export interface RunRecord {
   readonly details: unknown;
   /** The error, when there are no measurements. */
   readonly failed?: string;
-}
-
-export interface Row {
-  readonly figure: string;
-  readonly name: string;
-  readonly unit: string;
-  readonly goal: Goal | undefined;
-  readonly spread: Spread;
-  readonly peers: readonly PeerValues[];
-}
-
-/** A peer's values in the same runs. */
-export interface PeerValues {
-  readonly system: string;
-  readonly spread: Spread;
-  /** Our value divided by the peer's for each run: each pair was measured one right after the other. */
-  readonly ratio: Spread;
 }
 
 export interface Report {

@@ -31,7 +31,7 @@ export interface Chain {
   /** Kills the current leader with SIGKILL and does not restart it; resolves with its name. */
   readonly killLeader: () => Promise<string>;
   /** Verifies the settlement proof of this bundle entry offline. Rejects with the reason if it is invalid. */
-  readonly verifyRow?: (entry: Uint8Array) => Promise<void>;
+  readonly verifyEntry?: (entry: Uint8Array) => Promise<void>;
   /** Ends the processes and removes their data. */
   readonly close: () => Promise<void>;
 }

@@ -1,7 +1,23 @@
 /** Formats rows as a Markdown table that is also readable in a terminal. */
 import type { Goal } from "./figures/figure.ts";
-import type { Row } from "./report.ts";
 import { medianBounds, type Spread } from "./statistics.ts";
+
+export interface Row {
+  readonly figure: string;
+  readonly name: string;
+  readonly unit: string;
+  readonly goal: Goal | undefined;
+  readonly spread: Spread;
+  readonly peers: readonly PeerValues[];
+}
+
+/** A peer's values in the same runs. */
+interface PeerValues {
+  readonly system: string;
+  readonly spread: Spread;
+  /** Our value divided by the peer's for each run: each pair was measured one right after the other. */
+  readonly ratio: Spread;
+}
 
 /**
  * One line per row, or per row and peer. Values are min / median / max over the runs. With enough runs, a last column

@@ -33,7 +33,7 @@ spec:
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
           description: Whether the swarm is ready.
-        - name: Doing
+        - name: Status
           type: string
           jsonPath: .status.conditions[?(@.type=="Progressing")].reason
           description: What the operator is doing.
@@ -41,7 +41,7 @@ spec:
           type: integer
           jsonPath: .status.replicas
           description: Seats in the current validator set.
-        - name: Wanted
+        - name: Desired
           type: integer
           jsonPath: .spec.replicas
           description: Seats that the spec asks for.
@@ -49,7 +49,7 @@ spec:
           type: integer
           jsonPath: .status.power.available
           description: Voting power that is seen voting.
-        - name: Of
+        - name: Total
           type: integer
           jsonPath: .status.power.total
           description: Total voting power.
@@ -2484,7 +2484,7 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
-                permit:
+                disruptionLock:
                   description: The disruption lock, which the operator must hold to disrupt a validator. Unset while it is free.
                   type: object
                   required:
@@ -2493,7 +2493,7 @@ spec:
                     - seats
                     - identities
                     - power
-                    - takenAt
+                    - acquiredAt
                   properties:
                     id:
                       description: Identifies the disruption.
@@ -2533,7 +2533,7 @@ spec:
                       description: Pod that is replaced, for `restart`.
                       type: string
                       maxLength: 63
-                    takenAt:
+                    acquiredAt:
                       description: When the disruption lock was acquired.
                       type: string
                       format: date-time
@@ -2633,13 +2633,13 @@ spec:
                           type: string
                           maxLength: 64
                         outcome:
-                          description: "Outcome on the chain. Overtaken: another transaction was executed first, and no validator knows this one."
+                          description: "Outcome on the chain. Superseded: another transaction was executed first, and no validator knows this one."
                           type: string
                           enum:
                             - Pending
                             - Granted
                             - Refused
-                            - Overtaken
+                            - Superseded
                         message:
                           description: Reason, or what the transaction waits for; may be empty.
                           type: string
@@ -3003,7 +3003,7 @@ spec:
                     verified:
                       description: Whether the checkpoint was restored and replayed.
                       type: boolean
-                memory:
+                operatorState:
                   description: Internal state that the operator persists between reconciles. Do not edit.
                   type: object
                   required:
@@ -3019,7 +3019,7 @@ spec:
                         required:
                           - seat
                           - generation
-                          - made
+                          - volumeSeen
                         properties:
                           seat:
                             description: Seat.
@@ -3031,7 +3031,7 @@ spec:
                             format: int64
                             minimum: 0
                             maximum: 9007199254740991
-                          made:
+                          volumeSeen:
                             description: Whether the identity's volume was seen. If so, no volume of this name is created again.
                             type: boolean
                       x-kubernetes-list-type: map
@@ -3047,7 +3047,7 @@ spec:
                         required:
                           - identity
                           - since
-                          - why
+                          - reason
                         properties:
                           identity:
                             description: Name of the identity.
@@ -3057,7 +3057,7 @@ spec:
                             description: When the identity went missing.
                             type: string
                             format: date-time
-                          why:
+                          reason:
                             description: What is wrong with the identity.
                             type: string
                             enum:
@@ -3137,7 +3137,7 @@ spec:
                         - terms
                         - seats
                         - chosenAt
-                        - counted
+                        - countedUntil
                       properties:
                         trial:
                           description: Identifies the trial.
@@ -3167,7 +3167,7 @@ spec:
                           description: When the trial was interrupted.
                           type: string
                           format: date-time
-                        counted:
+                        countedUntil:
                           description: End of the newest window that is counted, ms since the Unix epoch.
                           type: integer
                           format: int64
@@ -3220,7 +3220,7 @@ spec:
                                 type: object
                                 required:
                                   - samples
-                                  - figure
+                                  - value
                                 properties:
                                   samples:
                                     description: Samples.
@@ -3228,7 +3228,7 @@ spec:
                                     format: int64
                                     minimum: 0
                                     maximum: 9007199254740991
-                                  figure:
+                                  value:
                                     description: Sum of the events, or of the per-window values.
                                     type: number
                               others:
@@ -3236,7 +3236,7 @@ spec:
                                 type: object
                                 required:
                                   - samples
-                                  - figure
+                                  - value
                                 properties:
                                   samples:
                                     description: Samples.
@@ -3244,7 +3244,7 @@ spec:
                                     format: int64
                                     minimum: 0
                                     maximum: 9007199254740991
-                                  figure:
+                                  value:
                                     description: Sum of the events, or of the per-window values.
                                     type: number
                           x-kubernetes-list-type: map
@@ -3285,9 +3285,9 @@ spec:
                         - to
                         - stage
                         - since
-                        - began
-                        - followed
-                        - consented
+                        - startedAt
+                        - caughtUp
+                        - approved
                         - before
                       properties:
                         from:
@@ -3313,7 +3313,7 @@ spec:
                           description: When the stage began.
                           type: string
                           format: date-time
-                        began:
+                        startedAt:
                           description: When the rollout began.
                           type: string
                           format: date-time
@@ -3363,7 +3363,7 @@ spec:
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - seat
-                        followed:
+                        caughtUp:
                           description: Green identities that have caught up with the chain once.
                           type: array
                           maxItems: 200
@@ -3371,7 +3371,7 @@ spec:
                             type: string
                             maxLength: 80
                           x-kubernetes-list-type: atomic
-                        unwell:
+                        unhealthy:
                           description: Green identities that are not healthy.
                           type: array
                           default: []
@@ -3380,14 +3380,14 @@ spec:
                             type: object
                             required:
                               - identity
-                              - why
+                              - reason
                               - since
                             properties:
                               identity:
                                 description: The green identity.
                                 type: string
                                 maxLength: 80
-                              why:
+                              reason:
                                 description: What is wrong with the identity.
                                 type: string
                                 enum:
@@ -3407,7 +3407,7 @@ spec:
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - identity
-                        consented:
+                        approved:
                           description: Whether the promotion may begin.
                           type: boolean
                         before:
@@ -3439,7 +3439,7 @@ spec:
                           required:
                             - moved
                             - since
-                            - counted
+                            - countedUntil
                           properties:
                             moved:
                               description: Seats that green identities hold.
@@ -3453,7 +3453,7 @@ spec:
                               description: When all of these seats voted.
                               type: string
                               format: date-time
-                            counted:
+                            countedUntil:
                               description: End of the newest window that is counted, ms since the Unix epoch.
                               type: integer
                               format: int64
@@ -3506,7 +3506,7 @@ spec:
                                     type: object
                                     required:
                                       - samples
-                                      - figure
+                                      - value
                                     properties:
                                       samples:
                                         description: Samples.
@@ -3514,7 +3514,7 @@ spec:
                                         format: int64
                                         minimum: 0
                                         maximum: 9007199254740991
-                                      figure:
+                                      value:
                                         description: Sum of the events, or of the per-window values.
                                         type: number
                                   others:
@@ -3522,7 +3522,7 @@ spec:
                                     type: object
                                     required:
                                       - samples
-                                      - figure
+                                      - value
                                     properties:
                                       samples:
                                         description: Samples.
@@ -3530,7 +3530,7 @@ spec:
                                         format: int64
                                         minimum: 0
                                         maximum: 9007199254740991
-                                      figure:
+                                      value:
                                         description: Sum of the events, or of the per-window values.
                                         type: number
                               x-kubernetes-list-type: map
@@ -3542,7 +3542,7 @@ spec:
                           required:
                             - reason
                             - message
-                            - again
+                            - retryable
                             - at
                             - moved
                           properties:
@@ -3554,7 +3554,7 @@ spec:
                               description: Human-readable reason.
                               type: string
                               maxLength: 1024
-                            again:
+                            retryable:
                               description: Whether the same release may be tried again, because it is not at fault.
                               type: boolean
                             at:
@@ -3572,10 +3572,10 @@ spec:
                       type: object
                       required:
                         - revision
-                        - ended
+                        - endedAt
                         - reason
                         - message
-                        - again
+                        - retryable
                         - at
                         - moved
                       properties:
@@ -3583,7 +3583,7 @@ spec:
                           description: Revision that is not tried again.
                           type: string
                           maxLength: 80
-                        ended:
+                        endedAt:
                           description: When blue identities held every seat again.
                           type: string
                           format: date-time
@@ -3595,7 +3595,7 @@ spec:
                           description: Human-readable reason.
                           type: string
                           maxLength: 1024
-                        again:
+                        retryable:
                           description: Whether the same release may be tried again, because it is not at fault.
                           type: boolean
                         at:

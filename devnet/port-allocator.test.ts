@@ -72,7 +72,7 @@ describe("port allocator", () => {
     const address = stranger.address();
     const port = typeof address === "object" && address ? address.port : 0;
     const book = openPortAllocator({ file, base: 7400, fixed: { "the gateway": port } });
-    const taken = await book.findConflicts(["the gateway", "nobody"]);
+    const taken = await book.findConflicts(["the gateway", "unknown"]);
     expect(describePortConflicts(taken, 7400)).toBe(
       `Port taken by another program: ${port} for the gateway. Stop it, or choose others with --port-base N (now 7400).`,
     );

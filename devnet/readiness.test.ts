@@ -5,26 +5,26 @@ import type { Crash, SwarmObserver } from "./swarm-view.ts";
 test("startup waits for a hibernating swarm to be woken, and prints how to wake it", async () => {
   const swarm = (hibernate: boolean) => ({ metadata: { name: "quickstart" }, spec: { hibernate } });
   const view = { swarm: swarm(false) };
-  let look = () => {};
+  let notify = () => {};
   const watch = (listener: () => void) => {
-    look = listener;
+    notify = listener;
     return () => {};
   };
-  const said: string[] = [];
+  const lines: string[] = [];
   const opened = { view, watch } as unknown as SwarmObserver;
   const { signal } = new AbortController();
-  const awake = waitUntilAwake(opened, (line) => said.push(line), signal).then(() => said.push("awake"));
+  const awake = waitUntilAwake(opened, (line) => lines.push(line), signal).then(() => lines.push("awake"));
   // Other objects may be seen before the swarm.
-  look();
+  notify();
   view.swarm = swarm(true);
-  look();
-  look();
+  notify();
+  notify();
   await new Promise((resolve) => setImmediate(resolve));
-  expect(said).toEqual(["quickstart hibernates: npx swarm wake quickstart starts it"]);
+  expect(lines).toEqual(["quickstart hibernates: npx swarm wake quickstart starts it"]);
   view.swarm = swarm(false);
-  look();
+  notify();
   await awake;
-  expect(said).toHaveLength(2);
+  expect(lines).toHaveLength(2);
 });
 
 test("startup fails once a process has exited four times during it, ignoring earlier restarts", async () => {

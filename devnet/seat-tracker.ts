@@ -17,7 +17,7 @@ export interface SeatView {
   readonly status: SeatStatus | undefined;
   readonly reachable: boolean;
   /** Why the validator is unreachable or not ready; "" when it is fine. */
-  readonly trouble: string;
+  readonly problem: string;
 }
 
 type SeatEvent =
@@ -43,7 +43,7 @@ export interface SeatTracker {
 }
 
 export function createSeatTracker(seats: readonly Seat[]): SeatTracker {
-  const unseen = { process: undefined, status: undefined, reachable: false, trouble: "starting" };
+  const unseen = { process: undefined, status: undefined, reachable: false, problem: "starting" };
   const views = new Map<string, SeatView>(seats.map((seat) => [seat.name, { seat, ...unseen }]));
   const listeners = new Set<(event: SeatEvent) => void>();
   const agreement = createRootAgreement();
@@ -83,12 +83,12 @@ export function createSeatTracker(seats: readonly Seat[]): SeatTracker {
       // A validator that waits for its genesis has no state to compare.
       const contradiction =
         status.stateRoot === "" ? undefined : agreement.report(seat, status.executedHeight, status.stateRoot);
-      updateSeat(seat, { status, reachable: true, trouble: status.notReady });
+      updateSeat(seat, { status, reachable: true, problem: status.notReady });
       if (contradiction === undefined || diverged !== undefined) return;
       diverged = contradiction;
       emit({ kind: "diverged", height: contradiction });
     },
-    markUnreachable: (seat, reason) => updateSeat(seat, { reachable: false, trouble: reason }),
+    markUnreachable: (seat, reason) => updateSeat(seat, { reachable: false, problem: reason }),
     recordProcessState: (name, state) => {
       const found = [...views.values()].find(({ seat }) => seat.identity === name);
       if (found)

@@ -157,7 +157,7 @@ async function runSwarm(
       );
       return exit.failed;
     }
-    progress(`the page is at ${cyan(page.url)}`);
+    progress(`the console is at ${cyan(page.url)}`);
     const code = await Promise.race([serve(opened, live, options, stopping), whenStopped(stopping)]);
     source.close();
     await Promise.all([page.close(), live.close()]);

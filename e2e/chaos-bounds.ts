@@ -30,10 +30,10 @@ type Measurements = Readonly<Record<"commitGap" | "settlementGap" | "recovery", 
 
 /** Returns a message for each measurement that exceeds the original bound multiplied by the host's `slowdown`. */
 export function findExceededBounds(
-  { bounds, figures }: { readonly bounds: Measurements; readonly figures: Measurements },
+  { bounds, measurements }: { readonly bounds: Measurements; readonly measurements: Measurements },
   slowdown: number,
 ): readonly string[] {
   return (["commitGap", "settlementGap", "recovery"] as const)
-    .filter((name) => figures[name] > (bounds[name] / boundMultiplier) * slowdown)
-    .map((name) => `${name} ${figures[name]} ms on a machine ${slowdown.toFixed(1)} times slower`);
+    .filter((name) => measurements[name] > (bounds[name] / boundMultiplier) * slowdown)
+    .map((name) => `${name} ${measurements[name]} ms on a machine ${slowdown.toFixed(1)} times slower`);
 }

@@ -15,7 +15,9 @@ const sections = pages.flatMap(readSections);
 /** Links of the sections that suites run: `page.md#section`, or `page.md` for all of it. */
 const followed = readdirSync(import.meta.dirname, { recursive: true, encoding: "utf8" })
   .filter((path) => path.endsWith(".ts") && !path.endsWith(".test.ts"))
-  .flatMap((path) => [...readFileSync(join(import.meta.dirname, path), "utf8").matchAll(/\bfollow\("([^"]+)"/g)])
+  .flatMap((path) => [
+    ...readFileSync(join(import.meta.dirname, path), "utf8").matchAll(/\brunDocCommands\(\s*"([^"]+)"/g),
+  ])
   .map(([, link = ""]) => link);
 
 test("every command in docs/ is run verbatim by a suite", () => {

@@ -56,7 +56,7 @@ export function readSections(name: string): readonly Section[] {
 
 function parseCodeBlocks(section: string): readonly CodeBlock[] {
   return [...section.matchAll(/^```sh(?: untried: ([^\n]*))?\n(.*?)^```$(?:\s*^```\n(.*?)^```$)?/gms)].map(
-    ([, untried, commands = "", prints]) => ({ commands, prints, untried }),
+    ([, skipReason, commands = "", expectedOutput]) => ({ commands, expectedOutput, skipReason }),
   );
 }
 

@@ -34,7 +34,7 @@ export interface Gateway {
   readonly config: GatewayConfig;
   readonly metrics: Metrics;
   readonly files: FileSubmitter;
-  readonly intake: Store;
+  readonly store: Store;
   readonly validators: readonly Validator[];
   /** Replaces the gateway's validators after a membership change. */
   readonly useValidators: Connections["use"];
@@ -86,10 +86,10 @@ export async function openGateway(baseConfig: GatewayConfig, log: Logger, now = 
   if (delegateKeys?.kind === "invalid")
     log.warn({ reason: delegateKeys.message }, "single payments are signed one by one");
   const delegate = delegateKeys?.kind === "ok" ? delegateKeys.keys : undefined;
-  const intake = await openStore(join(config.dataDir, "intake"), config.limits.maxRetainedPayments);
+  const store = await openStore(join(config.dataDir, "store"), config.limits.maxRetainedPayments);
   return {
     kind: "ok",
-    gateway: assembleGateway(config, log, records, institutions, delegate, keyring, intake, now),
+    gateway: assembleGateway(config, log, records, institutions, delegate, keyring, store, now),
   };
 }
 
@@ -114,7 +114,7 @@ async function measureVolume(dataDir: string, { volumeFree }: Metrics): Promise<
 }
 
 /** Options shared by all chain followers once the directory is known. */
-function streamOptionsOf({ validators, institutions, directory, log }: Omit<DispatcherOptions, "owed">) {
+function streamOptionsOf({ validators, institutions, directory, log }: Omit<DispatcherOptions, "pendingReports">) {
   const [only] = institutions.keys();
   return {
     validators,
@@ -132,7 +132,7 @@ function assembleGateway(
   institutions: ReadonlyMap<string, Institution>,
   delegate: Keys | undefined,
   keyring: Keyring,
-  intake: Store,
+  store: Store,
   now: () => number,
 ): Gateway {
   const metrics = createMetrics();
@@ -153,7 +153,7 @@ function assembleGateway(
   void watch.outdated.then(() => stop.abort());
   const served = () => watch.served;
 
-  const common = { validators, intake, metrics, submitTimeoutMs: config.submitTimeoutMs, signal };
+  const common = { validators, store, metrics, submitTimeoutMs: config.submitTimeoutMs, signal };
   const dispatchOptions = { ...common, institutions, directory: () => watch.newest, log, files: () => files };
   const { caughtUp, ...backfill } = startBackfill(config.dataDir, dispatchOptions, () =>
     streamOptionsOf(dispatchOptions),
@@ -181,7 +181,7 @@ function assembleGateway(
     const retention = runRetention({ records, days: config.earlierChainDays, metrics, log, now, signal });
     await followSettlements({
       ...streamOptionsOf(dispatchOptions),
-      height: intake.height,
+      height: store.height,
       onBlock: dispatcher.dispatchBlock,
       onStream: (seat, open) => metrics.streams.set({ seat }, open ? 1 : 0),
       async onGap(first, last) {
@@ -205,7 +205,7 @@ function assembleGateway(
     config,
     metrics,
     files,
-    intake,
+    store,
     validators,
     useValidators,
     institutions,
@@ -226,7 +226,7 @@ function assembleGateway(
       delegate?.close();
       closeKeys(institutions, keyring);
       for (const feeds of institutions.values()) await feeds.close();
-      await intake.close();
+      await store.close();
     },
   };
 }

@@ -3,7 +3,7 @@ import type { Gateway } from "./gateway.ts";
 import { awaitPendingOutcomes } from "./graceful-shutdown.ts";
 
 test("shutdown does not wait for outcomes without a quorum, or beyond the grace period", async () => {
-  const waiting = { files: { hasOpen: () => true }, intake: { height: 0, taken: 1 } } as unknown as Gateway;
+  const waiting = { files: { hasOpen: () => true }, store: { height: 0, appliedHeight: 1 } } as unknown as Gateway;
   const { signal } = new AbortController();
   await expect(
     awaitPendingOutcomes({ ...waiting, notReady: () => "too few validators" }, signal),

@@ -13,12 +13,12 @@ const POLL_INTERVAL_MS = 100;
  * few validators of this chain are reachable for a quorum.
  */
 export async function awaitPendingOutcomes(
-  { files, intake, notReady }: Pick<Gateway, "files" | "intake" | "notReady">,
+  { files, store, notReady }: Pick<Gateway, "files" | "store" | "notReady">,
   signal: AbortSignal,
 ): Promise<void> {
   if (!files.hasOpen()) return;
   const shouldStop = () => signal.aborted || notReady() !== undefined;
   while (files.hasOpen() && !shouldStop()) await sleep(POLL_INTERVAL_MS, signal);
-  const { appliedHeight } = intake;
-  while (intake.height < appliedHeight && !shouldStop()) await sleep(POLL_INTERVAL_MS, signal);
+  const { appliedHeight } = store;
+  while (store.height < appliedHeight && !shouldStop()) await sleep(POLL_INTERVAL_MS, signal);
 }

@@ -158,18 +158,18 @@ test("every gateway reports the same status for a file, whichever accepted it", 
   it.swarm.settle((payment) => (payment === 1 ? 9 : 0));
   await until(() => it.settledHeight() === 1);
   const paths = ["/messages/FILE-1", "/messages/FILE-2", `/payments/${uetrAt(2)}`];
-  const told = async () => ({
+  const readStatuses = async () => ({
     statuses: await Promise.all(paths.map(async (path) => ({ ...(await (await it.get(path)).json()), time: "" }))),
     asked: /<GrpSts>.*/.exec(await (await it.post(statusRequest)).text())?.[0],
     reports: await it.feedOf("QSWADEFFXXX", "", "reports"),
     feed: await it.feedOf("QSWDSESSXXX"),
   });
-  const first = await told();
+  const first = await readStatuses();
   expect(first.reports).toHaveLength(2);
   await it.stop();
   await it.start({ dataDir: join(it.folder, "other") });
   await until(() => it.settledHeight() === 1);
-  expect(await told()).toEqual(first);
+  expect(await readStatuses()).toEqual(first);
 
   await it.post(writeFile({ messageId: "FILE-3", payments: [{ uetr: uetrAt(7) }] }));
   await it.stop();
@@ -428,10 +428,10 @@ test("a payment in a pruned block is settled for its sender, and hidden from all
   await it.stop();
   it.swarm.keptFrom = 2;
   await it.start({ dataDir: join(it.folder, "new") });
-  const ask = (bic?: string) => it.get(`/payments/${uetrAt(1)}`, bic);
-  expect(await (await ask()).json()).toMatchObject({ uetr: uetrAt(1), status: "ACSC", heights: [1] });
+  const getPayment = (bic?: string) => it.get(`/payments/${uetrAt(1)}`, bic);
+  expect(await (await getPayment()).json()).toMatchObject({ uetr: uetrAt(1), status: "ACSC", heights: [1] });
   for (const bic of ["QSWDSESSXXX", "QSWCSGSGXXX"]) {
-    const answer = await ask(bic);
+    const answer = await getPayment(bic);
     expect(answer.status).toBe(404);
     expect(await answer.json()).toMatchObject({ detail: expect.stringContaining("validators still keep") });
   }

@@ -19,9 +19,9 @@ test("a new leadership term stops waiting for a write that the backup lacks", as
   const swarm = readObject(validatorSwarms, fixture.server.objects.get(path).body);
   if (!swarm) throw new Error("the server has the swarm");
   const model = createModelValidators(() => {});
-  let visits = 0;
+  let reconciles = 0;
   const reports = (key: ObjectKey) => {
-    visits += 1;
+    reconciles += 1;
     return model.reports(key);
   };
   const reconcile = createReconciler({
@@ -36,7 +36,7 @@ test("a new leadership term stops waiting for a write that the backup lacks", as
     },
   });
   /** Reconciles the swarm with caches that show the backup regardless of writes. */
-  const visit = (by: Writer) =>
+  const reconcileWith = (by: Writer) =>
     reconcile({
       key: keyOf(swarm),
       objects: {
@@ -49,10 +49,10 @@ test("a new leadership term stops waiting for a write that the backup lacks", as
       events: { report: () => {}, flush: async () => {}, dropped: () => 0 },
       signal: fixture.stop.signal,
     });
-  await visit(writer);
-  await visit(writer);
-  expect(visits).toBe(1);
+  await reconcileWith(writer);
+  await reconcileWith(writer);
+  expect(reconciles).toBe(1);
   // Each term has a writer of its own.
-  await visit({ ...writer });
-  expect(visits).toBe(2);
+  await reconcileWith({ ...writer });
+  expect(reconciles).toBe(2);
 });

@@ -12,7 +12,7 @@ test("an unhandled rejection does not terminate the operator", async () => {
   const folder = mkdtempSync(join(tmpdir(), "operator-"));
   const kubeconfig = join(folder, "kubeconfig");
   writeFileSync(kubeconfig, fixture.server.config.exportConfig());
-  const fault = 'setInterval(() => Promise.reject(new Error("nobody awaits this")), 50).unref()';
+  const fault = 'setInterval(() => Promise.reject(new Error("stray rejection")), 50).unref()';
   const options = ["--kubeconfig", kubeconfig, "--lease-namespace", "test", "--image", "test"];
   const child = spawn(
     process.execPath,
@@ -27,7 +27,7 @@ test("an unhandled rejection does not terminate the operator", async () => {
   for await (const line of createInterface(child.stdout)) {
     const { event, error } = JSON.parse(line);
     seen.add(event === "unhandled-error" ? error : event);
-    if (!child.killed && seen.has("nobody awaits this") && seen.has("leading")) child.kill();
+    if (!child.killed && seen.has("stray rejection") && seen.has("leading")) child.kill();
   }
   expect(await ended).toEqual([0, null]);
   rmSync(folder, { recursive: true });

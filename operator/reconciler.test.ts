@@ -65,7 +65,7 @@ beforeAll(async () => {
     validators,
     keys: {
       operator: async ({ metadata: { name } }) => {
-        if (name === "sick") throw new Error("what nobody thought of");
+        if (name === "sick") throw new Error("unexpected failure");
         return { kind: "ok", key: { seed, publicKey } };
       },
       institutions: async () => ({ kind: "ok", keys: new Map() }),
@@ -89,11 +89,11 @@ const list = (kind: typeof pods) =>
 /** Resolves as soon as the server's objects satisfy the condition. */
 async function waitForObjects(wanted: () => boolean): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
-  const look = () => {
+  const recheck = () => {
     if (wanted()) resolve();
   };
-  const leave = fixture.server.objects.onEntry(look);
-  look();
+  const leave = fixture.server.objects.onEntry(recheck);
+  recheck();
   await promise;
   leave();
 }
@@ -128,7 +128,7 @@ describe("a new swarm", () => {
     await create({ ...quickstart(), metadata: { name: "sick", namespace } });
     const status = () => JSON.stringify(fixture.server.objects.get({ ...path, name: "sick" }).body["status"]);
     await waitForObjects(() => status()?.includes("InternalError"));
-    expect(status()).toContain("A bug in the operator prevents its work on this swarm: what nobody thought of.");
+    expect(status()).toContain("A bug in the operator prevents its work on this swarm: unexpected failure.");
   });
 
   test("with an invalid genesis reports why, and proceeds once it is corrected", async () => {
@@ -245,7 +245,7 @@ describe("a running swarm", () => {
   test("reports a quota rejection verbatim until the write is accepted", async () => {
     const words = "pods is forbidden: exceeded quota: small, requested: pods=1, used: pods=4, limited: pods=4";
     const explanation = { resource: "/v1/configmaps", namespace, name: "quickstart-explain" };
-    const told = () => JSON.stringify(fixture.server.objects.get(explanation).body["data"]).includes(words);
+    const isExplained = () => JSON.stringify(fixture.server.objects.get(explanation).body["data"]).includes(words);
     const progressing = (swarm: JsonRecord) => conditionOf(swarm, "Progressing");
     const isSaid = (swarm: JsonRecord) => textAt(progressing(swarm), "message").includes(words);
     fixture.server.admission(({ resource }) =>
@@ -253,10 +253,10 @@ describe("a running swarm", () => {
     );
     change({ replicas: 5 });
     expect(progressing(await waitForSwarm(isSaid))).toMatchObject({ status: "False", reason: "Refused" });
-    await waitForObjects(told);
+    await waitForObjects(isExplained);
     fixture.server.admission(() => undefined);
     await waitForSwarm((each) => isTrue(each, "Ready") && list(pods).length === 5 && !isSaid(each));
-    await waitForObjects(() => !told());
+    await waitForObjects(() => !isExplained());
     change({ replicas: 4 });
     await waitForSwarm((each) => isTrue(each, "Ready") && seen(each) && list(pods).length === 4);
   });
@@ -301,7 +301,7 @@ describe("a swarm that is reached from outside", () => {
     const asked = () =>
       fixture.server.requests.filter(({ verb, path }) => verb === "patch" && path.endsWith("/quickstart-gateway"))
         .length;
-    const visits = async (...allowed: readonly boolean[]) => {
+    const runReconciles = async (...allowed: readonly boolean[]) => {
       for (const allowSettlementPause of allowed) {
         change({ disruption: { allowSettlementPause } });
         await waitForSwarm(seen);
@@ -309,9 +309,9 @@ describe("a swarm that is reached from outside", () => {
     };
     // Replicas are applied once more after the StatefulSet has changed.
     await waitForObjects(() => seen(fixture.server.objects.get(gateways).body));
-    await visits(false, true);
+    await runReconciles(false, true);
     const before = asked();
-    await visits(false, true, false);
+    await runReconciles(false, true, false);
     expect(asked()).toBe(before);
   });
 });
@@ -422,8 +422,8 @@ describe("a swarm that loses objects", () => {
     const owner = { apiVersion: "apps/v1", kind: "StatefulSet", name: "quickstart-gateway", uid: "former" };
     const claim = { metadata: { name, namespace, labels, ownerReferences: [owner] }, spec: {} };
     fixture.server.objects.create({ resource: "/v1/persistentvolumeclaims", namespace, name }, claim, "controller");
-    change({ exposure: { announce: [{ seat: "nobody", addresses: ["/ip4/192.0.2.1/tcp/7100"] }] } });
-    await waitForSwarm((each) => JSON.stringify(each["status"]).includes("No seat can be named nobody"));
+    change({ exposure: { announce: [{ seat: "unknown", addresses: ["/ip4/192.0.2.1/tcp/7100"] }] } });
+    await waitForSwarm((each) => JSON.stringify(each["status"]).includes("No seat can be named unknown"));
     fixture.server.objects.remove(path, {});
     await waitForSwarm((each) => textAt(each, "kind") === "Status");
     expect(list(pods)).toHaveLength(0);

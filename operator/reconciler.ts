@@ -40,14 +40,14 @@ export function createReconciler(options: ReconcileOptions): (run: Run) => Promi
     if (!writes.areSatisfied(key, objects)) return { kind: "again", afterMs: staleCacheRequeueMs };
     const now = clock.wall();
     const statusWriter = createStatusWriter({ run, object, writes, now, onProblem });
-    const context = { options, run, object, now, writes, refusals, statusWrites: statusWriter, onProblem };
+    const context = { options, run, object, now, writes, refusals, statusWriter, onProblem };
 
     const observed = observeAndPlan(context);
     if (observed.kind === "unclear") return reportBlocked(context, observed.finding);
     const prepared = await ensurePrerequisites(context, observed, keys);
     if (prepared.kind !== "prepared") return prepared;
     const updated = await updateStatus(context, observed);
-    if (updated.kind !== "told") return updated;
+    if (updated.kind !== "updated") return updated;
     return executePlan(context, observed, prepared, updated);
   }
 

@@ -32,7 +32,14 @@ const status = {
   conditions: [condition("Ready", "False")],
   power: { total: 48, available: 36, fault: 15, faultBudgetLeft: 3 },
   seats: [seat("ann", "yes"), seat("bob", "unknown")],
-  permit: { id: "restart ann", purpose: "restart", seats: ["ann"], identities: [], power: 12, takenAt: time },
+  disruptionLock: {
+    id: "restart ann",
+    purpose: "restart",
+    seats: ["ann"],
+    identities: [],
+    power: 12,
+    acquiredAt: time,
+  },
   rollout: { stage: "Restarting", revision: "r2", updatedSeats: 1, updatedPower: 12 },
   canary: { stage: "Watching", seats: ["ann"], revision: "r3" },
 };

@@ -58,7 +58,7 @@ function updateStatusMetrics(
   status: ValidatorSwarmStatus,
   inactive: boolean,
 ): void {
-  const { power, seats, conditions, rollout, canary, permit } = status;
+  const { power, seats, conditions, rollout, canary, disruptionLock: lock } = status;
   if (power && !inactive) {
     const { total, available, fault } = power;
     metrics.set("operator_swarm_power", { swarm, state: "total" }, total);
@@ -75,11 +75,11 @@ function updateStatusMetrics(
     metrics.set("operator_rollout_updated_power", { swarm }, rollout.updatedPower);
   }
   if (canary) metrics.set("operator_canary_stage", { swarm, stage: canary.stage }, 1);
-  if (permit)
+  if (lock)
     metrics.set(
       "operator_disruption_started_timestamp_seconds",
-      { swarm, purpose: permit.purpose },
-      secondsOf(permit.takenAt),
+      { swarm, purpose: lock.purpose },
+      secondsOf(lock.acquiredAt),
     );
 }
 

@@ -31,7 +31,7 @@ if (vulnerabilities !== undefined) {
     via.flatMap((fault) => (typeof fault === "string" ? [] : { name, ...fault })),
   );
   for (const { name, severity, title, url } of advisories) console.log(`${severity}: ${name}: ${title} (${url})`);
-  console.log(`The registry knows ${advisories.length} faults of packages in package-lock.json.`);
+  console.log(`The registry reports ${advisories.length} vulnerabilities in packages in package-lock.json.`);
   process.exitCode = advisories.some(({ severity }) => severe.includes(severity)) ? 1 : 0;
 } else if (uri !== undefined) {
   console.log(`Nothing was checked: the registry serves no advisories (${message}).`);

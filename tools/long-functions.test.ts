@@ -8,7 +8,7 @@ import { runProcess } from "../lib/testing/run-process.ts";
 
 const screen = 70;
 /** Number of functions longer than a screen, their total lines, and the lines of the longest. */
-const most = { functions: 122, lines: 13_571, longest: 188 };
+const limits = { functions: 122, lines: 13_571, longest: 188 };
 
 test(`functions above ${screen} lines only get fewer and shorter`, async () => {
   const lint = ["lint", "--only=complexity/noExcessiveLinesPerFunction", "--max-diagnostics=none", "--reporter=json"];
@@ -23,9 +23,9 @@ test(`functions above ${screen} lines only get fewer and shorter`, async () => {
   const found = { functions: long.length, lines: long.reduce((sum, { lines }) => sum + lines, 0) };
   const list = long.sort((a, b) => b.lines - a.lines).map(({ lines, at }) => `${lines} ${at}`);
   expect(long).not.toEqual([]);
-  expect(found.functions, list.join("\n")).toBeLessThanOrEqual(most.functions);
-  expect(found.lines, list.join("\n")).toBeLessThanOrEqual(most.lines);
-  expect(long[0]?.lines).toBeLessThanOrEqual(most.longest);
+  expect(found.functions, list.join("\n")).toBeLessThanOrEqual(limits.functions);
+  expect(found.lines, list.join("\n")).toBeLessThanOrEqual(limits.lines);
+  expect(long[0]?.lines).toBeLessThanOrEqual(limits.longest);
 });
 
 interface Report {

@@ -65,7 +65,7 @@ function launchWith(name: string, args: readonly string[]): Seat {
       if (!text.startsWith("{")) return;
       const line: Record<string, unknown> = JSON.parse(text);
       lines.push(line);
-      for (const look of waiting) look(line);
+      for (const listener of waiting) listener(line);
     });
   const ended = once(child, "close").then(([code, signal]) => {
     running.delete(seat);

@@ -43,10 +43,11 @@ import { startRpc } from "./rpc/rpc.ts";
 import type { RpcServer, TlsPems } from "./rpc/server.ts";
 import { noTelemetry, startTelemetry, type Telemetry } from "./rpc/telemetry.ts";
 import { lockVolume } from "./rpc/volume-lock.ts";
+import type { StorageFault } from "./storage/fault.ts";
 import { openIdentity } from "./storage/identity.ts";
 import { createNodeDisk } from "./storage/node-disk.ts";
 import { openStore } from "./storage/store.ts";
-import type { StorageFault, Store } from "./storage/types.ts";
+import type { Store } from "./storage/types.ts";
 import { checkVolumeFormat } from "./storage/volume-format.ts";
 import { watchVolume } from "./storage/volume-watch.ts";
 

@@ -112,7 +112,7 @@ function overloadRows(what: string, best: Outcome, over: Outcome, light: Outcome
       unit: "%",
       ...atLeast(80),
     },
-    { name: `told to wait, ${what}`, value: (1000 * over.result.retries) / over.result.elapsedMs, unit: "answers/s" },
+    { name: `throttled, ${what}`, value: (1000 * over.result.retries) / over.result.elapsedMs, unit: "answers/s" },
     {
       name: `blocks at saturation against those of the light load, ${what}`,
       value: (100 * best.blocksPerSecond) / light.blocksPerSecond,

@@ -66,7 +66,7 @@ export const saturation: Figure = {
       for (const payments of sizes) {
         const screened = await context.saturation(payments);
         const result = await saturate(load, context, payments, screened);
-        for (const entry of result.rows ?? []) await chain.verifyRow?.(entry);
+        for (const entry of result.rows ?? []) await chain.verifyEntry?.(entry);
         context.saturated(payments, { ...screened, paymentsPerSecond: result.paymentsPerSecond });
         results.push({ payments, window: screened.window, result });
       }

@@ -18,11 +18,11 @@ test("a block reports this process's entries and messages by number, with their 
     institutions: [0, 1].map((index) => ({ index, seed })),
     accounts: [0, 1].map((index) => ({ index, institution: index, code: 978 })),
   });
-  const [row, file] = [make(1), make(300)];
+  const [single, file] = [make(1), make(300)];
   const read = parseMessage(fromBinary(SubmitRequestSchema, file.body).message);
   if (read.kind === "refused") throw new Error(read.error.reason);
   const messages = [
-    { institution: 1, messageKey: readEntry(row.body, 0).messageKey, settled: 1, creditors: [0] },
+    { institution: 1, messageKey: readEntry(single.body, 0).messageKey, settled: 1, creditors: [0] },
     { messageKey: read.value.header.messageKey, rejected: 300, reasons: new Uint8Array(300).fill(4) },
     { messageKey: new Uint8Array(32), settled: 1 },
   ];
@@ -31,7 +31,7 @@ test("a block reports this process's entries and messages by number, with their 
   const reported = (...report: number[]) => void reports.push(report);
   expect(readBlock(toBinary(SettledBlockSchema, block), 3, { reported })).toBe(700);
   expect(reports).toEqual([
-    [3, row.number, 700, 0],
+    [3, single.number, 700, 0],
     [3, file.number, 700, 300],
     [3, -1, 700, 0],
   ]);

@@ -28,17 +28,17 @@ function recordingInjector(injected: (name: string) => void) {
 test("an interrupt removes the active fault and skips the remaining ones", async () => {
   const stop = new AbortController();
   const { notes, injector } = recordingInjector(() => stop.abort());
-  const told: string[] = [];
-  await executeSteps(injector, experiment!, (what) => void told.push(what), stop.signal);
+  const reported: string[] = [];
+  await executeSteps(injector, experiment!, (what) => void reported.push(what), stop.signal);
   expect(notes).toEqual(["lose-us-east", "end of lose-us-east"]);
-  expect(told).toEqual(["did lose-us-east"]);
+  expect(reported).toEqual(["did lose-us-east"]);
 });
 
 test("a failed injection ends the experiment with the injector's error", async () => {
   const { notes, injector } = recordingInjector(() => {
-    throw new Error("nobody is there");
+    throw new Error("no pod matches");
   });
   const { signal } = new AbortController();
-  await expect(executeSteps(injector, experiment!, () => {}, signal)).rejects.toThrow("nobody is there");
+  await expect(executeSteps(injector, experiment!, () => {}, signal)).rejects.toThrow("no pod matches");
   expect(notes).toEqual(["lose-us-east"]);
 });

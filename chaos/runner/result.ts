@@ -11,13 +11,13 @@ export interface Measurements {
   /** Time since the end of the fault; undefined when the limit was exceeded. */
   readonly recovery: number | undefined;
   /** Describes the part of the swarm that did not recover in time. */
-  readonly missing: string;
+  readonly unhealthyReason: string;
 }
 
 interface Verdict {
   readonly held: boolean;
   /** Reasons why the hypothesis did not hold. */
-  readonly against: readonly string[];
+  readonly failures: readonly string[];
 }
 
 export type Result =
@@ -28,20 +28,20 @@ export type Result =
       readonly experiment: Experiment;
       /** The injected faults with their pods. */
       readonly injected: readonly string[];
-      readonly lasted: number;
+      readonly durationMs: number;
       readonly safety: Safety;
-      readonly figures: Measurements;
+      readonly measurements: Measurements;
     } & Verdict);
 
-export function evaluateHypothesis(bounds: Bounds, { violations }: Safety, figures: Measurements): Verdict {
-  const { commitGap, settlementGap, recovery, missing } = figures;
-  const against = [
+export function evaluateHypothesis(bounds: Bounds, { violations }: Safety, measurements: Measurements): Verdict {
+  const { commitGap, settlementGap, recovery, unhealthyReason } = measurements;
+  const failures = [
     ...violations,
     ...(commitGap > bounds.commitGap ? [`no commit for ${formatMs(commitGap)}`] : []),
     ...(settlementGap > bounds.settlementGap ? [`no settlement for ${formatMs(settlementGap)}`] : []),
-    ...(recovery === undefined ? [`not whole ${formatMs(bounds.recovery)} after the fault: ${missing}`] : []),
+    ...(recovery === undefined ? [`not healthy ${formatMs(bounds.recovery)} after the fault: ${unhealthyReason}`] : []),
   ];
-  return { held: against.length === 0, against };
+  return { held: failures.length === 0, failures };
 }
 
 /** The result as one JSON document. */
@@ -59,7 +59,7 @@ export function formatResultLines(result: Result): readonly string[] {
     const what = result.kind === "not-steady" ? "not in its steady state" : "not injected";
     return ["", `${bold(name)}  ${red(what)}: ${result.reason}`];
   }
-  const { injected, lasted, safety, figures, held, against } = result;
+  const { injected, durationMs, safety, measurements, held, failures } = result;
   const row = (label: string, text: string) => `  ${label.padEnd(15)} ${text}`;
   const within = (ms: number | undefined, bound: number) =>
     `${ms === undefined ? red(`more than ${formatMs(bound)}`) : formatMs(ms)} ${dim(`of ${formatMs(bound)}`)}`;
@@ -69,16 +69,16 @@ export function formatResultLines(result: Result): readonly string[] {
     `${bold(name)}  ${held ? green("the hypothesis held") : red("the hypothesis did not hold")}`,
     `  ${dim(hypothesis)}`,
     ...injected.map((what, i) => row(i === 0 ? "injected" : "", what)),
-    row("for", formatMs(lasted)),
+    row("for", formatMs(durationMs)),
     row(
       "safety",
       safety.violations.length > 0
         ? red(safety.violations.join("; "))
         : `${votes}; one state root; all ${safety.acknowledged} acknowledged messages settled`,
     ),
-    row("commit gap", within(figures.commitGap, bounds.commitGap)),
-    row("settlement gap", within(figures.settlementGap, bounds.settlementGap)),
-    row("recovery", within(figures.recovery, bounds.recovery)),
-    ...against.map((why) => row("against it", red(why))),
+    row("commit gap", within(measurements.commitGap, bounds.commitGap)),
+    row("settlement gap", within(measurements.settlementGap, bounds.settlementGap)),
+    row("recovery", within(measurements.recovery, bounds.recovery)),
+    ...failures.map((why) => row("against it", red(why))),
   ];
 }

@@ -30,7 +30,7 @@ export async function runExperiment(
   const baselineGap = { commit: baseline.commit(), settlement: baseline.settlement() };
   baseline.stop();
   const unsteady =
-    before.kind !== "whole"
+    before.kind !== "healthy"
       ? before.reason
       : baselineGap.commit > bounds.commitGap || baselineGap.settlement > bounds.settlementGap
         ? `gaps of ${baselineGap.commit} ms between commits and ${baselineGap.settlement} ms between settlements`
@@ -58,7 +58,7 @@ export async function runExperiment(
     await load.stop();
     return { kind: "not-injected", experiment, reason: errorMessage(error) };
   }
-  const lasted = Math.round(performance.now() - began);
+  const durationMs = Math.round(performance.now() - began);
   onProgress("fault removed; waiting for every seat and region");
   // A new signal, because the fault is already removed: a person who interrupts still gets the result.
   const after = await awaitSteadyState(view, bounds.recovery, new AbortController().signal);
@@ -66,16 +66,16 @@ export async function runExperiment(
   gaps.stop();
   await load.stop();
   const safety = await checkSafety(subject, load);
-  const recovery = after.kind === "whole" ? Math.round(after.ms) : undefined;
-  const figures = { ...measured, recovery, missing: after.kind === "whole" ? "" : after.reason };
+  const recovery = after.kind === "healthy" ? Math.round(after.ms) : undefined;
+  const measurements = { ...measured, recovery, unhealthyReason: after.kind === "healthy" ? "" : after.reason };
   return {
     kind: "done",
     experiment,
     injected,
-    lasted,
+    durationMs,
     safety,
-    figures,
-    ...evaluateHypothesis(bounds, safety, figures),
+    measurements,
+    ...evaluateHypothesis(bounds, safety, measurements),
   };
 }
 

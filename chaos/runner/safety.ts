@@ -3,7 +3,7 @@
  * lost.
  */
 import type { Load } from "../../devnet/load/load-generator.ts";
-import { assertAllSettled } from "../../e2e/rollouts/harness.ts";
+import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
 import { pods } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
 import type { TargetSwarm } from "./target-swarm.ts";

@@ -30,29 +30,29 @@ test("a swarm is healthy when every seat is reachable and ready, and no region i
 
 test("recovery from a delayed effect is measured from the end of the fault", async () => {
   const view = swarmOfTwo();
-  const whole = awaitSteadyState(view, 60_000, signal);
+  const recovery = awaitSteadyState(view, 60_000, signal);
   await vi.advanceTimersByTimeAsync(1_000);
   view.state.markUnreachable("ann", "reset");
   await vi.advanceTimersByTimeAsync(5_000);
   view.state.recordStatus("ann", well);
   await vi.advanceTimersByTimeAsync(3_000);
-  expect(await whole).toEqual({ kind: "whole", ms: 6_000 });
+  expect(await recovery).toEqual({ kind: "healthy", ms: 6_000 });
 });
 
 test("reports what did not recover in time", async () => {
   const view = swarmOfTwo();
   view.state.markUnreachable("bob", "refused");
-  const whole = awaitSteadyState(view, 10_000, signal);
+  const recovery = awaitSteadyState(view, 10_000, signal);
   await vi.advanceTimersByTimeAsync(10_000);
-  expect(await whole).toEqual({ kind: "late", reason: "bob does not answer: refused" });
+  expect(await recovery).toEqual({ kind: "late", reason: "bob does not answer: refused" });
 });
 
 test("a swarm that recovers at the deadline still gets its stabilization window", async () => {
   const view = swarmOfTwo();
   view.state.markUnreachable("bob", "refused");
-  const whole = awaitSteadyState(view, 10_000, signal);
+  const recovery = awaitSteadyState(view, 10_000, signal);
   await vi.advanceTimersByTimeAsync(9_000);
   view.state.recordStatus("bob", well);
   await vi.advanceTimersByTimeAsync(3_000);
-  expect(await whole).toEqual({ kind: "whole", ms: 9_000 });
+  expect(await recovery).toEqual({ kind: "healthy", ms: 9_000 });
 });

@@ -12,8 +12,8 @@ export function unhealthyReason({ swarm, state }: Pick<SwarmView, "swarm" | "sta
   const seats = state.seats();
   const { replicas } = swarm.spec;
   if (seats.length < replicas) return `${seats.length} of ${replicas} seats are there`;
-  for (const { seat, reachable, status, trouble } of seats) {
-    if (!reachable || !status) return `${seat.name} does not answer: ${trouble}`;
+  for (const { seat, reachable, status, problem } of seats) {
+    if (!reachable || !status) return `${seat.name} does not answer: ${problem}`;
     if (status.notReady !== "") return `${seat.name}: ${status.notReady}`;
     if (status.degradedRegions.length > 0) return `${status.degradedRegions.join(", ")} degraded`;
   }
@@ -22,7 +22,7 @@ export function unhealthyReason({ swarm, state }: Pick<SwarmView, "swarm" | "sta
 
 export type SteadyStateResult =
   /** `ms` is the time from the call until the swarm became and stayed healthy; 0 when it always was. */
-  | { readonly kind: "whole"; readonly ms: number }
+  | { readonly kind: "healthy"; readonly ms: number }
   /** `reason` says why the swarm was unhealthy at the end. */
   | { readonly kind: "late" | "aborted"; readonly reason: string };
 
@@ -39,7 +39,7 @@ export async function awaitSteadyState(
   let broken = unhealthyReason(view);
   const deadlineTimer = setTimeout(() => broken !== "" && resolve({ kind: "late", reason: broken }), timeoutMs);
   const stabilizationTimer = setTimeout(() => {
-    if (broken === "") resolve({ kind: "whole", ms: since - began });
+    if (broken === "") resolve({ kind: "healthy", ms: since - began });
   }, stabilizationMs);
   const stop = view.state.watch(() => {
     const now = unhealthyReason(view);

@@ -55,14 +55,14 @@ async function verify(...args: readonly string[]) {
 }
 
 const verdictsOf = ({ trails }: Awaited<ReturnType<typeof verify>>) => trails.map(({ verdict }) => verdict);
-const whole = ["whole", "whole", "whole", "whole"];
+const intact = ["intact", "intact", "intact", "intact"];
 
 test("each trail is anchored on chain, and the one that was rolled back is named", async () => {
   const { code, trails } = await verify();
   expect(code).toBe(0);
-  for (const { size, vouched } of trails) {
-    expect(vouched!.size).toBeGreaterThan(size / 2);
-    expect(vouched!.height).toBeGreaterThan(0);
+  for (const { size, anchored } of trails) {
+    expect(anchored!.size).toBeGreaterThan(size / 2);
+    expect(anchored!.height).toBeGreaterThan(0);
   }
   write(0, recorded.earlier);
   const after = await verify();
@@ -79,7 +79,7 @@ test("a trail that an attacker rewrote and signed with another key is not intact
   expect(verifyFiles(files).damage).toBeUndefined();
   write(0, files);
   const all = await verify();
-  expect([all.code, ...verdictsOf(all)]).toEqual([1, "unproven", "whole", "whole", "whole"]);
+  expect([all.code, ...verdictsOf(all)]).toEqual([1, "unproven", "intact", "intact", "intact"]);
   expect(all.missing).toMatchObject([{ origin: `validator-swarm/${chainId}/seat-0`, trail: 1 }]);
   const alone = await verify(join(volume(0), "audit/000001"));
   expect([alone.code, ...verdictsOf(alone)]).toEqual([1, "unproven"]);
@@ -109,7 +109,7 @@ test("a truncated trail is not intact, even if it looks like a copy from an arch
   write(0, files);
   const { code, trails } = await verify();
   expect([code, trails[0]?.damage]).toMatchObject([1, { kind: "cut", entry: 200 }]);
-  expect(trails[0]?.vouched?.size).toBeGreaterThan(0);
+  expect(trails[0]?.anchored?.size).toBeGreaterThan(0);
   write(0, recorded.trails[0]!);
 });
 
@@ -122,9 +122,9 @@ test("a record changed together with its hash is located above the anchored pref
   // Without the first key no seal helps.
   for (const path of ["head", "first.key"]) files.delete(path);
   write(0, files);
-  const [{ damage, vouched } = {}] = (await verify()).trails;
-  expect(vouched?.size).toBeGreaterThan(0);
-  expect(damage).toMatchObject({ kind: "changed", entry: vouched?.size });
+  const [{ damage, anchored } = {}] = (await verify()).trails;
+  expect(anchored?.size).toBeGreaterThan(0);
+  expect(damage).toMatchObject({ kind: "changed", entry: anchored?.size });
   write(0, recorded.trails[0]!);
 });
 
@@ -137,7 +137,7 @@ test("every anchored trail must be present, under its own number", async () => {
   write(3, recorded.trails[3]!);
   renameSync(trail, join(audit, "000002"));
   const renamed = await verify();
-  expect([renamed.code, ...verdictsOf(renamed)]).toEqual([1, "whole", "whole", "whole", "unproven"]);
+  expect([renamed.code, ...verdictsOf(renamed)]).toEqual([1, "intact", "intact", "intact", "unproven"]);
   expect(renamed.missing).toMatchObject([{ origin, trail: 1 }]);
   rmSync(audit, { recursive: true });
   const gone = await verify();
@@ -147,7 +147,7 @@ test("every anchored trail must be present, under its own number", async () => {
   expect((await verify(join(volume(0), "audit/000001"))).code).toBe(0);
   write(3, recorded.trails[3]!);
   const after = await verify();
-  expect([after.code, ...verdictsOf(after), after.missing]).toEqual([0, ...whole, []]);
+  expect([after.code, ...verdictsOf(after), after.missing]).toEqual([0, ...intact, []]);
 });
 
 test("a volume leads from genesis to the present validator set, even if its trail dropped the records that did", async () => {
@@ -164,17 +164,17 @@ test("a volume leads from genesis to the present validator set, even if its trai
   }
   const files = await readTrailFiles(swarm, 0);
   const records = [...iterateRecords({ read: (path) => files.get(path) }, verifyFiles(files))];
-  const { entry } = records.find(({ record }) => record.kind === "act" && parseAction(record)?.act === "handover")!;
+  const { entry } = records.find(({ record }) => record.kind === "action" && parseAction(record)?.act === "handover")!;
   for (let bundle = 0; bundle <= entry / tileWidth; bundle++) files.delete(bundlePath(bundle));
   write(0, files);
   writeFileSync(join(home.path, "other.json"), canonicalJson(swarm.chain.genesis));
-  const vouched = async () => {
+  const anchoredHeight = async () => {
     const { trails } = await verify(join(volume(0), "audit/000001"), "--genesis", "other.json");
-    return trails[0]?.vouched?.height;
+    return trails[0]?.anchored?.height;
   };
-  expect(await vouched()).toBe(0);
+  expect(await anchoredHeight()).toBe(0);
   await copyFolder(swarm, 0, "handovers");
-  expect(await vouched()).toBeGreaterThan(0);
+  expect(await anchoredHeight()).toBeGreaterThan(0);
   rmSync(join(volume(0), "handovers"), { recursive: true });
   write(0, recorded.trails[0]!);
 });
@@ -255,7 +255,7 @@ test("copies without a genesis document need one", async () => {
   writeFileSync(join(home.path, "genesis.json"), recorded.genesis);
   for (const node of recorded.trails.keys()) rmSync(join(volume(node), "genesis.json"));
   const without = await verify();
-  expect([without.code, ...without.trails.map(({ vouched }) => vouched)]).toEqual([1, null, null, null, null]);
-  expect(verdictsOf(await verify("--genesis", "genesis.json"))).toEqual(whole);
+  expect([without.code, ...without.trails.map(({ anchored }) => anchored)]).toEqual([1, null, null, null, null]);
+  expect(verdictsOf(await verify("--genesis", "genesis.json"))).toEqual(intact);
   expect((await home.run(["audit", "verify", "--genesis", "nothing"])).code).toBe(2);
 });

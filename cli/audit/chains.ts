@@ -49,7 +49,7 @@ export function createAuditChains(
     output.error(trusted.reason);
     return undefined;
   }
-  const trails = folders.map((folder) => ({ folder, ...identifyTrail(folder), vouching: anchorCheckFor(folder) }));
+  const trails = folders.map((folder) => ({ folder, ...identifyTrail(folder), anchorCheck: anchorCheckFor(folder) }));
   const chains = new Map<string, Chain>();
   for (const { folder, chainId } of trails) {
     if (chains.has(chainId)) continue;
@@ -68,7 +68,7 @@ export function createAuditChains(
     anchors: [...chains.values()].map(({ anchor }) => anchor),
     ingest({ origin, record }) {
       chains.get(chainOf(origin))?.shown.addRecord(record);
-      const act = record.kind === "act" && record.party === "" ? parseAction(record) : undefined;
+      const act = record.kind === "action" && record.party === "" ? parseAction(record) : undefined;
       if (act?.act === "trail-removed") removed.add(`${origin} ${Number(act["trail"])}`);
     },
     end() {
@@ -76,7 +76,7 @@ export function createAuditChains(
     },
     anchoringOf(folder) {
       const trail = trails.find((each) => each.folder === folder);
-      return trail && chains.has(trail.chainId) ? trail.vouching.finish() : undefined;
+      return trail && chains.has(trail.chainId) ? trail.anchorCheck.finish() : undefined;
     },
     missing: () =>
       [...chains].flatMap(([chainId, { missingHeads, last }]) => {
@@ -102,7 +102,7 @@ interface Chain {
 /** Compares each trail with its heads as soon as their blocks are proven. */
 function createChain(
   anchor: TrustAnchor,
-  trails: readonly { readonly name: string; readonly vouching: AnchorCheck }[],
+  trails: readonly { readonly name: string; readonly anchorCheck: AnchorCheck }[],
   onFinal: OnFinal,
 ): Chain {
   const missingHeads = new Map<string, AnchoredHead>();
@@ -113,7 +113,7 @@ function createChain(
     for (const head of collectAnchoredHeads(blocks)) {
       const name = nameOfHead(head);
       const here = trails.filter((trail) => trail.name === name);
-      for (const { vouching } of here) vouching.addHead(head);
+      for (const { anchorCheck } of here) anchorCheck.addHead(head);
       if (here.length === 0) missingHeads.set(name, head);
     }
     onFinal(blocks, anchor);

@@ -15,10 +15,10 @@ const genesis = [
 export function addAuditCommands(program: Command, { command, run }: CommandBuilder): void {
   const audit = program
     .command("audit")
-    .description("Check and read audit trails, in which validators record every message and administrative act.");
+    .description("Check and read audit trails, in which validators record every message and administrative action.");
   const trailCommand = (name: string, description: string) =>
     command(name, description, audit).argument(
-      "[places...]",
+      "[folders...]",
       "folders that contain audit trails, at any depth; default: SWARM_DIR",
     );
   trailCommand("verify", "Check whether audit trails are complete and unchanged, and agree with each other.")
@@ -28,18 +28,18 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
       (file: string, others: readonly string[] = []) => [...others, file],
     )
     .option(...genesis)
-    .action((places: readonly string[], options: AuditVerifyOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./verify-and-show.ts")).verifyTrails(places, options, output)),
+    .action((folders: readonly string[], options: AuditVerifyOptions & OutputOptions) =>
+      run(options, async (output) => (await import("./verify-and-show.ts")).verifyTrails(folders, options, output)),
     );
   trailCommand("show", "Show records of audit trails in order of time.")
     .option("--payment <uetr>", "show this payment, from its batch to the block that settled it")
     .option("--view <number>", "show the messages of this view", parseCount)
     .option("--member <seat>", "show the records of this validator, and what others received from it", parseName)
-    .option("--party <name>", "show administrative acts of parties whose name contains this")
+    .option("--party <name>", "show administrative actions of parties whose name contains this")
     .option("--since <time>", "records from this time on (ISO 8601)", parseTime)
     .option("--until <time>", "records up to this time (ISO 8601)", parseTime)
-    .action((places: readonly string[], options: AuditShowOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./verify-and-show.ts")).showRecords(places, options, output)),
+    .action((folders: readonly string[], options: AuditShowOptions & OutputOptions) =>
+      run(options, async (output) => (await import("./verify-and-show.ts")).showRecords(folders, options, output)),
     );
   trailCommand(
     "residency",
@@ -48,8 +48,8 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
     .option("--zone <name>", "show only this zone")
     .option("--payment <uetr>", "show only this payment, and those that became final with it")
     .option(...genesis)
-    .action((places: readonly string[], options: ResidencyOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./residency.ts")).showResidency(places, options, output)),
+    .action((folders: readonly string[], options: ResidencyOptions & OutputOptions) =>
+      run(options, async (output) => (await import("./residency.ts")).showResidency(folders, options, output)),
     );
   addIncidentCommand(trailCommand, run);
   command("keys", "Create an auditor's keys, or those that are missing.", audit)
@@ -58,7 +58,7 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
       run(options, async (output) => (await import("./auditor-keys.ts")).generateAuditorKeys(folder, output)),
     );
   command("sign", "Check the last checkpoint of a day, and sign that day's totals as the auditor.", audit)
-    .argument("<place>", "folder with checkpoints, or a configuration of the checkpoint program")
+    .argument("<location>", "folder with checkpoints, or a configuration of the checkpoint program")
     .option(
       "--keys <folder>",
       "folder with the auditor's keys; default: the development auditor's, which npm start makes",
@@ -67,8 +67,8 @@ export function addAuditCommands(program: Command, { command, run }: CommandBuil
     .requiredOption("-o, --out <file>", "file for the signed totals")
     .option("--day <date>", "day to sign, UTC (YYYY-MM-DD); default: the oldest unsigned one that has ended", parseDay)
     .option("--trails <folder>", "folder with the audit trails, if they are not beside the checkpoints")
-    .action((place: string, options: SignDayOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./day.ts")).signDay(place, options, output)),
+    .action((location: string, options: SignDayOptions & OutputOptions) =>
+      run(options, async (output) => (await import("./day.ts")).signDay(location, options, output)),
     );
   command("verify-day", "Verify a day's totals that an auditor signed, offline.", audit)
     .argument("<file>", "file with the signed totals")
@@ -97,7 +97,7 @@ function addIncidentCommand(
     .option("--late <seconds>", "time after which a payment counts as late", parseSeconds, 5)
     .option(...genesis)
     .option("--html <file>", "also write the draft to this file as an HTML document, which a person finishes")
-    .action((places: readonly string[], options: IncidentOptions & OutputOptions) =>
-      run(options, async (output) => (await import("./incident.ts")).showIncident(places, options, output)),
+    .action((folders: readonly string[], options: IncidentOptions & OutputOptions) =>
+      run(options, async (output) => (await import("./incident.ts")).showIncident(folders, options, output)),
     );
 }

@@ -19,9 +19,9 @@ export const trailsResultSchema = z.object({
       z.object({
         folder: text("Folder of the trail."),
         origin: text("Name of the trail: chain and seat."),
-        verdict: z.enum(["whole", "unproven", "damaged"]).meta({
+        verdict: z.enum(["intact", "unproven", "damaged"]).meta({
           description:
-            "`whole`: the records are consistent and anchored on chain. `unproven`: they are consistent but not anchored, so their author is unproven.",
+            "`intact`: the records are consistent and anchored on chain. `unproven`: they are consistent but not anchored, so their author is unproven.",
         }),
         from: count("First record that is kept."),
         gaps: z
@@ -42,7 +42,7 @@ export const trailsResultSchema = z.object({
         keyProven: flag(
           "Whether the first key is anchored in a final block. If not, an attacker may have replaced it and recomputed all seals.",
         ),
-        vouched: z
+        anchored: z
           .object({
             size: count("Records below this number are as a final block has them, by the trail's hash."),
             height: count("Height of that block; 0: no block has the hash of a trail with this key."),
@@ -51,7 +51,7 @@ export const trailsResultSchema = z.object({
           .meta({
             description: "The prefix anchored on chain. Null if the genesis document is missing.",
           }),
-        damage: damage.nullable().meta({ description: "Damage; null if the trail is whole." }),
+        damage: damage.nullable().meta({ description: "Damage; null if the trail is intact." }),
       }),
     )
     .readonly()
@@ -84,12 +84,12 @@ export const recordOutputSchema = z.object({
   trail: text("Name of the trail: chain and seat."),
   entry: count("Number of the record in the trail."),
   time: text("Time by that validator's clock."),
-  direction: z.enum(["taken", "sent", "done"]).meta({
-    description: "`taken`: received from `party`. `sent`: sent to all members. `done`: done by the validator itself.",
+  direction: z.enum(["received", "sent", "done"]).meta({
+    description: "`received`: from `party`. `sent`: sent to all members. `done`: done by the validator itself.",
   }),
   party: text("Seat that sent the message, or client that called; empty for the validator itself."),
   what: text(
-    "Kind of record: `proposal`, `vote`, `certificate`, `heard`, `batch`, or the name of an administrative act.",
+    "Kind of record: `proposal`, `vote`, `certificate`, `heard`, `batch`, or the name of an administrative action.",
   ),
   vote: text("`notarize`, `nullify` or `finalize`.").optional(),
   epoch: count("Epoch of the validator set.").optional(),
@@ -107,7 +107,7 @@ export const recordOutputSchema = z.object({
     .record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
     .readonly()
     .optional()
-    .meta({ description: "Details of an administrative act." }),
+    .meta({ description: "Details of an administrative action." }),
 });
 export type RecordOutput = Readonly<z.infer<typeof recordOutputSchema>>;
 
@@ -179,11 +179,11 @@ export const incidentOutputSchema = z.object({
         act: z
           .record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
           .readonly()
-          .meta({ description: "Details of the act." }),
+          .meta({ description: "Details of the action." }),
       }),
     )
     .readonly()
-    .meta({ description: "Administrative acts, from ten minutes before the incident." }),
+    .meta({ description: "Administrative actions, from ten minutes before the incident." }),
 });
 export type IncidentOutput = Readonly<z.infer<typeof incidentOutputSchema>>;
 

@@ -40,7 +40,13 @@ const vote = (signer: number, at: number) =>
 const recordsOf = (self: number, views = Array.from({ length: 300 }, (_, i) => i + 1)): AuditRecord[] =>
   views.flatMap((at) => [
     { kind: "message", direction: "sent", time: start + at, party: "", content: vote(self, at) },
-    { kind: "message", direction: "taken", time: start + at, party: `seat-${1 - self}`, content: vote(1 - self, at) },
+    {
+      kind: "message",
+      direction: "received",
+      time: start + at,
+      party: `seat-${1 - self}`,
+      content: vote(1 - self, at),
+    },
   ]);
 
 function write(seat: number, records: readonly AuditRecord[]): string {
@@ -76,7 +82,7 @@ describe("swarm audit verify", () => {
       [0, 1]
         .map(
           (i) =>
-            `UNPROVEN  ${originOf(i)}: 603 records, signed below 603, sealed below 512 with a first key for which no block vouches, ${notAsked}\n`,
+            `UNPROVEN  ${originOf(i)}: 603 records, signed below 603, sealed below 512 with a first key that no block anchors, ${notAsked}\n`,
         )
         .join(""),
     );
@@ -208,9 +214,9 @@ describe("swarm audit show", () => {
     const inView = await show("--view", "7");
     expect(inView.map(({ trail, direction, signers }) => [trail.at(-1), direction, signers])).toEqual([
       ["0", "sent", [0]],
-      ["0", "taken", [1]],
+      ["0", "received", [1]],
       ["1", "sent", [1]],
-      ["1", "taken", [0]],
+      ["1", "received", [0]],
     ]);
     expect(await show("--party", "ann")).toMatchObject([{ what: "SubmitGovernance", party: "CN=ann,O=bank" }]);
     expect(await show("--party", "eve@bank")).toMatchObject([{ what: "NoteOrder", party: "CN=operator" }]);

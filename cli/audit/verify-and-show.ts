@@ -57,7 +57,7 @@ export function verifyTrails(locations: readonly string[], options: AuditVerifyO
     for (const each of result.contradictions) output.line(contradictionLine(each));
   }
   const isIntact =
-    missing.length + result.contradictions.length === 0 && trails.every(({ verdict }) => verdict === "whole");
+    missing.length + result.contradictions.length === 0 && trails.every(({ verdict }) => verdict === "intact");
   return isIntact ? exitCodes.ok : exitCodes.failed;
 }
 
@@ -74,7 +74,7 @@ function evaluateTrail(
   // Anchored records are unchanged, but their files may be missing.
   const below = found?.kind === "cut" ? 0 : size;
   const damage = found && { ...found, entry: Math.min(found.last, Math.max(found.entry, below)) };
-  const verdict = damage ? "damaged" : size > 0 ? "whole" : "unproven";
+  const verdict = damage ? "damaged" : size > 0 ? "intact" : "unproven";
   return {
     folder,
     ...read,
@@ -82,7 +82,7 @@ function evaluateTrail(
     verdict,
     sealed: read.sealed ?? null,
     keyProven: keyNamed !== undefined && keyNamed < size,
-    vouched: anchored ? { size, height: anchored.by?.height ?? 0 } : null,
+    anchored: anchored ? { size, height: anchored.by?.height ?? 0 } : null,
     damage,
   };
 }
@@ -92,26 +92,26 @@ const toGapOutput = (gap: Gap) => ({ ...gap, since: isoOrNull(gap.since), until:
 
 /** False if every location is itself a trail: the user then asked only for those. */
 const expectsAllTrails = (locations: readonly string[], folders: readonly string[]): boolean =>
-  locations.length === 0 || locations.some((place) => !folders.includes(place));
+  locations.length === 0 || locations.some((location) => !folders.includes(location));
 
 function formatTrail(trail: TrailResult): readonly string[] {
-  const { folder, origin, verdict, size, from, signed, sealed, keyProven, vouched, damage } = trail;
+  const { folder, origin, verdict, size, from, signed, sealed, keyProven, anchored, damage } = trail;
   const gaps = trail.gaps.map((gap) => `  ${yellow("GAP")}  ${describeGap(gap)}`);
-  const chain = vouched
-    ? vouched.height > 0
-      ? `on chain below ${vouched.size}`
-      : "no block vouches for this trail and its key"
+  const chain = anchored
+    ? anchored.height > 0
+      ? `on chain below ${anchored.size}`
+      : "no block anchors this trail and its key"
     : "not compared with the chain, because its genesis document is missing";
   if (damage) {
     const { kind, entry, last, message, file } = damage;
     const which = last > entry ? `records ${entry} to ${last}` : `record ${entry}`;
-    const line = `${red("NOT WHOLE")}  ${bold(origin)}: ${which} ${kind}: ${message}; ${chain}`;
+    const line = `${red("DAMAGED")}  ${bold(origin)}: ${which} ${kind}: ${message}; ${chain}`;
     return [line, dim(`  ${folder}/${file}`), ...gaps];
   }
   const kept = from > 0 ? `records ${from} to ${size - 1}` : `${size} records`;
-  const by = keyProven ? "" : " with a first key for which no block vouches";
+  const by = keyProven ? "" : " with a first key that no block anchors";
   const seals = sealed === null ? "seals not checked, because --key is missing" : `sealed below ${sealed}${by}`;
-  const word = verdict === "whole" ? green("WHOLE") : yellow("UNPROVEN");
+  const word = verdict === "intact" ? green("INTACT") : yellow("UNPROVEN");
   return [`${word}  ${bold(origin)}: ${kept}, signed below ${signed}, ${seals}, ${chain}`, ...gaps];
 }
 
@@ -122,7 +122,7 @@ function describeGap({ entry, last, since, until, recorded }: TrailResult["gaps"
 }
 
 const missingLine = ({ origin, trail, size, height }: TrailsResult["missing"][number]) =>
-  `${red("MISSING")}  ${bold(origin)}: trail ${trail} is not here; block ${height} vouches for ${size} records of it`;
+  `${red("MISSING")}  ${bold(origin)}: trail ${trail} is not here; block ${height} anchors ${size} records of it`;
 
 const contradictionLine = ({ origin, by, entry }: Contradiction) =>
   `${red("CONTRADICTION")}  ${bold(origin)} lacks a message that it signed: record ${entry} of ${by} has it`;
@@ -158,10 +158,10 @@ export async function showRecords(
     count += 1;
   };
   const tracing = createPaymentTracer(payment ?? "");
-  const visit = payment === undefined ? show(createRecordFilter(options)) : tracing.ingest;
+  const onRecord = payment === undefined ? show(createRecordFilter(options)) : tracing.ingest;
   // A payment's batch and its blocks may be of different times.
   const times: TimeRange = payment === undefined ? options : {};
-  const verdicts = await readWithBackpressure(readTrails(trails, undefined, times), visit);
+  const verdicts = await readWithBackpressure(readTrails(trails, undefined, times), onRecord);
   if (payment !== undefined)
     await readWithBackpressure(readTrails(trails, undefined), show(createRecordFilter(options, tracing.trace)));
   const isIntact = reportUnread(verdicts, options, output);
@@ -196,12 +196,12 @@ export const describeUnread = (
 /** Like `readAll`, but no faster than the output is read. */
 export async function readWithBackpressure<End>(
   reading: Iterator<RecordWithOrigin, End>,
-  visit: (read: RecordWithOrigin) => void,
+  onRecord: (read: RecordWithOrigin) => void,
 ): Promise<End> {
   for (let count = 1; ; count++) {
     const next = reading.next();
     if (next.done) return next.value;
-    visit(next.value);
+    onRecord(next.value);
     if (count % 1_000 === 0) await awaitStdoutDrain();
   }
 }
@@ -262,14 +262,14 @@ function createRecordFilter(
   };
 }
 
-/** The actors of an administrative act: the caller and, for an order to the operator, its author. */
+/** The actors of an administrative action: the caller and, for an order to the operator, its author. */
 const partiesOf = ({ kind, party }: AuditRecord, { act }: SearchFields): readonly string[] =>
-  kind === "act" ? [party, String(act?.["by"] ?? "")] : [];
+  kind === "action" ? [party, String(act?.["by"] ?? "")] : [];
 
 function formatRecord(record: RecordOutput): string {
   const { trail, time, direction, party, what, vote, view, height, block, signers, payments, act } = record;
   const where = trail.slice(trail.lastIndexOf("/") + 1);
-  const how = { taken: `received from ${party}`, sent: "sent", done: "did" }[direction];
+  const how = { received: `received from ${party}`, sent: "sent", done: "did" }[direction];
   const facts = [
     [vote, what].filter(Boolean).join(" "),
     ...(view === undefined ? [] : [`view ${view}`]),
@@ -287,11 +287,11 @@ function formatRecord(record: RecordOutput): string {
  * has no trail.
  */
 export function findTrails(locations: readonly string[], output: Output): readonly string[] {
-  const found = (locations.length > 0 ? locations : [swarmDirectory()]).map((place) => ({
-    place,
-    folders: findTrailFolders(place),
+  const found = (locations.length > 0 ? locations : [swarmDirectory()]).map((location) => ({
+    location,
+    folders: findTrailFolders(location),
   }));
-  const empty = found.filter(({ folders }) => folders.length === 0).map(({ place }) => place);
+  const empty = found.filter(({ folders }) => folders.length === 0).map(({ location }) => location);
   if (empty.length > 0) output.error(`There is no audit trail in ${empty.join(", ")}.`);
   return empty.length > 0 ? [] : found.flatMap(({ folders }) => folders);
 }

@@ -8,7 +8,7 @@ import { markAsDevnet, pod, putQuickstart, regions, setPodPorts } from "../testi
 /** Port of the discard service, where nothing listens. */
 const nowhere = 9;
 const uetr = "846d3bc3-b6e3-4a8e-b329-1fce3ad2d4c3";
-const told = {
+const hints = {
   submit: "You can name a gateway with --gateway URL.\n",
   proof: "You can name validators with --validator URL.\n",
   verify: "You can name a document that you trust with --genesis FILE.\n",
@@ -49,12 +49,15 @@ describe("on a devnet", () => {
       err: expect.stringMatching(/^No gateway of swarm quickstart is running/),
     });
     setPodPorts(cluster, "quickstart-gateway-7f9c-x2x", { clients: nowhere }, "192.0.2.1");
-    expect(await submit()).toMatchObject({ code: 3, err: expect.stringContaining(told.submit) });
+    expect(await submit()).toMatchObject({ code: 3, err: expect.stringContaining(hints.submit) });
   });
 
   test("validators are called at their pods' addresses", async () => {
     putQuickstart(cluster);
-    expect(await proof()).toMatchObject({ code: 3, err: `No validator of swarm quickstart is running. ${told.proof}` });
+    expect(await proof()).toMatchObject({
+      code: 3,
+      err: `No validator of swarm quickstart is running. ${hints.proof}`,
+    });
     for (const region of regions) setPodPorts(cluster, `quickstart-${region}-0-g1`, { rpc: nowhere });
     const { code, err } = await proof();
     expect([code, err]).toEqual([6, "No validator answers. Is the swarm still running?\n"]);
@@ -83,8 +86,11 @@ describe("on a devnet", () => {
     setPodPorts(cluster, "quickstart-gateway-7f9c-x2x", { clients: nowhere });
     const none = await cluster.run(["submit", "none.xml"]);
     expect([none.code, none.err]).toEqual([2, "none.xml cannot be read.\n"]);
-    const nobody = await cluster.run(["submit", "-"], { input: "<a/>" });
-    expect([nobody.code, nobody.err]).toEqual([2, "- names no instructing agent. Say who sends it with --as BIC.\n"]);
+    const noSender = await cluster.run(["submit", "-"], { input: "<a/>" });
+    expect([noSender.code, noSender.err]).toEqual([
+      2,
+      "- names no instructing agent. Say who sends it with --as BIC.\n",
+    ]);
     expect(await cluster.run(["proof", "E2E-1"])).toMatchObject({
       code: 2,
       err: expect.stringContaining("E2E-1 is not a UETR"),
@@ -95,7 +101,7 @@ describe("on a devnet", () => {
     await cluster.server.close();
     const { code, err } = await submit();
     expect([code, err]).toEqual([6, expect.stringContaining("Is npm start running?")]);
-    expect(err).toContain(told.submit);
+    expect(err).toContain(hints.submit);
   });
 });
 
@@ -116,7 +122,7 @@ test("in a cluster the gateway is called with the swarm's certificate, unless it
   expect(await submit()).toMatchObject({ code: 3, err: expect.stringContaining("There is no Secret quickstart-tls") });
   cluster.put(swarmResource, "quickstart", { spec: { gateway: { tls: { secretName: "server" } } } });
   expect(await submit()).toMatchObject({ code: 3, err: expect.stringContaining("certificates of your own authority") });
-  expect(await proof()).toMatchObject({ code: 3, err: expect.stringContaining(told.proof) });
+  expect(await proof()).toMatchObject({ code: 3, err: expect.stringContaining(hints.proof) });
 });
 
 test("the genesis document is the one that the API server has, also after the swarm is gone", async () => {
@@ -125,7 +131,7 @@ test("the genesis document is the one that the API server has, also after the sw
     3,
     expect.stringMatching(/^There is no ConfigMap quickstart-genesis in namespace default/),
   ]);
-  expect(err).toContain(told.verify);
+  expect(err).toContain(hints.verify);
   cluster.put(mapResource, "quickstart-genesis", { data: { "genesis.json": "{}" } });
   const damaged = await verify("--swarm", "quickstart");
   expect([damaged.code, damaged.err]).toEqual([2, expect.stringMatching(/^ConfigMap quickstart-genesis: /)]);

@@ -11,10 +11,10 @@ import { portAddress } from "../../operator/objects/pod.ts";
 import { type GatewayAddress, gatewayWithTls } from "../client/gateway-http.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
-import { instanceLabel, isReady, podsOf } from "../swarms/status-report.ts";
 import { getObject, listObjects } from "./api-reads.ts";
 import type { ClusterAccess, FoundAccess } from "./cluster-access.ts";
 import { type Failed, failed } from "./failures.ts";
+import { instanceLabel, isReady, podsOf } from "./pods.ts";
 
 /** Connects to the API server; called only if the command line is insufficient. */
 export type OpenAccess = () => FoundAccess;

@@ -199,7 +199,7 @@ describe("nothing is submitted", () => {
     const later = { threshold: 2, keys, sequence: 6 };
     cluster.put(swarmResource, "quickstart", { status: healthyStatus({ governance: later }) });
     const late = await govern("--sign", file("1.hex"), "--transaction", file("signed"));
-    expect([late.code, late.err]).toEqual([4, expect.stringContaining("Everybody has to sign a new one")]);
+    expect([late.code, late.err]).toEqual([4, expect.stringContaining("All signers must sign a new one")]);
     expect(cluster.server.requests.some(({ verb }) => verb === "patch")).toBe(false);
   });
 });

@@ -78,7 +78,7 @@ const seat = z.object({
     description:
       "`healthy`: votes. `joining`: follows the chain before it votes. `silent`: does not vote. `unseen`: no validator reports whether it votes. `missed`: is lost, and will be replaced at `replacedAt`. `absent`: has no identity.",
   }),
-  trouble: text("What is wrong with the seat; empty if nothing is."),
+  problem: text("What is wrong with the seat; empty if nothing is."),
   height: count("Newest final block that the seat knows, blocks; null if it does not answer.").nullable(),
   lag: count("Blocks by which the seat is behind the newest of all; null if it does not answer.").nullable(),
   replacedAt: text("When the operator replaces the identity, unless it comes back; null if it is not lost.").nullable(),
@@ -110,12 +110,12 @@ const power = z.object({
   fault: count("F: maximum voting power that may fail."),
   faultBudgetLeft: count("Voting power that may still fail, or be taken down, without stopping the swarm."),
 });
-const permit = z.object({
+const disruptionLock = z.object({
   id: text("Identifies the disruption."),
   purpose: text("`restart`, `membership` or `parameters`."),
   seats: z.array(z.string()).readonly().meta({ description: "Seats whose voting power is at stake." }),
   power: count("Voting power that is taken down in addition to what is unavailable already."),
-  takenAt: text("When the disruption lock was acquired."),
+  acquiredAt: text("When the disruption lock was acquired."),
 });
 const membershipChange = z.object({
   id: text("Identifies the transaction."),
@@ -203,7 +203,9 @@ const swarm = z.object({
   conditions: z.array(condition).readonly().meta({ description: "Conditions of the object's status." }),
   rollout: shownRollout.nullable().meta({ description: "The current or last rollout." }),
   canary: canary.nullable().meta({ description: "The canary that the spec asks for; null: none." }),
-  permit: permit.nullable().meta({ description: "The current disruption lock; null while it is free." }),
+  disruptionLock: disruptionLock
+    .nullable()
+    .meta({ description: "The current disruption lock; null while it is free." }),
   membershipChange: membershipChange.nullable().meta({ description: "The current change of the validator set." }),
   lastCheckpoint: checkpoint
     .nullable()
@@ -217,11 +219,11 @@ export type SwarmReport = Readonly<z.infer<typeof swarm>>;
 const scaleResultSchema = z.object({
   name: text("Name of the swarm."),
   namespace: text("Namespace of the swarm."),
-  from: count("Seats asked for before."),
-  to: count("Seats asked for now."),
-  outcome: z.enum(["asked", "ready", "timeout", "gone", "changed"]).meta({
+  from: count("Seats requested before."),
+  to: count("Seats requested now."),
+  outcome: z.enum(["requested", "ready", "timeout", "gone", "changed"]).meta({
     description:
-      "`asked`: without --wait. `ready`: all seats vote. `timeout`: not all do yet. `gone`: the swarm was deleted. `changed`: another client requested a different number.",
+      "`requested`: without --wait. `ready`: all seats vote. `timeout`: not all do yet. `gone`: the swarm was deleted. `changed`: another client requested a different number.",
   }),
   seconds: amount("How long it took, s; 0 without --wait."),
 });
@@ -240,9 +242,9 @@ export type OrderResult = Readonly<z.infer<typeof orderResultSchema>>;
 const rolloutControlResultSchema = orderResultSchema.extend({
   order: z.enum(["promote", "pause", "resume", "rollback"]).meta({ description: "The order." }),
   subject: text("Revision that the order is about."),
-  outcome: z.enum(["asked", "promoted", "paused", "rolled-back", "timeout", "gone"]).meta({
+  outcome: z.enum(["requested", "promoted", "paused", "rolled-back", "timeout", "gone"]).meta({
     description:
-      "`asked`: without --wait. `promoted`: green identities hold every seat. `paused`: the rollout is paused. `rolled-back`: blue identities hold every seat again. `timeout`: not done yet. `gone`: the swarm was deleted.",
+      "`requested`: without --wait. `promoted`: green identities hold every seat. `paused`: the rollout is paused. `rolled-back`: blue identities hold every seat again. `timeout`: not done yet. `gone`: the swarm was deleted.",
   }),
   seconds: amount("How long it took, s; 0 without --wait."),
   message: text("Reason for a rollback, or the stage at the timeout; may be empty."),
@@ -254,9 +256,9 @@ const governResultSchema = z.object({
   name: text("Name of the swarm."),
   namespace: text("Namespace of the swarm."),
   transaction: text("SHA-256 of the signed transaction, hexadecimal."),
-  outcome: z.enum(["Granted", "Refused", "Overtaken", "Pending"]).meta({
+  outcome: z.enum(["Granted", "Refused", "Superseded", "Pending"]).meta({
     description:
-      "Answer of the chain. `Overtaken`: another transaction was executed first. `Pending`: no answer in time.",
+      "Answer of the chain. `Superseded`: another transaction was executed first. `Pending`: no answer in time.",
   }),
   message: text("Reason, in a sentence; may be empty."),
 });
@@ -314,8 +316,10 @@ const deleteResultSchema = z.object({
   namespace: text("Namespace of the swarm."),
   volumes: z.enum(["retained", "deleted"]).meta({ description: "What happens to the swarm's volumes." }),
   outcome: z
-    .enum(["asked", "gone", "timeout"])
-    .meta({ description: "`asked`: without --wait. `gone`: the swarm is deleted. `timeout`: it is not deleted yet." }),
+    .enum(["requested", "gone", "timeout"])
+    .meta({
+      description: "`requested`: without --wait. `gone`: the swarm is deleted. `timeout`: it is not deleted yet.",
+    }),
 });
 /** JSON output of `swarm delete`. */
 export type DeleteResult = Readonly<z.infer<typeof deleteResultSchema>>;
@@ -411,4 +415,4 @@ export const outputSchemas = {
 } as const;
 
 /** Parts of a report that are copied from the object's status. Parsing with these schemas drops unknown fields. */
-export const statusParts = { power, permit, membershipChange, rollout, canary, checkpoint, condition } as const;
+export const statusParts = { power, disruptionLock, membershipChange, rollout, canary, checkpoint, condition } as const;

@@ -2,7 +2,7 @@
 import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { listObjects } from "../cluster/api-reads.ts";
 import { openAccess } from "../cluster/cluster-access.ts";
-import { instanceLabel, seatLabel } from "../swarms/status-report.ts";
+import { instanceLabel, seatLabel } from "../cluster/pods.ts";
 
 /** Short, because completion is interactive. */
 const completionTimeoutMs = 2_000;

@@ -63,10 +63,10 @@ test("names come from the API server, quickly or not at all", async () => {
   putQuickstart(cluster);
   cluster.put(swarmResource, "other", { spec: {} });
   cluster.put(podResource, "stranger", {});
-  const ask = async (...line: string[]) => (await cluster.run(["__complete", ...line])).out;
-  expect(await ask("status", "")).toBe("other\nquickstart\n");
-  expect(await ask("status", "q")).toBe("quickstart\n");
-  expect((await ask("logs", "quickstart-e")).split("\n")).toEqual([
+  const runCompletion = async (...line: string[]) => (await cluster.run(["__complete", ...line])).out;
+  expect(await runCompletion("status", "")).toBe("other\nquickstart\n");
+  expect(await runCompletion("status", "q")).toBe("quickstart\n");
+  expect((await runCompletion("logs", "quickstart-e")).split("\n")).toEqual([
     "quickstart-eu-north-0",
     "quickstart-eu-west-0",
     "quickstart-eu-north-0-g1",
@@ -74,7 +74,7 @@ test("names come from the API server, quickly or not at all", async () => {
     "",
   ]);
   // `--help` among the words is completed, not obeyed by the program.
-  expect(await ask("status", "--help")).toContain("--help\t");
+  expect(await runCompletion("status", "--help")).toContain("--help\t");
   cluster.server.inject("list", { kind: "stall", afterLines: 0 });
   expect(await cluster.run(["__complete", "status", ""])).toMatchObject({ code: 0, out: "", err: "" });
 });

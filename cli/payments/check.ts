@@ -48,7 +48,7 @@ export async function checkFiles(
   } finally {
     if (found?.kind === "found") found.close?.();
   }
-  if (results.some(({ by }) => by === "form")) output.error("Participants, limits and balances were not checked.");
+  if (results.some(({ by }) => by === "offline")) output.error("Participants, limits and balances were not checked.");
   if (output.json) writeJson(output, { files: results } satisfies CheckResult);
   return code;
 }
@@ -65,7 +65,7 @@ async function checkFile(
   // A gateway needs the sender. A file that names none gets only the offline checks.
   const usesGateway = gateway !== undefined && sender !== undefined;
   const prediction = usesGateway ? await dryRunFile(gateway, sender, content) : await dryRunOffline(content, sender);
-  const by = usesGateway ? "gateway" : "form";
+  const by = usesGateway ? "gateway" : "offline";
   switch (prediction.kind) {
     case "report":
       return { file, by, ...resultOf(prediction.status), repeated: prediction.repeated };

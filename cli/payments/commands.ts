@@ -10,7 +10,7 @@ import type { VerifyChainOptions } from "./verify-chain.ts";
 import type { VerifyOptions } from "./verify-proof.ts";
 
 /** Adds the commands that use a gateway. */
-export function addPaymentCommands({ command, onGateway, mayAsk }: CommandBuilder): void {
+export function addPaymentCommands({ command, onGateway, withLazyCluster }: CommandBuilder): void {
   onGateway(command("submit", "Send a pacs.008 file to the gateway and show the pacs.002 that answers it."))
     .argument("<file>", "pacs.008 file in XML, or - for standard input")
     .option("--as <bic>", "institution that sends the file; default: its instructing agent")
@@ -18,7 +18,7 @@ export function addPaymentCommands({ command, onGateway, mayAsk }: CommandBuilde
     .option("--no-wait", "return once the payments are accepted, before they are settled")
     .option("--timeout <seconds>", "how long to wait for settlement", parseSeconds, 60)
     .action((file: string, options: ClusterCommandOptions<SubmitOptions & GatewayOptions>) =>
-      mayAsk(options, async (open, output) =>
+      withLazyCluster(options, async (open, output) =>
         (await import("./submit.ts")).submitPayments(open, file, options, output),
       ),
     );
@@ -32,17 +32,21 @@ export function addPaymentCommands({ command, onGateway, mayAsk }: CommandBuilde
         .conflicts(["gateway", "swarm"]),
     )
     .action((files: readonly string[], options: ClusterCommandOptions<CheckOptions & GatewayOptions>) =>
-      mayAsk(options, async (open, output) => (await import("./check.ts")).checkFiles(open, files, options, output)),
+      withLazyCluster(options, async (open, output) =>
+        (await import("./check.ts")).checkFiles(open, files, options, output),
+      ),
     );
   onGateway(command("balance", "Show a bank's balances and limits, and what it has paid today."))
     .argument("[bic]", "BIC of the bank; default: the only bank of the client certificate")
     .action((bic: string | undefined, options: ClusterCommandOptions<GatewayOptions>) =>
-      mayAsk(options, async (open, output) => (await import("./balance.ts")).showBalance(open, bic, options, output)),
+      withLazyCluster(options, async (open, output) =>
+        (await import("./balance.ts")).showBalance(open, bic, options, output),
+      ),
     );
 }
 
 /** Adds the commands on proofs. */
-export function addProofCommands({ command, onCluster, onSwarm, mayAsk }: CommandBuilder): void {
+export function addProofCommands({ command, onCluster, onSwarm, withLazyCluster }: CommandBuilder): void {
   onSwarm(command("proof", "Fetch the proof that a payment settled."))
     .argument("<uetr>", "UETR of the payment")
     .option("-o, --out <file>", "file for the proof, - for standard output; default: UETR.proof")
@@ -52,13 +56,15 @@ export function addProofCommands({ command, onCluster, onSwarm, mayAsk }: Comman
         .conflicts("swarm"),
     )
     .action((uetr: string, options: ClusterCommandOptions<ProofOptions>) =>
-      mayAsk(options, async (open, output) => (await import("./proof.ts")).showProof(open, uetr, options, output)),
+      withLazyCluster(options, async (open, output) =>
+        (await import("./proof.ts")).showProof(open, uetr, options, output),
+      ),
     );
   onSwarm(command("verify-proof", "Verify a proof offline, from the genesis document alone."))
     .argument("<file>", "file with the proof, or - for standard input")
     .option("--genesis <file>", "trusted genesis document; default: the swarm's, from the API server")
     .action((file: string, options: ClusterCommandOptions<VerifyOptions>) =>
-      mayAsk(options, async (open, output) =>
+      withLazyCluster(options, async (open, output) =>
         (await import("./verify-proof.ts")).verifyProofFile(open, file, options, output),
       ),
     );
@@ -70,12 +76,12 @@ export function addProofCommands({ command, onCluster, onSwarm, mayAsk }: Comman
       ),
     )
     .option(
-      "--checkpoint <places...>",
+      "--checkpoint <locations...>",
       "also compare checkpoints: folders, or configurations of the checkpoint program",
     )
     .option("--genesis <file>", "trusted genesis document; default: the swarm's, from the API server")
     .action((named: string | undefined, options: ClusterCommandOptions<VerifyChainOptions>) =>
-      mayAsk(options, async (open, output) =>
+      withLazyCluster(options, async (open, output) =>
         (await import("./verify-chain.ts")).verifyChain(open, named, options, output),
       ),
     );

@@ -16,8 +16,8 @@ import { listObjects, noSignal } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { findSwarm, localAddressOf } from "../cluster/discovery.ts";
 import type { Failed } from "../cluster/failures.ts";
+import { instanceLabel, podsOf } from "../cluster/pods.ts";
 import { metricsPort } from "../swarms/live-metrics.ts";
-import { instanceLabel, podsOf } from "../swarms/status-report.ts";
 
 const finalBlockTimeoutMs = 5_000;
 

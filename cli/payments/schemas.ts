@@ -46,9 +46,9 @@ export const checkResultSchema = z.object({
     .array(
       z.object({
         file: text("Name of the file, as given."),
-        by: z.enum(["gateway", "form"]).meta({
+        by: z.enum(["gateway", "offline"]).meta({
           description:
-            "Who checked the file. `form`: only this command, by schemas and rules, without participants, limits and balances.",
+            "Who checked the file. `offline`: only this command, by schemas and rules, without participants, limits and balances.",
         }),
         messageId: text("MsgId of the file; empty if the file cannot be read."),
         status: text("Status that the file would get: `ACTC` accepted, `PART` accepted in part, `RJCT` rejected."),

@@ -75,12 +75,12 @@ describe("check", () => {
   const cases = join(import.meta.dirname, "../../gateway/cases");
   const wrong = join(cases, "20c-charge-bearer-unknown.xml");
   const copy = join(cases, "11a-copy-for-information.xml");
-  const ask = (...args: string[]) => home.run(["check", "--today", ...args]);
+  const runCheck = (...args: string[]) => home.run(["check", "--today", ...args]);
 
   test("dry-runs files at the gateway, and submits none", async () => {
     const before = swarm.submissions.length;
     const files = [sample, wrong, copy];
-    const { code, out, err } = await ask(...files, "--json", "--gateway", gateway, ...tls);
+    const { code, out, err } = await runCheck(...files, "--json", "--gateway", gateway, ...tls);
     expect([code, err, swarm.submissions.length]).toEqual([1, "", before]);
     const { files: checked } = parseDocumentedOutput(outputSchemas.check, out);
     expect(checked.map(({ file, by }) => [file, by])).toEqual(files.map((file) => [file, "gateway"]));
@@ -98,14 +98,14 @@ describe("check", () => {
       ],
     });
     expect(checked[2]?.faults[0]?.message).toContain("copy for information");
-    expect((await ask(sample, "--gateway", "http://127.0.0.1:1")).code).toBe(6);
+    expect((await runCheck(sample, "--gateway", "http://127.0.0.1:1")).code).toBe(6);
   });
 
   test("works offline, and says which checks were skipped", async () => {
-    const { code, out, err } = await ask(sample, "--offline");
+    const { code, out, err } = await runCheck(sample, "--offline");
     expect([code, err]).toEqual([0, "Participants, limits and balances were not checked.\n"]);
     expect(out).toMatch(/ACTC would be accepted; \d+ of \d+ payments are fine$/m);
-    const bad = await ask(sample, wrong, "none.xml");
+    const bad = await runCheck(sample, wrong, "none.xml");
     expect(bad).toMatchObject({
       code: 1,
       err: expect.stringMatching(/^There is no swarm.*none\.xml cannot be read/s),
@@ -113,7 +113,7 @@ describe("check", () => {
     expect(bad.out).toMatch(
       /CdtTrfTxInf\[1\]\/ChrgBr +CH16 +the code is none of .* write the element as the message.s schema/,
     );
-    expect((await ask("-", "--offline")).out).toMatch(/RJCT would be refused/);
+    expect((await runCheck("-", "--offline")).out).toMatch(/RJCT would be refused/);
   });
 });
 

@@ -11,7 +11,7 @@ import { markAsDevnet, putQuickstart, regions, setPodPorts } from "../testing/qu
 const main = branch("main", { length: 30 });
 const behind = branch("main", { length: 12, after: main.blocks.slice(0, 12) });
 const other = branch("other", { length: 28, after: main.blocks.slice(0, 20), by: [1, 2, 3] });
-const liar = { show: (height: number) => forged(other.show(height)!, main.show(1)!) };
+const byzantine = { show: (height: number) => forged(other.show(height)!, main.show(1)!) };
 const podOf = (i: number) => `quickstart-${regions[i]}-0-g1`;
 
 let cluster: Cluster;
@@ -39,7 +39,7 @@ async function serve(...shown: readonly Pick<typeof main, "show">[]): Promise<vo
 
 describe("on a devnet", () => {
   test("reports a single chain, with the validators that prove it", async () => {
-    await serve(main, behind, main, liar);
+    await serve(main, behind, main, byzantine);
     expect(await cluster.run(["verify-chain", "quickstart"])).toEqual({
       code: 0,
       err: "",
@@ -121,8 +121,8 @@ test("checkpoints are compared offline, in folders and where a configuration say
   writeFileSync(join(home.path, "theirs.json"), JSON.stringify(config));
   await cluster.server.close();
 
-  const verify = (...places: string[]) =>
-    home.run(["verify-chain", "--genesis", "genesis.json", "--checkpoint", ...places]);
+  const verify = (...locations: string[]) =>
+    home.run(["verify-chain", "--genesis", "genesis.json", "--checkpoint", ...locations]);
   expect(await verify("ours", "copy")).toMatchObject({
     code: 0,
     out: "ONE CHAIN up to height 24: 2 of 2 have the same blocks.\n",

@@ -55,7 +55,7 @@ export async function deleteSwarm(
   const kept = volumes === "retained" ? "its volumes are kept" : red("its volumes are deleted too");
   const result = { name, namespace: cluster.namespace, volumes } as const;
   if (!output.json) output.line(`validatorswarm/${bold(name)} is being deleted; ${kept}`);
-  if (!options.wait) return printResult({ ...result, outcome: "asked" }, output);
+  if (!options.wait) return printResult({ ...result, outcome: "requested" }, output);
   const followed = await waitForSwarm(cluster, name, options.timeout * 1_000, output, (swarm) =>
     swarm?.metadata.uid === uid ? undefined : true,
   );

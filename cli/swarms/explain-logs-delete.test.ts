@@ -224,7 +224,10 @@ describe("delete", () => {
     expect(cluster.get(swarmResource, "quickstart")).not.toHaveProperty("metadata.deletionTimestamp");
     const { code, out } = await cluster.run(["delete", "quickstart", "--delete-volumes", "--output", "json"]);
     expect(code).toBe(0);
-    expect(parseDocumentedOutput(outputSchemas.delete, out)).toMatchObject({ volumes: "deleted", outcome: "asked" });
+    expect(parseDocumentedOutput(outputSchemas.delete, out)).toMatchObject({
+      volumes: "deleted",
+      outcome: "requested",
+    });
   });
 
   test("--wait ends when it is gone, or when the time is over", async () => {

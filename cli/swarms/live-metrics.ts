@@ -7,7 +7,7 @@ import { readBoundedLines } from "../../operator/kube/response-reader.ts";
 import { noSignal } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { localAddressOf } from "../cluster/discovery.ts";
-import { podsOf } from "./status-report.ts";
+import { podsOf } from "../cluster/pods.ts";
 
 /** Figures that one validator reports about itself. */
 export interface LiveMetrics {

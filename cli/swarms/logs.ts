@@ -4,10 +4,10 @@ import { pathOf, type StoredObject } from "../../operator/kube/objects.ts";
 import { getObject, listObjects, noSignal, requestTimeoutMs } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { type Failed, failed, failureOf } from "../cluster/failures.ts";
+import { seatLabel } from "../cluster/pods.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { LogLine } from "../output/schemas.ts";
-import { seatLabel } from "./status-report.ts";
 import { identityOf } from "./swarm-actions.ts";
 
 export interface LogsOptions {

@@ -91,7 +91,7 @@ describe("a command that would change nothing is refused", () => {
 
 describe("--wait", () => {
   /** Writes the operator's next status after each line that the program shows. */
-  async function told(args: readonly string[], rollouts: readonly JsonObject[]) {
+  async function runThroughRollouts(args: readonly string[], rollouts: readonly JsonObject[]) {
     const running = cluster.start([...args, "--wait"]);
     const lines: string[] = [];
     const next = rollouts.values();
@@ -106,7 +106,7 @@ describe("--wait", () => {
   test("shows the stages as they pass, and ends when greens hold every seat", async () => {
     requireManualPromotion();
     setRollout(rolloutStatus("AwaitingPromotion", 0, { waitingFor: "It waits for swarm promote." }));
-    const { code, lines } = await told(
+    const { code, lines } = await runThroughRollouts(
       ["promote", "quickstart"],
       [rolloutStatus("Promoting", 0), rolloutStatus("Promoting", 2), rolloutStatus("Promoted", 4)],
     );
@@ -126,7 +126,7 @@ describe("--wait", () => {
     requireManualPromotion();
     setRollout(rolloutStatus("AwaitingPromotion"));
     const message = "FinalityLatency: worse.";
-    const { code, lines } = await told(
+    const { code, lines } = await runThroughRollouts(
       ["promote", "quickstart"],
       [rolloutStatus("RollingBack", 2, { message }), idle({ revision: former, message })],
     );

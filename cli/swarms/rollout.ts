@@ -66,7 +66,7 @@ export async function controlRollout(
   const request = { ...sent.about, order: verb };
   if (options.wait) return waitForOutcome(cluster, request, options.timeout, output);
   if (output.json)
-    writeJson(output, { ...request, outcome: "asked", seconds: 0, message: "" } satisfies RolloutControlResult);
+    writeJson(output, { ...request, outcome: "requested", seconds: 0, message: "" } satisfies RolloutControlResult);
   return exitCodes.ok;
 }
 

@@ -39,7 +39,7 @@ test("patches the swarm itself, so that admission sees the requester", async () 
     namespace: "default",
     from: 7,
     to: 7,
-    outcome: "asked",
+    outcome: "requested",
     seconds: 0,
   });
 });

@@ -70,7 +70,7 @@ export async function scaleSwarm(
     );
   return options.wait
     ? waitUntilReady(cluster, result, options.timeout, output)
-    : printResult(result, "asked", 0, output);
+    : printResult(result, "requested", 0, output);
 }
 
 type ScaleRequest = Pick<ScaleResult, "name" | "namespace" | "from" | "to">;

@@ -35,13 +35,19 @@ function swarmLines(swarm: SwarmReport): readonly string[] {
 const budget = (left: number) => (left === 0 ? red("nothing") : String(left));
 const restarts = (count: number) => (count === 0 ? "" : `  ${count} restarts`);
 
-function activityLines({ rollout, canary, permit, membershipChange, lastCheckpoint }: SwarmReport): readonly string[] {
+function activityLines({
+  rollout,
+  canary,
+  disruptionLock: lock,
+  membershipChange,
+  lastCheckpoint,
+}: SwarmReport): readonly string[] {
   return [
     ...(rollout ? rolloutLines(rollout) : []),
     ...(canary ? canaryLines(canary) : []),
-    permit
-      ? `permit  ${cyan(permit.id)}, ${permit.purpose} of ${permit.seats.join(", ")}, ${permit.power} power, since ${permit.takenAt}`
-      : `permit  ${dim("free")}`,
+    lock
+      ? `lock    ${cyan(lock.id)}, ${lock.purpose} of ${lock.seats.join(", ")}, ${lock.power} power, since ${lock.acquiredAt}`
+      : `lock    ${dim("free")}`,
     ...(membershipChange
       ? [
           `change  ${cyan(membershipChange.id)}, ${membershipChange.kind} in epoch ${membershipChange.epoch}, moves ${membershipChange.powerMoved} power`,
@@ -138,7 +144,7 @@ const seatCells = (seat: SeatReport): readonly string[] => [
   seat.lag === null ? "lag ?" : `lag ${seat.lag}`,
   healthText(seat),
   seat.managed ? podText(seat.pod) : dim("run elsewhere"),
-  seat.trouble === "" ? "" : yellow(seat.trouble),
+  seat.problem === "" ? "" : yellow(seat.problem),
 ];
 
 function podText(pod: SeatReport["pod"]): string {

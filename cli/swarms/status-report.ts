@@ -3,6 +3,7 @@
  */
 import { z } from "zod";
 import { arrayAt, isRecord, numberAt, type StoredObject, textAt } from "../../operator/kube/objects.ts";
+import { isReady, podsOf, readinessOf } from "../cluster/pods.ts";
 import { type RegionReport, type SeatReport, type SwarmReport, statusParts } from "../output/schemas.ts";
 import type { LiveMetrics } from "./live-metrics.ts";
 
@@ -44,17 +45,12 @@ const statusPart = z.object({
   epoch: count.catch(0),
   power: statusParts.power.nullable().catch(null),
   seats: lenientArray(seatPart),
-  permit: statusParts.permit.nullable().catch(null),
+  disruptionLock: statusParts.disruptionLock.nullable().catch(null),
   membershipChange: statusParts.membershipChange.nullable().catch(null),
   rollout: statusParts.rollout.nullable().catch(null),
   canary: statusParts.canary.nullable().catch(null),
   lastCheckpoint: statusParts.checkpoint.nullable().catch(null),
 });
-
-/** Label of every object of a swarm, with the swarm's name. */
-export const instanceLabel = "app.kubernetes.io/instance";
-const componentLabel = "app.kubernetes.io/component";
-export const seatLabel = "validatorswarm.io/seat";
 
 /** Reports every swarm, each with its own pods. */
 export function buildSwarmReports(
@@ -63,18 +59,6 @@ export function buildSwarmReports(
   live: ReadonlyMap<string, LiveMetrics>,
 ): readonly SwarmReport[] {
   return swarms.map((swarm) => buildSwarmReport(swarm, podsOf(swarm.metadata.name, pods), live));
-}
-
-/** The pods of the swarm, of one component or of all. */
-export function podsOf(
-  swarm: string,
-  pods: readonly StoredObject[],
-  component?: "validator" | "gateway",
-): readonly StoredObject[] {
-  return pods.filter(
-    ({ metadata: { labels = {} } }) =>
-      labels[instanceLabel] === swarm && (component === undefined || labels[componentLabel] === component),
-  );
 }
 
 /** `pods` are the swarm's own. */
@@ -152,7 +136,7 @@ function seatReport(
     ...rest,
     managed,
     health,
-    trouble: describeProblem(seat, shown, figures, managed),
+    problem: describeProblem(seat, shown, figures, managed),
     height: figures?.height ?? null,
     lag: figures ? newest - figures.height : null,
     replacedAt: replacedAt ?? null,
@@ -201,11 +185,6 @@ function podReport(pod: StoredObject): SwarmReport["gateways"][number] {
     node: textAt(spec, "nodeName"),
   };
 }
-
-const readinessOf = (pod: StoredObject) =>
-  arrayAt(pod["status"], "conditions").find((each) => textAt(each, "type") === "Ready");
-
-export const isReady = (pod: StoredObject): boolean => textAt(readinessOf(pod), "status") === "True";
 
 /** Maximum characters shown of a container's last message. */
 const maxMessageLength = 300;

@@ -3,11 +3,12 @@ import { sleep, systemClock } from "../../operator/kube/clock.ts";
 import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { startListWatch } from "../../operator/kube/list-watch.ts";
 import type { ClusterAccess } from "../cluster/cluster-access.ts";
+import { instanceLabel } from "../cluster/pods.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { type LiveMetrics, scrapeValidators } from "./live-metrics.ts";
 import { statusLines } from "./status-format.ts";
-import { buildSwarmReports, instanceLabel } from "./status-report.ts";
+import { buildSwarmReports } from "./status-report.ts";
 import { createOutageReporter } from "./wait.ts";
 
 /** Interval between requests for heights, ms; the API server reports everything else. */

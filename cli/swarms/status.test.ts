@@ -42,13 +42,13 @@ test("a swarm as a tree by region", async () => {
         condition("Degraded", "True", "SeatsDown", "quickstart-us-east-0 with 1 power, of F = 1 that may fail."),
       ],
       power: { total: 4, available: 3, fault: 1, faultBudgetLeft: 0 },
-      permit: {
+      disruptionLock: {
         id: "rotate quickstart-us-east-0",
         purpose: "membership",
         seats: ["quickstart-us-east-0"],
         identities: [],
         power: 0,
-        takenAt: "2030-01-01T00:00:00Z",
+        acquiredAt: "2030-01-01T00:00:00Z",
       },
       seats: [
         seat("eu-west"),
@@ -84,7 +84,7 @@ test("a swarm as a tree by region", async () => {
   expect([code, err]).toEqual([1, ""]);
   expect(out).toBe(`quickstart  namespace default  chain abababababababab…  epoch 3
 power   3 of 4 votes, F = 1, nothing may still fail; seats 4 of 4
-permit  rotate quickstart-us-east-0, membership of quickstart-us-east-0, 0 power, since 2030-01-01T00:00:00Z
+lock    rotate quickstart-us-east-0, membership of quickstart-us-east-0, 0 power, since 2030-01-01T00:00:00Z
 ├─ eu-west  power 1, 1 required
 │  └─ quickstart-eu-west-0   g1  power 1  validator  height 120  lag 0   healthy  Running  node-1
 ├─ us-east  power 1, not waited for
@@ -114,7 +114,7 @@ test("the same as JSON, with exit code 0 when healthy", async () => {
     epoch: 3,
     replicas: { wanted: 4, inForce: 4 },
     power: { total: 4, available: 4, fault: 1, faultBudgetLeft: 1 },
-    permit: null,
+    disruptionLock: null,
   });
   expect(swarm?.regions.map(({ name, seats }) => [name, seats[0]?.height, seats[0]?.lag, seats[0]?.health])).toEqual([
     ["eu-west", 40, 3, "healthy"],
@@ -153,7 +153,7 @@ test("hostile statuses and pods are shown as far as they can be read", async () 
     conditions: [{ type: 7 }],
     power: { total: -1 },
     seats: [{ name: "x" }, seat("eu-west")],
-    permit: "mine",
+    disruptionLock: "mine",
     epoch: 3,
   });
   cluster.put(podResource, "odd", { ...pod("odd", 1), status: "none", spec: [] });
@@ -166,7 +166,7 @@ test("hostile statuses and pods are shown as far as they can be read", async () 
     ready: false,
     epoch: 3,
     power: null,
-    permit: null,
+    disruptionLock: null,
     conditions: [],
   });
 });

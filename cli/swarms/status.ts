@@ -2,11 +2,12 @@
 import { pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { getObject, listObjects } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/cluster-access.ts";
+import { instanceLabel } from "../cluster/pods.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { scrapeValidators } from "./live-metrics.ts";
 import { statusLines } from "./status-format.ts";
-import { buildSwarmReports, instanceLabel } from "./status-report.ts";
+import { buildSwarmReports } from "./status-report.ts";
 import { watchStatus } from "./status-watch.ts";
 
 export interface StatusOptions {

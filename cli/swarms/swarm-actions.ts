@@ -86,11 +86,11 @@ const seatsOf = ({ status }: StoredObject & { readonly status?: unknown }) => ar
 /** Each seat's newest identity, where it does not hold the seat yet. */
 function successorsIn(swarm: StoredObject): readonly string[] {
   const { status } = swarm;
-  return arrayAt(isRecord(status) ? status["memory"] : undefined, "seats").flatMap((each) => {
+  return arrayAt(isRecord(status) ? status["operatorState"] : undefined, "seats").flatMap((each) => {
     const seat = textAt(each, "seat");
     const newest = `${seat}-g${numberAt(each, "generation")}`;
-    const isMade = isRecord(each) && each["made"] === true;
-    return isMade && ![undefined, newest].includes(identityOf(swarm, seat)) ? [newest] : [];
+    const volumeSeen = isRecord(each) && each["volumeSeen"] === true;
+    return volumeSeen && ![undefined, newest].includes(identityOf(swarm, seat)) ? [newest] : [];
   });
 }
 

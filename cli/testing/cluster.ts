@@ -39,8 +39,8 @@ export async function createCluster(): Promise<Cluster> {
       const [group, version] = resource.split("/");
       const metadata = { name, namespace: path.namespace ?? "", ...part(fields["metadata"]) };
       const whole = { apiVersion: group ? `${group}/${version}` : "v1", kind: "Any", ...fields, metadata };
-      const { status } = server.objects.create(path, whole, "somebody");
-      if (status === 409) server.objects.merge(path, fields, "somebody");
+      const { status } = server.objects.create(path, whole, "another-manager");
+      if (status === 409) server.objects.merge(path, fields, "another-manager");
     },
     get(resource, name) {
       const { status, body } = server.objects.get(at(resource, name));

@@ -128,7 +128,7 @@ describe("rejected with a message", () => {
       "other",
     ],
     ["a broken path", { path: "/api/v1/namespaces/%zz/configmaps" }, 404, "could not find"],
-    ["a method of nobody", { method: "TRACE" }, 405, "method"],
+    ["an unsupported method", { method: "TRACE" }, 405, "method"],
     ["a broken selector", { path: "/api/v1/namespaces/default/configmaps?labelSelector=((" }, 400, "unable to parse"],
     [
       "a broken version",

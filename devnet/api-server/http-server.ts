@@ -8,8 +8,9 @@ import { parse as parseYaml } from "yaml";
 import { readBounded } from "../../operator/kube/response-reader.ts";
 import { type Json, parseJson, toJson } from "./json.ts";
 import { protobufType, readProtobuf } from "./protobuf.ts";
-import type { Handler, HandlerResult } from "./request-handler.ts";
+import type { Handler } from "./request-handler.ts";
 import { badRequest, type Reply, statusError, tooLarge } from "./responses.ts";
+import type { HandlerResult } from "./server-request.ts";
 
 export interface HttpServer {
   readonly port: number;

@@ -11,8 +11,9 @@ import {
 import type { Clock } from "../../operator/kube/clock.ts";
 import { readBoundedLines } from "../../operator/kube/response-reader.ts";
 import { parseJson } from "./json.ts";
-import type { Handler, HandlerResult, ServerRequest } from "./request-handler.ts";
+import type { Handler } from "./request-handler.ts";
 import type { Reply } from "./responses.ts";
+import type { HandlerResult, ServerRequest } from "./server-request.ts";
 
 export interface InProcessOptions {
   readonly handler: Handler;
@@ -54,7 +55,7 @@ export function createInProcessClient({ handler, clock, userAgent, closing }: In
         return { kind: "failed", failure: served };
       if (served.kind === "reply") return answerOf(served.reply);
       if (served.kind === "lines") await served.lines.return();
-      return { kind: "failed", failure: createFailure("malformed", "an answer that is no JSON object") };
+      return { kind: "failed", failure: createFailure("malformed", "the response is not a JSON object") };
     },
 
     async stream(request) {

@@ -1,8 +1,8 @@
 /** Requests that only the kubelet can answer: a pod's log, and an eviction, which depends on disruption budgets. */
 import { isObject, type Json, objectAt, stringAt } from "./json.ts";
-import type { HandlerResult } from "./request-handler.ts";
 import { objectRefOf } from "./resources.ts";
 import { badRequest, internalError, notFound, type Reply, statusError } from "./responses.ts";
+import type { HandlerResult } from "./server-request.ts";
 import type { Entry } from "./store.ts";
 import { checkPreconditions } from "./write-decisions.ts";
 

@@ -1,6 +1,14 @@
 /** Columns of `kubectl get` for Kubernetes' own kinds, like those of a real server. */
 import { isObject, type Json, type JsonObject, listAt, objectAt, stringAt } from "./json.ts";
-import type { Column } from "./served-kinds.ts";
+
+export interface Column {
+  readonly name: string;
+  readonly type: string;
+  /** The cell's value: a JSON path, or a function. */
+  readonly cell: string | ((object: JsonObject, nowMs: number) => Json);
+  readonly description: string;
+  readonly priority?: number;
+}
 
 /** Returns a duration in roughly kubectl's form. */
 export function formatAge(time: string, nowMs: number): string {

@@ -1,45 +1,20 @@
 /** Handles in-process and HTTPS requests: routes them, executes them, and responds once the result is durable. */
-import type { Clock } from "../../operator/kube/clock.ts";
+
+import { createAliasStore } from "./alias-store.ts";
 import { namespaceNotFound, namespaceReply, serveDiscovery } from "./discovery.ts";
-import type { Json } from "./json.ts";
 import type { KubeletHooks } from "./kubelet-hooks.ts";
 import { evict, openLog } from "./kubelet-hooks.ts";
 import { listReply } from "./list-pagination.ts";
 import { parseRequestPath } from "./request-path.ts";
-import { createAliasStore } from "./resource-alias.ts";
 import { objectRefOf, type Resource } from "./resources.ts";
 import { internalError, methodNotAllowed, notFound, type Reply, statusError, unknownPath } from "./responses.ts";
 import { scaleOf } from "./scale.ts";
+import type { HandlerResult, ServerRequest } from "./server-request.ts";
 import type { Store } from "./store.ts";
 import { tableOf, wantsTable } from "./table.ts";
 import { parseWatchRequest, watchLines } from "./watch.ts";
 import type { Target, WriteDecision } from "./write-decisions.ts";
-import { commitWrite, handleWrite } from "./write-handler.ts";
-
-export interface ServerRequest {
-  readonly method: string;
-  /** Path with its leading slash, still encoded. */
-  readonly path: string;
-  /** Returns a parameter of the query, or "". */
-  readonly query: (name: string) => string;
-  /** Undefined when there is no body, or no valid JSON in it. */
-  readonly body: Json | undefined;
-  readonly bodyBytes: number;
-  readonly contentType: string;
-  readonly accept: string;
-  /** Field manager of writes whose query names none. */
-  readonly agent: string;
-  /** Ends streams when aborted. */
-  readonly signal: AbortSignal;
-}
-
-export type HandlerResult =
-  | { readonly kind: "reply"; readonly reply: Reply }
-  | { readonly kind: "text"; readonly text: string }
-  /** Lines without their newlines. */
-  | { readonly kind: "lines"; readonly lines: AsyncGenerator<string, void, void> }
-  /** A text stream in chunks. */
-  | { readonly kind: "pieces"; readonly pieces: AsyncIterable<Uint8Array> };
+import { commitWrite, handleWrite, type WriteOptions } from "./write-handler.ts";
 
 export interface Handler {
   readonly handle: (request: ServerRequest) => Promise<HandlerResult>;
@@ -47,18 +22,12 @@ export interface Handler {
   readonly commit: (outcome: WriteDecision) => void;
 }
 
-export interface HandlerOptions {
-  readonly store: Store;
+export interface HandlerOptions extends WriteOptions {
   readonly resources: ReadonlyMap<string, Resource>;
   readonly namespaces: readonly string[];
-  readonly clock: Clock;
   readonly hooks: KubeletHooks;
   readonly bookmarkMs: number;
   readonly maxWatches: number;
-  /** Maximum size of one object's JSON; etcd has the same limit. */
-  readonly maxObjectBytes: number;
-  /** Maximum total size of all objects' JSON. */
-  readonly maxBytes: number;
 }
 
 export function createHandler(options: HandlerOptions): Handler {

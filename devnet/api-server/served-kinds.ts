@@ -20,19 +20,10 @@ import {
 import type { Kind } from "../../operator/kube/objects.ts";
 import { type Admission, admitCheckpoint, admitSwarm } from "./admission.ts";
 import { admitAny, admitConfig, admitPod, type BuiltInAdmission } from "./built-in-admission.ts";
-import type { Json, JsonObject } from "./json.ts";
+import type { JsonObject } from "./json.ts";
 import { builtInMergeSchemas, type MergeSchema, metadataMergeSchema, toMergeSchema } from "./merge-schemas.ts";
-import { columnsOf, nameColumn } from "./printer-columns.ts";
+import { type Column, columnsOf, nameColumn } from "./printer-columns.ts";
 import { coreEvent, type ResourceAlias } from "./resource-alias.ts";
-
-export interface Column {
-  readonly name: string;
-  readonly type: string;
-  /** The cell's value: a JSON path, or a function. */
-  readonly cell: string | ((object: JsonObject, nowMs: number) => Json);
-  readonly description: string;
-  readonly priority?: number;
-}
 
 export interface ServedKind {
   readonly kind: Kind;

@@ -1,6 +1,6 @@
 /** Handles write requests: parses query, headers and body, decides, and stores the result unless it is a dry run. */
+import type { Clock } from "../../operator/kube/clock.ts";
 import { exceedsDepth, isObject, type JsonObject, mergePatch, objectAt, stringAt, without } from "./json.ts";
-import type { HandlerOptions, ServerRequest } from "./request-handler.ts";
 import { objectRefOf } from "./resources.ts";
 import {
   badRequest,
@@ -13,6 +13,7 @@ import {
   tooLarge,
 } from "./responses.ts";
 import { scaleOf, scaleToPatch } from "./scale.ts";
+import type { ServerRequest } from "./server-request.ts";
 import type { Entry, Store } from "./store.ts";
 import {
   type DeleteOptions,
@@ -30,7 +31,14 @@ import {
 /** Deepest nesting allowed in a body. Pods have fewer than 20 levels, definitions of types a few more. */
 const maxDepth = 128;
 
-export type WriteOptions = Pick<HandlerOptions, "store" | "clock" | "maxObjectBytes" | "maxBytes">;
+export interface WriteOptions {
+  readonly store: Store;
+  readonly clock: Clock;
+  /** Maximum size of one object's JSON; etcd has the same limit. */
+  readonly maxObjectBytes: number;
+  /** Maximum total size of all objects' JSON. */
+  readonly maxBytes: number;
+}
 
 /** Stores the outcome, if it changes anything, and returns the response. */
 export function commitWrite(store: Store, outcome: WriteDecision, dryRun: boolean): Reply {

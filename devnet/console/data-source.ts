@@ -23,7 +23,7 @@ export interface ConsoleSeat {
   readonly power: number;
   readonly state: "voting" | "catching-up" | "quarantined" | "down";
   /** Why the seat does not vote, as a sentence; "" when it does. */
-  readonly trouble: string;
+  readonly problem: string;
   readonly leader: boolean;
   readonly epoch: number;
   readonly view: number;
@@ -91,7 +91,7 @@ export interface ConsoleTrail {
   /** When the page's server first saw that number, in ms since the Unix epoch. */
   readonly signedAt: number;
   /** Bytes not yet archived; 0 if there is no archive. */
-  readonly unfiledBytes: number;
+  readonly unarchivedBytes: number;
 }
 
 export interface ConsoleAudit {
@@ -171,7 +171,7 @@ export interface ConsoleRollout {
 /** One step of a proof from a receipt to the trusted genesis. */
 export interface ConsoleProofStep {
   readonly title: string;
-  readonly says: string;
+  readonly description: string;
   readonly facts: readonly { readonly label: string; readonly value: string }[];
 }
 
@@ -192,7 +192,7 @@ export interface ConsoleSnapshot {
   readonly seats: readonly ConsoleSeat[];
   /** Blocks by ascending height, the newest last. */
   readonly blocks: readonly ConsoleBlock[];
-  readonly figures: readonly ConsoleStats[];
+  readonly stats: readonly ConsoleStats[];
   readonly payments: readonly ConsolePayment[];
   readonly audit: ConsoleAudit;
   /** `null` when there is no rollout. */
@@ -204,7 +204,7 @@ export type ConsoleEvent =
   | { readonly kind: "snapshot"; readonly snapshot: ConsoleSnapshot }
   | { readonly kind: "seat"; readonly seat: ConsoleSeat }
   | { readonly kind: "block"; readonly block: ConsoleBlock }
-  | { readonly kind: "figures"; readonly figures: ConsoleStats }
+  | { readonly kind: "stats"; readonly stats: ConsoleStats }
   | { readonly kind: "payment"; readonly payment: ConsolePayment }
   | { readonly kind: "audit"; readonly audit: ConsoleAudit }
   | { readonly kind: "rollout"; readonly rollout: ConsoleRollout | null };

@@ -16,7 +16,7 @@ const snapshot: ConsoleSnapshot = {
   },
   seats: [],
   blocks: [],
-  figures: [],
+  stats: [],
   payments: [],
   audit: { trails: [], signedUntil: null },
   rollout: null,
@@ -53,7 +53,7 @@ test("the page loads no external resources and has no inline scripts", async () 
 });
 
 describe("invalid and cross-site requests", () => {
-  const ask = (path: string, options: { method?: string; host?: string } = {}) => {
+  const requestStatus = (path: string, options: { method?: string; host?: string } = {}) => {
     const { promise, resolve, reject } = Promise.withResolvers<number | undefined>();
     const url = new URL(path, server.url);
     const headers = { host: options.host ?? url.host };
@@ -76,7 +76,7 @@ describe("invalid and cross-site requests", () => {
     ["half a UETR", "/proof.bin?uetr=846d3bc3", {}, 400],
     ["an unknown UETR", "/proof.bin?uetr=00000000-0000-4000-8000-000000000000", {}, 404],
   ])("%s", async (_, path, options, status) => {
-    expect(await ask(path, options)).toBe(status);
+    expect(await requestStatus(path, options)).toBe(status);
   });
 });
 

@@ -35,7 +35,7 @@ import type { ClaimResult } from "./mounts.ts";
 import { nodeStatus, nodesOf } from "./nodes.ts";
 import { type PodPlan, portOf, readPod, referencesOf } from "./pod-spec.ts";
 import { isTerminal } from "./pod-status.ts";
-import type { Placement } from "./pods.ts";
+import type { Placement } from "./pods-options.ts";
 import { selectNode } from "./scheduling.ts";
 import { formatTimestamp } from "./terminated-state.ts";
 import type { Claims } from "./volume-claims.ts";

@@ -111,6 +111,6 @@ describe("an eviction", () => {
     await world.waitFor(pods, "quick-a", (found) => found === undefined);
     await world.waitFor(podDisruptionBudgets, "quick", (found) => statusOf(found)["disruptionsAllowed"] === 0);
     expect(ready(world.get(pods, "quick-b"))).toBe(true);
-    expect(await kubelet.evict("default", "nobody")).toEqual({ kind: "gone" });
+    expect(await kubelet.evict("default", "unknown")).toEqual({ kind: "gone" });
   });
 });

@@ -16,7 +16,7 @@ beforeEach(async () => {
 });
 afterEach(() => world[Symbol.asyncDispose]());
 
-const operator = join(import.meta.dirname, "testing", "operator.ts");
+const operator = join(import.meta.dirname, "testing", "kubelet-process.ts");
 const volume = (name: string) => join(world.directory, "quick", "volumes", name);
 const startsOf = (name: string) =>
   readFileSync(join(volume(name), "starts"), "utf8")
@@ -270,6 +270,6 @@ describe("logs", () => {
     const pieces: Buffer[] = [];
     for await (const piece of kubelet.logs("default", "quick-a", { tailLines: 1, signal })!) pieces.push(piece);
     expect(Buffer.concat(pieces).toString()).toMatch(/^started with --config .*\/etc\/validator\/config\.json\n$/);
-    expect(kubelet.logs("default", "nobody", { signal })).toBeUndefined();
+    expect(kubelet.logs("default", "unknown", { signal })).toBeUndefined();
   });
 });

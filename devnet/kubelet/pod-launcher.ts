@@ -10,7 +10,7 @@ import { mountVolumes, preparePod, type VolumeSources } from "./mounts.ts";
 import { type PodPlan, readPod, referencesOf } from "./pod-spec.ts";
 import type { PodState } from "./pod-state.ts";
 import { isTerminal } from "./pod-status.ts";
-import type { PodsOptions } from "./pods.ts";
+import type { PodsOptions } from "./pods-options.ts";
 import type { Processes } from "./processes.ts";
 import { systemErrorMessage } from "./system-errors.ts";
 import type { VolumeLocks } from "./volume-locks.ts";

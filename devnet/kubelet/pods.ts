@@ -3,56 +3,20 @@
  * a process: an exit, a probe change or a timer requeues the pod's key. Only one pod at a time holds a volume, from
  * before its process starts until after it exits.
  */
-import type { Clock } from "../../operator/kube/clock.ts";
+
 import { pods as podKind } from "../../operator/kube/kinds.ts";
 import type { ObjectKey, StoredObject } from "../../operator/kube/objects.ts";
 import type { RunResult } from "../../operator/kube/work-queue.ts";
-import { type Backoff, defaultBackoff } from "../backoff.ts";
-import type { ProcessRuntime } from "../process-runtime.ts";
-import type { KubeletWriter } from "./api-writer.ts";
-import type { ImageStore } from "./images.ts";
+import { defaultBackoff } from "../backoff.ts";
 import { isSafeName } from "./labels.ts";
-import type { KubeletLayout } from "./layout.ts";
-import { type ClaimResult, clearPod } from "./mounts.ts";
+import { clearPod } from "./mounts.ts";
 import { createPodLauncher } from "./pod-launcher.ts";
-import { deletionGraceMs, type PodPlan, readPod } from "./pod-spec.ts";
+import { deletionGraceMs, readPod } from "./pod-spec.ts";
 import { adoptPod, type PodState } from "./pod-state.ts";
 import { buildPodStatus } from "./pod-status.ts";
+import type { PodsOptions } from "./pods-options.ts";
 import { createProcesses } from "./processes.ts";
 import { createVolumeLocks } from "./volume-locks.ts";
-
-/** Current objects from the API. */
-export interface CurrentObjects {
-  readonly pod: (key: ObjectKey) => StoredObject | undefined;
-  readonly configMap: (namespace: string, name: string) => StoredObject | undefined;
-  readonly secret: (namespace: string, name: string) => StoredObject | undefined;
-  readonly claim: (namespace: string, name: string) => ClaimResult;
-  /** Finds a node for the pod unless it has one. */
-  readonly schedulePod: (pod: StoredObject, plan: PodPlan) => Promise<Placement>;
-}
-
-export type Placement =
-  | { readonly kind: "placed" }
-  /** A node was just chosen; the API will report it soon. */
-  | { readonly kind: "asked" }
-  | { readonly kind: "unschedulable"; readonly message: string }
-  /** The API did not accept the choice: try again. */
-  | { readonly kind: "unavailable"; readonly message: string };
-
-export interface PodsOptions {
-  readonly current: CurrentObjects;
-  readonly runtime: ProcessRuntime;
-  readonly images: ImageStore;
-  readonly layout: KubeletLayout;
-  readonly writes: KubeletWriter;
-  readonly clock: Clock;
-  /** Called when the pod must be reconciled. */
-  readonly onDue: (key: ObjectKey) => void;
-  /** Called when no pod has this claim any more. */
-  readonly onReleased: (claim: ObjectKey) => void;
-  readonly backoff?: Backoff;
-  readonly logBytes?: number;
-}
 
 export interface Pods {
   readonly reconcile: (key: ObjectKey) => Promise<RunResult>;
@@ -100,7 +64,7 @@ export function createPods(options: PodsOptions): Pods {
     // A closing kubelet leaves the status at "running", so that the next one runs the pod again.
     if (closing) return { kind: "done" };
     const statusResult = await updateStatus(pod, run);
-    if (statusResult !== "told") return { kind: statusResult === "gone" ? "done" : "retry" };
+    if (statusResult !== "updated") return { kind: statusResult === "gone" ? "done" : "retry" };
     if (deleting && run.termination?.complete && !run.removed) return finishDeletion(pod, run);
     return afterMs > 0 ? { kind: "again", afterMs } : { kind: "done" };
   }
@@ -114,7 +78,7 @@ export function createPods(options: PodsOptions): Pods {
     return { kind: "done" };
   }
 
-  async function updateStatus(pod: StoredObject, run: PodState): Promise<"told" | "gone" | "later"> {
+  async function updateStatus(pod: StoredObject, run: PodState): Promise<"updated" | "gone" | "later"> {
     const reading = readPod(pod);
     const { name, image } = reading.kind === "pod" ? reading.plan.container : { name: "", image: "" };
     const facts = {
@@ -124,11 +88,11 @@ export function createPods(options: PodsOptions): Pods {
       lastEnd: run.state.kind === "terminated" ? undefined : run.lastEnd,
     };
     const status = buildPodStatus(facts, run.lastStatus ?? pod["status"], clock.wall());
-    if (run.lastStatus && JSON.stringify(run.lastStatus) === JSON.stringify(status)) return "told";
+    if (run.lastStatus && JSON.stringify(run.lastStatus) === JSON.stringify(status)) return "updated";
     const written = await writes.status(podKind, pod, status);
     if (written.kind === "unavailable") return "later";
     if (written.kind === "written") run.lastStatus = status;
-    return written.kind === "gone" ? "gone" : "told";
+    return written.kind === "gone" ? "gone" : "updated";
   }
 
   return {

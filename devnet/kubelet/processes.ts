@@ -10,7 +10,7 @@ import { watchHealth } from "./health.ts";
 import { readTerminationMessage, rewritePath } from "./mounts.ts";
 import type { PodPlan } from "./pod-spec.ts";
 import type { PodState } from "./pod-state.ts";
-import type { PodsOptions } from "./pods.ts";
+import type { PodsOptions } from "./pods-options.ts";
 import { toTerminatedState, unknownTerminatedState } from "./terminated-state.ts";
 import type { VolumeLocks } from "./volume-locks.ts";
 

@@ -172,9 +172,9 @@ describe("a healthy link", () => {
 
 /** False when the socket does not drain within 300 ms. */
 async function drained(socket: Socket): Promise<boolean> {
-  const patience = AbortSignal.timeout(300);
+  const deadline = AbortSignal.timeout(300);
   try {
-    await once(socket, "drain", { signal: patience });
+    await once(socket, "drain", { signal: deadline });
     return true;
   } catch {
     return false;
@@ -198,7 +198,7 @@ describe("a cut", () => {
     const oneWay = await connectPair(ports.ba, a);
     oneWay.near.write("hello?");
     await receive(oneWay.far, 6);
-    oneWay.far.write("nobody hears this");
+    oneWay.far.write("held by the proxy");
     oneWay.near.write("again");
     await receive(oneWay.far, 5);
     expect(oneWay.near.bytesRead).toBe(0);
@@ -206,7 +206,7 @@ describe("a cut", () => {
     expect(b.heard()).toBe(6);
 
     links.heal();
-    expect((await receive(oneWay.near, 17)).toString()).toBe("nobody hears this");
+    expect((await receive(oneWay.near, 17)).toString()).toBe("held by the proxy");
     const again = await connectPair(ports.ab, b);
     again.near.write("after");
     await receive(again.far, 5);

@@ -12,9 +12,12 @@ const nothing = { trails: [], signedUntil: null };
 
 test("a trail's age is that of its newest records, and its last state is kept while its validator is down", () => {
   const first = describeAudit([{ seat: "a", text: metrics(10) }], nothing, 1_000);
-  expect(first).toEqual({ trails: [{ seat: "a", records: 10, signedAt: 1_000, unfiledBytes: 0 }], signedUntil: null });
+  expect(first).toEqual({
+    trails: [{ seat: "a", records: 10, signedAt: 1_000, unarchivedBytes: 0 }],
+    signedUntil: null,
+  });
   expect(describeAudit([{ seat: "a", text: metrics(10, 5) }], first, 2_000).trails).toEqual([
-    { seat: "a", records: 10, signedAt: 1_000, unfiledBytes: 5 },
+    { seat: "a", records: 10, signedAt: 1_000, unarchivedBytes: 5 },
   ]);
   expect(describeAudit([{ seat: "a", text: "" }], first, 2_000)).toEqual(first);
   expect(describeAudit([{ seat: "a", text: metrics(11) }], first, 2_000).trails[0]?.signedAt).toBe(2_000);

@@ -71,7 +71,7 @@ export function describeAudit(
     if (size === undefined) return known ? [known] : [];
     until = Math.max(until, 1_000 * (values.get(signedUntilMetric) ?? 0));
     const signedAt = known?.records === size ? known.signedAt : now;
-    return [{ seat, records: size, signedAt, unfiledBytes: values.get(unarchivedMetric) ?? 0 }];
+    return [{ seat, records: size, signedAt, unarchivedBytes: values.get(unarchivedMetric) ?? 0 }];
   });
   return { trails, signedUntil: until === 0 ? null : until };
 }

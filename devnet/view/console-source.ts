@@ -22,7 +22,7 @@ import { explainProof, fetchProofBytes } from "./proof-view.ts";
 import { describeRollout, followShadows } from "./rollout-view.ts";
 
 /** Past events that a newly opened page still gets. */
-const historyLimits = { blocks: 48, figures: 600, payments: 12 };
+const historyLimits = { blocks: 48, stats: 600, payments: 12 };
 const statsIntervalMs = 500;
 const seatsIntervalMs = 100;
 
@@ -34,7 +34,7 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
   const swarmView = opened.view;
   const listeners = new Set<(event: ConsoleEvent) => void>();
   const blocks: ConsoleBlock[] = [];
-  const figures: ConsoleStats[] = [];
+  const stats: ConsoleStats[] = [];
   const payments: ConsolePayment[] = [];
   const changed = new Set<string>();
 
@@ -96,8 +96,8 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
   seatsTimer.unref();
   const timer = setInterval(() => {
     const current = describeStats(swarmView, live);
-    pushBounded(figures, current, historyLimits.figures);
-    emit({ kind: "figures", figures: current });
+    pushBounded(stats, current, historyLimits.stats);
+    emit({ kind: "stats", stats: current });
   }, statsIntervalMs);
   timer.unref();
 
@@ -106,7 +106,7 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
       swarm: describeSwarm(swarmView, live),
       seats: swarmView.state.seats().map(describeSeat),
       blocks,
-      figures: figures.length === 0 ? [describeStats(swarmView, live)] : figures,
+      stats: stats.length === 0 ? [describeStats(swarmView, live)] : stats,
       payments,
       audit: trails.audit(),
       rollout,
@@ -154,13 +154,13 @@ function describeSwarm(swarmView: SwarmView, live: LiveStats): ConsoleSwarm {
   };
 }
 
-function describeSeat({ seat, status, reachable, trouble, process }: SeatView): ConsoleSeat {
+function describeSeat({ seat, status, reachable, problem, process }: SeatView): ConsoleSeat {
   return {
     name: seat.name,
     region: seat.region,
     power: seat.power,
     state: stateOf(status, reachable),
-    trouble: reachable ? trouble : status === undefined ? trouble : `not reachable: ${trouble}`,
+    problem: reachable ? problem : status === undefined ? problem : `not reachable: ${problem}`,
     leader: reachable && status?.leader === seat.name,
     epoch: status?.epoch ?? 0,
     view: status?.view ?? 0,

@@ -63,7 +63,7 @@ function stepsOf(proof: Proof, genesis: TrustedGenesis): readonly ConsoleProofSt
   return [
     {
       title: "Receipt",
-      says: `${amount} ${currency?.code ?? payment.currency} from ${bic(payment.debtor)} to ${bic(payment.creditor)}: settled.`,
+      description: `${amount} ${currency?.code ?? payment.currency} from ${bic(payment.debtor)} to ${bic(payment.creditor)}: settled.`,
       facts: [
         { label: "Block", value: String(proof.height) },
         { label: "Payment of its message", value: `${proof.position - proof.first + 1} of ${proof.payments}` },
@@ -72,7 +72,7 @@ function stepsOf(proof: Proof, genesis: TrustedGenesis): readonly ConsoleProofSt
     },
     {
       title: "State root",
-      says: `The block's receipts are in the history that the state after block ${header.rootHeight} commits to.`,
+      description: `The block's receipts are in the history that the state after block ${header.rootHeight} commits to.`,
       facts: [
         { label: "State root", value: header.root },
         { label: "After block", value: String(header.rootHeight) },
@@ -80,7 +80,7 @@ function stepsOf(proof: Proof, genesis: TrustedGenesis): readonly ConsoleProofSt
     },
     {
       title: "Header",
-      says: `Block ${header.height} names that state root.`,
+      description: `Block ${header.height} names that state root.`,
       facts: [
         { label: "Block hash", value: proof.finalization.block },
         { label: "View and epoch", value: `${header.view}, ${header.epoch}` },
@@ -103,7 +103,7 @@ function certificateStep({ header, finalization, coverage }: Proof, genesis: Tru
   const required = Object.keys(config.coverage.requiredRegions).length - coverage.degraded.length;
   return {
     title: "Certificate",
-    says: known
+    description: known
       ? `${power} of ${total} votes finalize that block, from ${regions} regions; settlement needs ${required}.`
       : `${signers.length} members of epoch ${header.epoch} finalize that block.`,
     facts: [
@@ -120,7 +120,7 @@ function setStep({ header, handovers }: Proof, { anchor, chainId }: TrustedGenes
   const { members, faultModel, epoch } = anchor.config;
   return {
     title: "Validator set",
-    says:
+    description:
       header.epoch === epoch
         ? `The signers' keys are those of this chain's genesis: ${members.length} members, ${faultModel} faults.`
         : `The set of epoch ${header.epoch} was handed over from that of genesis.`,

@@ -136,8 +136,8 @@ export async function awaitAgreement(
     .seats()
     .filter(({ status }) => (status?.settledHeight ?? 0) < target)
     .map(
-      ({ seat, status, trouble }) =>
-        `${seat.name} settled ${status?.settledHeight ?? 0}${trouble === "" ? "" : ` (${trouble})`}`,
+      ({ seat, status, problem }) =>
+        `${seat.name} settled ${status?.settledHeight ?? 0}${problem === "" ? "" : ` (${problem})`}`,
     );
   return {
     kind: "late",

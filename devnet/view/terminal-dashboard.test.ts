@@ -40,7 +40,7 @@ const status = (part: Partial<SeatStatus>): SeatStatus => ({
   blockView: 0,
   ...part,
 });
-const figures: SwarmStats = {
+const stats: SwarmStats = {
   time: 0,
   view: 12,
   height: 10,
@@ -60,10 +60,10 @@ const figures: SwarmStats = {
 const plain = (line: string) => line.replace(/\u001b\[\d+m/g, "");
 
 test("non-terminal output is a single summary line", () => {
-  expect(formatSummaryLine(figures)).toBe(
+  expect(formatSummaryLine(stats)).toBe(
     "view 12  height 10  settled 9  finality p50 8.4 ms p99 24 ms  1235 payments/s  voting 1/2  not waiting for us",
   );
-  expect(formatSummaryLine({ ...figures, p50: undefined, degradedRegions: [] })).toContain("p50 – p99 24 ms");
+  expect(formatSummaryLine({ ...stats, p50: undefined, degradedRegions: [] })).toContain("p50 – p99 24 ms");
 });
 
 test("the dashboard shows each region's seat, and which are down and why", () => {
@@ -76,15 +76,15 @@ test("the dashboard shows each region's seat, and which are down and why", () =>
     console: "http://127.0.0.1:7401",
     seats: [],
   };
-  expect(renderDashboard({ state, endpoints }, figures).map(plain)).toEqual([
+  expect(renderDashboard({ state, endpoints }, stats).map(plain)).toEqual([
     "",
     "views 12   height 10, settled 9   blocks/s 2.0   finality p50 8.4 ms, p99 24 ms   payments/s 1235",
     "",
-    "region  settlement      seat    power  state   view  height  state root",
-    "eu      required        s-eu-0      1  voting    12      10  0123456789ab",
-    "us      not waited for  s-us-0      1  down                                connection refused",
+    "region  settlement  seat    power  state   view  height  state root",
+    "eu      required    s-eu-0      1  voting    12      10  0123456789ab",
+    "us      degraded    s-us-0      1  down                                connection refused",
     "",
-    expect.stringMatching(/^http:\/\/127\.0\.0\.1:7401 {2}the page/),
+    expect.stringMatching(/^http:\/\/127\.0\.0\.1:7401 {2}the console/),
   ]);
 });
 
@@ -118,7 +118,7 @@ test("a terminal of any width shows one frame and keeps messages above it", () =
   ];
   Object.defineProperty(process.stdout, "isTTY", { value: true, configurable: true });
   try {
-    const stop = showDashboard(opened, { figures: () => figures } as unknown as LiveStats);
+    const stop = showDashboard(opened, { stats: () => stats } as unknown as LiveStats);
     vi.advanceTimersByTime(500);
     printLine("s-us-0 ended");
     vi.advanceTimersByTime(500);
@@ -129,7 +129,7 @@ test("a terminal of any width shows one frame and keeps messages above it", () =
     for (const spy of spies) spy.mockRestore();
     vi.useRealTimers();
   }
-  const lines = renderDashboard(view, figures).map((line) => plain(line).slice(0, 80));
+  const lines = renderDashboard(view, stats).map((line) => plain(line).slice(0, 80));
   expect(rowsOf(written, 80)).toEqual(["s-us-0 ended", ...lines, "ending"]);
 });
 

@@ -69,9 +69,9 @@ export function renderDashboard(
   rollout: readonly string[] = [],
 ): readonly string[] {
   const { view, height, settledHeight, p50, p99, paymentsPerSecond, blocksPerSecond, degradedRegions } = stats;
-  const rows = swarmView.state.seats().map(({ seat, status, reachable, trouble }) => {
+  const rows = swarmView.state.seats().map(({ seat, status, reachable, problem }) => {
     const state = !reachable ? red("down") : status?.voting ? green("voting") : yellow(status?.role ?? "starting");
-    const mode = degradedRegions.includes(seat.region) ? yellow("not waited for") : "required";
+    const mode = degradedRegions.includes(seat.region) ? yellow("degraded") : "required";
     return [
       seat.region,
       mode,
@@ -81,7 +81,7 @@ export function renderDashboard(
       String(status?.view ?? ""),
       String(status?.finalizedHeight ?? ""),
       dim((status?.stateRoot ?? "").slice(0, 12)),
-      trouble === "" ? "" : yellow(trouble.slice(0, 60)),
+      problem === "" ? "" : yellow(problem.slice(0, 60)),
     ];
   });
   return [
@@ -105,7 +105,7 @@ export function renderDashboard(
       rows,
     ),
     "",
-    `${cyan(swarmView.endpoints.console)}  the page      ${dim(useColour ? "npx swarm submit FILE · Ctrl-C ends it all" : "")}`,
+    `${cyan(swarmView.endpoints.console)}  the console   ${dim(useColour ? "npx swarm submit FILE · Ctrl-C ends it all" : "")}`,
   ];
 }
 

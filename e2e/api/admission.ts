@@ -2,7 +2,8 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { type InvalidSpec, invalidSpecs, withEdits } from "../../operator/api/testing/invalid-specs.ts";
+import { invalidSpecs, withEdits } from "../../operator/api/testing/invalid-specs.ts";
+import type { InvalidSpec } from "../../operator/api/testing/types.ts";
 import type { ApiFailure } from "../../operator/kube/api-client.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, numberAt, pathOf, textAt } from "../../operator/kube/objects.ts";
@@ -127,7 +128,7 @@ async function testKubectlIntegration(suite: Suite): Promise<string> {
   assertThat(textAt(scale["status"], "selector") === "app.kubernetes.io/instance=quickstart", JSON.stringify(scale));
 
   const columns = (await suite.kubectl(["get", "-n", namespace, "vsw"])).split("\n")[0]?.trim().split(/\s+/) ?? [];
-  const wanted = ["NAME", "READY", "DOING", "SEATS", "WANTED", "POWER", "OF", "MAY-FAIL", "EPOCH", "AGE"];
+  const wanted = ["NAME", "READY", "STATUS", "SEATS", "DESIRED", "POWER", "TOTAL", "MAY-FAIL", "EPOCH", "AGE"];
   assertThat(JSON.stringify(columns) === JSON.stringify(wanted), `columns ${columns.join(" ")}`);
   assertThat(/quickstart/.test(await suite.kubectl(["get", "-n", namespace, "swarms"])), "not in its category");
 

@@ -18,7 +18,7 @@ const parts: Readonly<Record<string, (directory: string) => Promise<void>>> = {
   archive: (directory) =>
     scenario("ten minutes without an archive, a validator killed and a disk full meanwhile", async () => {
       const { archive, genesis, summary } = await testArchiveOutage(directory);
-      return `${summary}\n        ${await expectVerdict([archive], genesis, "WHOLE")}`;
+      return `${summary}\n        ${await expectVerdict([archive], genesis, "INTACT")}`;
     }),
 };
 

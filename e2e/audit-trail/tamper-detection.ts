@@ -24,7 +24,7 @@ export async function runTamperScenarios(
     );
   await scenario("rolled back completely: only another member's trail shows it", () => {
     const back = log.createRolledBackCopy();
-    return expectVerdicts([back], "WHOLE", [back, log.witness], "cut: the chain anchored them in block", log);
+    return expectVerdicts([back], "INTACT", [back, log.witness], "cut: the chain anchored them in block", log);
   });
   await scenario("rewritten by its own validator: the chain shows it, and another member's trail", () => {
     const anew = log.createRewrittenCopy();
@@ -55,7 +55,7 @@ function buildTamperCases(log: TrailFixture): readonly Case[] {
   };
   const rolledBack = new Map([["head", log.earlier.get("head")]]);
   return [
-    { name: "untouched", files: new Map(), verdict: "WHOLE" },
+    { name: "untouched", files: new Map(), verdict: "INTACT" },
     changed("one byte flipped", "changed", (entries) => {
       entries[offset] = Uint8Array.from(entries[offset] ?? [], (byte, i) => (i === 60 ? byte ^ 1 : byte));
     }),
@@ -86,7 +86,7 @@ export async function expectVerdict(folders: readonly string[], genesis: string,
   const { code, stdout, stderr } = await runProcess(process.execPath, args);
   const { ms, scaledMs } = watch();
   const verdictLine = stdout.split("\n").find((line) => line.includes(verdict));
-  if (verdictLine === undefined || (code === 0) !== (verdict === "WHOLE"))
+  if (verdictLine === undefined || (code === 0) !== (verdict === "INTACT"))
     throw new Error(`${code}: ${stdout}${stderr}`);
   if (scaledMs > maxVerifyMs) throw new Error(`it took ${Math.round(scaledMs)} ms`);
   return `${(ms / 1_000).toFixed(1)} s: ${verdictLine.replaceAll(/validator-swarm\/\w+\//g, "")}`;

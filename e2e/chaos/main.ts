@@ -36,10 +36,13 @@ for (const name of experiments)
     const { value, done } = await results.next();
     if (done) throw new Error("the experiment did not run; see standard error");
     const result = JSON.parse(value);
-    const { outcome, held, reason, figures, safety } = result;
-    const violations = [...(result.against ?? []), ...(figures ? findExceededBounds(result, watch().slowdown) : [])];
+    const { outcome, held, reason, measurements, safety } = result;
+    const violations = [
+      ...(result.failures ?? []),
+      ...(measurements ? findExceededBounds(result, watch().slowdown) : []),
+    ];
     if (!held || violations.length > 0) throw new Error(`${outcome}: ${reason ?? violations.join("\n        ")}`);
-    const { commitGap, settlementGap, recovery } = figures;
+    const { commitGap, settlementGap, recovery } = measurements;
     return (
       `commit gap ${commitGap} ms, settlement gap ${settlementGap} ms, recovery ${recovery} ms; ` +
       `${safety.acknowledged} acknowledged messages settled, no double vote among ${safety.votes}`

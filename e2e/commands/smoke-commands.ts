@@ -10,7 +10,7 @@ export const smokeCommands: Readonly<Record<string, string>> = {
 npm run simulate -- --seeds 1 --from 5000 --workers 1 --strategy twins --strategy equivocating-leader --members 7
 npm run simulate -- --minutes 0.01
 npm run simulate -- --seed 42 --everything`,
-  explore: "npm run explore -- --scene repair --max-states 500 --walks 1",
+  explore: "npm run explore -- --scenario repair --max-states 500 --walks 1",
   bench: `
 npm run bench -- --figure c --runs 1 --seconds 1 --warmup 0 --soak 1 \\
   --json out.json --write docs/internals/benchmarks.md --profile .bench/profiles

@@ -47,7 +47,7 @@ export async function startDevnetProcess(directory: string, portBase: number, so
   // The swarm ends with this script, however that ends; its own processes then end by themselves.
   process.once("exit", () => kill("SIGKILL"));
   const waitForLine = (pattern: RegExp) => waitForMatchingLine(pattern, lines, waiting, ended);
-  const [, url] = await waitForLine(/the page is at (http:\S+)/);
+  const [, url] = await waitForLine(/the console is at (http:\S+)/);
   if (url === undefined) throw new Error("no address");
   return {
     url,

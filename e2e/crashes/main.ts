@@ -57,8 +57,8 @@ function describeSeats(devnet: Devnet): string {
   return devnet.view.state
     .seats()
     .map(
-      ({ seat, status, reachable, trouble }) =>
-        `${seat.name}: ${reachable ? "" : "unreachable "}final ${status?.finalizedHeight} settled ${status?.settledHeight} ${trouble}`,
+      ({ seat, status, reachable, problem }) =>
+        `${seat.name}: ${reachable ? "" : "unreachable "}final ${status?.finalizedHeight} settled ${status?.settledHeight} ${problem}`,
     )
     .join("; ");
 }

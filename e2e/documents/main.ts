@@ -115,7 +115,7 @@ function generateDocuments(count: number): readonly TestDocument[] {
       message,
       written.map(({ xml }) => xml),
     );
-    return written.map((each, at) => ({ ...each, fault: faults[at], answer: "", ms: 0 }));
+    return written.map((each, at) => ({ ...each, fault: faults[at], response: "", ms: 0 }));
   });
 }
 

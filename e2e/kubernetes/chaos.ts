@@ -40,11 +40,11 @@ export async function testChaosExperiments({ cluster, tools }: ScenarioContext):
 }
 
 function describeResult(line: string): string {
-  const { name, outcome, injected = [], reason, against = [], figures, safety } = JSON.parse(line);
+  const { name, outcome, injected = [], reason, failures = [], measurements, safety } = JSON.parse(line);
   if (outcome !== "done") return `${name} ${outcome}: ${reason}`;
-  const { commitGap, settlementGap, recovery } = figures;
+  const { commitGap, settlementGap, recovery } = measurements;
   const found = `commit gap ${commitGap} ms, settlement gap ${settlementGap} ms, recovery ${recovery} ms`;
-  return [`${injected.join("; ")}: ${found}, ${safety.acknowledged} acknowledged messages settled`, ...against].join(
+  return [`${injected.join("; ")}: ${found}, ${safety.acknowledged} acknowledged messages settled`, ...failures].join(
     "; ",
   );
 }

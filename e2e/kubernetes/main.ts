@@ -47,7 +47,7 @@ type Scenario = { readonly title: string } & (
 );
 
 const scenarios: Readonly<Record<string, Scenario>> = {
-  stranger: {
+  "network-access": {
     title: "clients without a certificate are rejected; pods reach only what NetworkPolicies allow",
     run: testNetworkAccess,
   },

@@ -85,7 +85,7 @@ tests:
       - { alertname: SwarmNotSettling, eval_time: 6m30s }
       - { alertname: SwarmNotSettling, eval_time: 7m, exp_alerts: [*notSettling] }
 
-  - name: payments stand still, and somebody restarts one seat after the other
+  - name: payments stall while the seats are restarted one by one
     interval: 30s
     input_series:
       - { series: 'consensus_height{swarm="b/q",seat="ann",state="settled"}', values: 10x20 0x1 10x20 }
@@ -94,7 +94,7 @@ tests:
       - { alertname: SwarmNotSettling, eval_time: 10m30s, exp_alerts: [*notSettling] }
       - { alertname: SwarmNotSettling, eval_time: 17m, exp_alerts: [*notSettling] }
 
-  - name: nobody pays on a Sunday, and another swarm waits for its genesis
+  - name: no payments arrive on a Sunday, and another swarm waits for its genesis
     interval: 30s
     input_series:
       - { series: 'consensus_height{swarm="b/q",seat="ann",state="settled"}', values: 1 1 2 2 3 3 4 4 5 5 6 6 7 7 8 8 9 9 10 10 }
@@ -287,7 +287,7 @@ tests:
         eval_time: 20m
         exp_alerts: [{ exp_labels: { swarm: b/q, seat: ann, severity: warning }, exp_annotations: { summary: The audit trail of ann of b/q is not archived, description: "In 3m 20s its oldest records will be deleted, although no other copy of them exists.", runbook_url: /d/swarm-runbooks#audittrailnotarchived } }]
 
-  - name: nobody signs a day any more
+  - name: days are no longer signed
     interval: 4m
     input_series:
       - { series: 'audit_signed_until_timestamp_seconds{swarm="b/q",seat="ann"}', values: 60x730 }

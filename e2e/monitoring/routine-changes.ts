@@ -13,7 +13,7 @@ export async function waitUntilReconciled(devnet: Devnet): Promise<void> {
     const status = devnet.status();
     const is = (type: string, value: string) =>
       status?.conditions.some((each) => each.type === type && each.status === value);
-    if (is("Ready", "True") && is("Progressing", "False") && !status?.permit && !status?.canary) resolve();
+    if (is("Ready", "True") && is("Progressing", "False") && !status?.disruptionLock && !status?.canary) resolve();
   };
   const stop = devnet.watch(check);
   check();

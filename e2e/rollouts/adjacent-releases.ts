@@ -133,7 +133,7 @@ async function applySpecChange(devnet: Devnet, name: string, spec: Readonly<Reco
     const status = devnet.status();
     const is = (type: string, wanted: string) =>
       status?.conditions.find((each) => each.type === type)?.status === wanted;
-    const done = (status?.observedGeneration ?? 0) > generation && status?.permit === undefined;
+    const done = (status?.observedGeneration ?? 0) > generation && status?.disruptionLock === undefined;
     if (done && is("Ready", "True") && is("Progressing", "False")) resolve();
   };
   const stop = devnet.watch(check);

@@ -5,12 +5,12 @@
 
 import type { Devnet } from "../../devnet/devnet.ts";
 import { startLoad } from "../../devnet/load/load-generator.ts";
+import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
 import { scaledNow } from "../../lib/testing/scaled-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { configMaps, pods } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, pathOf, textAt } from "../../operator/kube/objects.ts";
 import {
-  assertAllSettled,
   assertThat,
   findCondition,
   minPaymentsPerSecond,
@@ -163,7 +163,7 @@ const isHealthy = (devnet: Devnet, reason: string) => conditionOf(devnet, "Rollo
 const isReconciled = (devnet: Devnet) =>
   conditionOf(devnet, "Ready")?.status === "True" &&
   conditionOf(devnet, "Progressing")?.status === "False" &&
-  devnet.status()?.permit === undefined;
+  devnet.status()?.disruptionLock === undefined;
 
 async function setLinkConditions(
   devnet: Devnet,

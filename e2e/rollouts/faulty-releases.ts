@@ -7,8 +7,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Devnet } from "../../devnet/devnet.ts";
 import { startLoad } from "../../devnet/load/load-generator.ts";
+import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
-import { assertAllSettled, assertThat, findCondition, startSwarm, type Workspace, waitForStatus } from "./harness.ts";
+import { assertThat, findCondition, startSwarm, type Workspace, waitForStatus } from "./harness.ts";
 import { brokenReleases, buildReleaseImage, type Release } from "./release-builds.ts";
 
 /** Few large files: on two cores eight validators spend their time on messages, not on payments. */
@@ -49,7 +50,7 @@ export const faultyReleases = { name: "faulty-releases", minutes: 4, run };
 async function run(workspace: Workspace): Promise<string> {
   const devnet = await startSwarm(workspace, {
     rollout: { strategy: "BlueGreen" },
-    resources: { requests: {}, limits: { memory: "700Mi" } },
+    resources: { requests: {}, limits: { operatorState: "700Mi" } },
   });
   try {
     const load = await startLoad(devnet, loadIntervalMs, paymentsPerMessage);
@@ -67,7 +68,7 @@ async function run(workspace: Workspace): Promise<string> {
 
 const stage = ({ rollout }: ValidatorSwarmStatus) => rollout?.stage;
 const isReconciled = (status: ValidatorSwarmStatus) =>
-  stage(status) === "Idle" && findCondition(status, "Ready")?.status === "True" && status.permit === undefined;
+  stage(status) === "Idle" && findCondition(status, "Ready")?.status === "True" && status.disruptionLock === undefined;
 
 async function testRollback(
   devnet: Devnet,
@@ -84,7 +85,7 @@ async function testRollback(
     detectionTimeoutMs,
   );
   const { reason = "", message = "" } = findCondition(devnet.status()!, "RolloutHealthy") ?? {};
-  const failure = devnet.status()?.memory?.rollout?.failure;
+  const failure = devnet.status()?.operatorState?.rollout?.failure;
   assertThat(reasons.includes(reason), `${release.name} was rolled back for ${reason}: ${message}`);
   assertThat((failure?.moved ?? 0) <= moved, `${failure?.moved} seats had moved to ${release.name}`);
   if (release === brokenReleases.wrongRoot)

@@ -81,7 +81,7 @@ const stage = ({ rollout }: ValidatorSwarmStatus) => rollout?.stage;
 const reason = (status: ValidatorSwarmStatus) => findCondition(status, "RolloutHealthy")?.reason;
 const isServed = (status: ValidatorSwarmStatus) => findCondition(status, "GatewaysAvailable")?.status === "True";
 const isIdle = (status: ValidatorSwarmStatus) =>
-  stage(status) === "Idle" && findCondition(status, "Ready")?.status === "True" && status.permit === undefined;
+  stage(status) === "Idle" && findCondition(status, "Ready")?.status === "True" && status.disruptionLock === undefined;
 
 function gatewayPid(devnet: Devnet): number {
   const pid = devnet.pidOf(`${gatewayName(swarm)}-0`);

@@ -1,23 +1,17 @@
-/** Common parts of the rollout scenarios: a swarm under constant load, waits for its status, and the final checks. */
+/** Common parts of the rollout scenarios: a swarm under constant load, and waits for its status. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ConnectError } from "@connectrpc/connect";
 import { parse, stringify } from "yaml";
 import { type Devnet, type DevnetOptions, startDevnet } from "../../devnet/devnet.ts";
-import { findUnsettled, type Load } from "../../devnet/load/load-generator.ts";
-import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import { parseValidatorSwarm, type ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
 import { formatRolloutCommand, rolloutAnnotation } from "../../operator/objects/names.ts";
 import type { RolloutCommand } from "../../operator/plan/desired-state.ts";
-import { GetMessageResponse_State as MessageState } from "../../protocol/proto/validator/v1/validator_pb.js";
 
 const root = join(import.meta.dirname, "../..");
 export const swarm = "quickstart";
-const settleTimeoutMs = 120_000;
-/** Number of simultaneous requests for messages. */
-const lookupConcurrency = 16;
 const deadlineMs = 10_000;
 
 /** Minimum acknowledged payments per second of scaled time. */
@@ -96,50 +90,4 @@ export function readValidatorLogs({ directory }: Workspace): ReadonlyMap<string,
     lines.set(identity, [...(lines.get(identity) ?? []), ...readFileSync(join(logs, file), "utf8").split("\n")]);
   }
   return lines;
-}
-
-/** The state of a message at each validator. */
-async function describeMessageStates({ view }: Pick<Devnet, "view">, messageKey: Uint8Array): Promise<string> {
-  const states = view.links.map(async ({ settlement }, i) => {
-    const { state, height } = await settlement.getMessage({ institution: 0, messageKey });
-    return `${view.seats[i]?.identity} ${MessageState[state]} ${height}`;
-  });
-  return `${Buffer.from(messageKey).toString("hex")}: ${(await Promise.all(states)).join(", ")}`;
-}
-
-/**
- * Checks that no acknowledged message is lost: each has settled on one validator, and all validators have one root.
- * Checked messages are added to `seen` and not requested again, because identities that joined later lack the earlier
- * blocks.
- */
-export async function assertAllSettled(
-  devnet: Pick<Devnet, "view">,
-  { acknowledged }: Load,
-  seen = new Set<string>(),
-): Promise<void> {
-  const open = [...acknowledged].filter(([key]) => !seen.has(key));
-  let missing: readonly Uint8Array[] = open.map(([, key]) => key);
-  let failures = 0;
-  for (const until = scaledNow() + settleTimeoutMs; missing.length > 0; ) {
-    const { links } = devnet.view;
-    const link = links[failures % links.length];
-    if (!link) throw new Error("there is no validator");
-    const slices = Array.from({ length: lookupConcurrency }, (_, i) =>
-      missing.filter((__, n) => n % lookupConcurrency === i),
-    );
-    try {
-      missing = (await Promise.all(slices.map((slice) => findUnsettled(link, slice)))).flat();
-    } catch (error) {
-      // A validator that was just cut off may not answer yet, which says nothing about the messages.
-      if (!(error instanceof ConnectError) || scaledNow() >= until) throw error;
-      failures += 1;
-    }
-    const [first] = missing;
-    if (first && scaledNow() >= until)
-      throw new Error(
-        `${missing.length} of ${acknowledged.size} not settled; the first: ${await describeMessageStates(devnet, first)}`,
-      );
-  }
-  for (const [key] of open) seen.add(key);
-  assertThat(devnet.view.state.divergedAt() === undefined, `state roots differ at ${devnet.view.state.divergedAt()}`);
 }

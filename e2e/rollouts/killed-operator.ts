@@ -10,11 +10,11 @@ import { findDoubleVotes } from "../../chaos/runner/vote-log.ts";
 import type { Devnet } from "../../devnet/devnet.ts";
 import { watchGaps } from "../../devnet/load/commit-gaps.ts";
 import { startLoad } from "../../devnet/load/load-generator.ts";
+import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
 import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
 import {
-  assertAllSettled,
   assertThat,
   findCondition,
   maxCommitGapMs,
@@ -76,13 +76,13 @@ async function run(workspace: Workspace): Promise<string> {
     const promotionWrites = await crashAfterEachWriteUntil(
       devnet,
       () => launch("mortal"),
-      ({ memory }) => memory?.rollout?.stage === "Promoted",
+      ({ operatorState }) => operatorState?.rollout?.stage === "Promoted",
     );
     await sendRolloutOrder(devnet, "rollback", devnet.status()?.rollout?.revision ?? "");
     const rollbackWrites = await crashAfterEachWriteUntil(
       devnet,
       () => launch("mortal"),
-      ({ memory }) => memory?.rollout === undefined,
+      ({ operatorState }) => operatorState?.rollout === undefined,
     );
     launch("immortal");
     const ms = await waitForStatus(

@@ -61,7 +61,7 @@ export async function collectGatewayOutputs(
     if (at % 50 === 0) swarm.settle((payment) => (payment % 3 === 2 ? 9 : 0), NOW);
   }
   const last = swarm.settle(() => 0, NOW);
-  await until(() => last.messages.length === 0 || gateway.intake.height >= Number(last.height));
+  await until(() => last.messages.length === 0 || gateway.store.height >= Number(last.height));
   for (const bic of BANKS)
     for (const feed of ["feed", "reports"]) {
       const answer = await fetch(`${base}/institutions/${bic}/${feed}?limit=1000`, {

@@ -4,7 +4,7 @@
 (* required region has signed the block or a later one. Members report a   *)
 (* silent region, and a block with a quorum of reports takes it off the    *)
 (* list. It returns to the list in the same way. So one region can be      *)
-(* lost, and liars alone can take none off.                                *)
+(* lost, and Byzantine votes alone degrade none.                           *)
 (*                                                                         *)
 (* Two of seven members are faulty, each alone in its region: they sign    *)
 (* or not, and report any regions. The others share the third region.      *)

@@ -2,7 +2,7 @@
 (***************************************************************************)
 (* Checks that the chain goes on (docs/internals/consensus.md): a payment that one   *)
 (* correct member has taken becomes final, although leaders may lie, and   *)
-(* although nobody makes blocks while there is nothing to order.           *)
+(* although no leader makes blocks while there is nothing to order.        *)
 (*                                                                         *)
 (* Three correct members and a faulty one have equal power, and three are  *)
 (* a quorum. The faulty one may help at any time, but need not. Safety is  *)
@@ -38,7 +38,7 @@ Parents(v) == {p \in {0} \cup notarized : p < v /\ \A between \in (p + 1)..(v - 
 Newest(v) == CHOOSE p \in Parents(v) : \A other \in Parents(v) : other <= p
 Pays(p) == p > 0 /\ block[p] = "pays"
 
-(* The member knows a reason for a block in the view. Without a reason nobody proposes or gives up. *)
+(* The member knows a reason for a block in the view. Without a reason no member proposes or gives up. *)
 HasReason(m, v) ==
   \/ m \in holders /\ ~Pays(Newest(v))
   \/ Newest(v) > 0 /\ ~IsFinal(Newest(v)) /\ Mutant # "unfinished-blocks-give-no-reason"

@@ -51,7 +51,7 @@ async function runCheck(name: string, run: () => Promise<string>): Promise<void>
 }
 
 const configurations = {
-  Simplex: "SYMMETRY Alike\nINIT Init\nNEXT Next\nINVARIANT Safety\n",
+  Simplex: "SYMMETRY Symmetry\nINIT Init\nNEXT Next\nINVARIANT Safety\n",
   Progress: "SPECIFICATION Spec\nPROPERTY PaymentBecomesFinal\n",
   Coverage:
     "INIT Init\nNEXT Next\nINVARIANTS NoDegradationByByzantineVotes NothingWaitsForLong RecoveredRegionIsRequired\n",

@@ -75,7 +75,7 @@ Quorum == ${toTlaValue(quorums)}
 Views == ${toTlaValue(views)}
 Header == ${toTlaValue(headers)}
 Mutant == ${toTlaValue(mutant)}
-Alike == ${groupSymmetricMembers(world)
+Symmetry == ${groupSymmetricMembers(world)
     .map((members) => `Permutations({${members.join(", ")}})`)
     .join(" \\cup ")}
 ====

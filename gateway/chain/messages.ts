@@ -47,7 +47,7 @@ export interface SignedMessage extends UnsignedMessage {
   /** Identifies the message in settlements: its hash, or its name as a bundle entry. */
   readonly hash: Uint8Array;
   /** The message as a bundle entry; the bundle is signed instead of the message. */
-  readonly row?: Uint8Array | undefined;
+  readonly entry?: Uint8Array | undefined;
 }
 
 export interface BuildOptions {

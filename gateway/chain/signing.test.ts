@@ -10,7 +10,7 @@ import { type Keys, watchKeyFile } from "./signing.ts";
 
 const seeds = [1, 2].map((fill) => Buffer.alloc(32, fill));
 const publicKeys = seeds.map((seed) => seedSigner(seed).publicKey);
-const times = { lookMs: 5, retryMs: 5 };
+const times = { checkMs: 5, retryMs: 5 };
 
 let folder: string;
 let file: string;
@@ -51,7 +51,7 @@ test("a rotated key is used and the previous one is retained; an invalid key fil
 /** A keyring with one key in AWS KMS, which signs with the given function. */
 const device = (sign: (bytes: Uint8Array) => Promise<SignResult>): Keyring => ({
   open: async () => ({ kind: "opened", signer: { publicKey: publicKeys[0]!, sign } }),
-  openArgument: () => Promise.reject(new Error("nobody types here")),
+  openArgument: () => Promise.reject(new Error("no terminal in tests")),
   close: () => {},
 });
 const arn = "arn:aws:kms:eu-central-1:111122223333:key/1234abcd";

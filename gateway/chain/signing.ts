@@ -40,7 +40,7 @@ const saltsBytes = sha256(domain("salts"));
 /** Keys retained per key file: a retry needs the key that signed the first attempt. */
 const KEPT_KEYS = 4;
 /** Intervals between checks of a key, and of one that cannot be used. */
-const KEY_CHECK_INTERVALS = { lookMs: 60_000, retryMs: 5_000 };
+const KEY_CHECK_INTERVALS = { checkMs: 60_000, retryMs: 5_000 };
 
 export interface Keys {
   /** Returns the last keys that the file named, newest first; none until a device has shown its key. */
@@ -124,7 +124,7 @@ export async function watchKeyFile(
     logTransition(reason);
     timer = setTimeout(
       async () => checkKey(await readKeyFile(file)),
-      reason === "" ? intervals.lookMs : intervals.retryMs,
+      reason === "" ? intervals.checkMs : intervals.retryMs,
     );
   };
   const firstCheck = checkKey(first);

@@ -111,9 +111,9 @@ test("a returning bank is notified of a gap if no validator has all the blocks s
   await expect.poll(async () => (await readOn()).status).toBe(410);
   // The feed knows it after a restart, too.
   await serve(BANKS);
-  const told: { readonly detail: string; readonly from: string } = JSON.parse(await (await readOn()).text());
-  expect(told.detail).toContain("blocks 1 to 2");
-  expect(await it.feedOf(newcomer, `?from=${told.from}`)).toMatchObject([{ height: 3 }]);
+  const problem: { readonly detail: string; readonly from: string } = JSON.parse(await (await readOn()).text());
+  expect(problem.detail).toContain("blocks 1 to 2");
+  expect(await it.feedOf(newcomer, `?from=${problem.from}`)).toMatchObject([{ height: 3 }]);
 });
 
 test("a returning bank gets reports for files that expired meanwhile", async () => {

@@ -21,7 +21,7 @@ interface ServedFeeds extends Feeds {
   readonly isNew: boolean;
 }
 
-type BackfillOptions = Omit<DispatcherOptions, "institutions" | "owed"> & {
+type BackfillOptions = Omit<DispatcherOptions, "institutions" | "pendingReports"> & {
   readonly institutions: ReadonlyMap<string, ServedFeeds>;
 };
 
@@ -53,26 +53,28 @@ export function startBackfill(
   folder: string,
   options: BackfillOptions,
   streams: () => StreamOptions,
-): Pick<DispatcherOptions, "institutions" | "owed" | "held"> & { readonly caughtUp: Promise<void> } {
+): Pick<DispatcherOptions, "institutions" | "pendingReports" | "held"> & { readonly caughtUp: Promise<void> } {
   const institutions = new Map<string, Feeds>([...options.institutions].filter(([, { isNew }]) => !isNew));
   const newInstitutions = new Map([...options.institutions].filter(([, { isNew }]) => isNew));
-  const owed = createPendingReports(folder, options.intake);
+  const pendingReports = createPendingReports(folder, options.store);
   const admit = () => {
     for (const [bic, feeds] of newInstitutions) institutions.set(bic, feeds);
   };
-  const caughtUp = runBackfill({ ...options, institutions: newInstitutions, owed }, streams, admit).then(async () => {
-    if (newInstitutions.size === 0) return;
-    await replaceFile(servedListPath(folder), JSON.stringify([...options.institutions.keys()]));
-    await owed.clear(newInstitutions.keys());
-  });
+  const caughtUp = runBackfill({ ...options, institutions: newInstitutions, pendingReports }, streams, admit).then(
+    async () => {
+      if (newInstitutions.size === 0) return;
+      await replaceFile(servedListPath(folder), JSON.stringify([...options.institutions.keys()]));
+      await pendingReports.clear(newInstitutions.keys());
+    },
+  );
   const feeds = [...newInstitutions.values()].flatMap(({ feed, reports }) => [feed, reports]);
-  return { institutions, owed, held: new Map(feeds.map((feed) => [feed, caughtUp])), caughtUp };
+  return { institutions, pendingReports, held: new Map(feeds.map((feed) => [feed, caughtUp])), caughtUp };
 }
 
 async function runBackfill(options: DispatcherOptions, streams: () => StreamOptions, admit: () => void): Promise<void> {
-  const { institutions, intake, directory, log, signal } = options;
+  const { institutions, store, directory, log, signal } = options;
   // With an empty store, every institution gets all blocks anyway.
-  if (institutions.size === 0 || intake.height === 0) return admit();
+  if (institutions.size === 0 || store.height === 0) return admit();
   while (directory() === undefined && !signal.aborted) await sleep(50, signal);
   if (signal.aborted) throw new StoppedError();
   const dispatcher = createDispatcher(options);
@@ -84,15 +86,15 @@ async function runBackfill(options: DispatcherOptions, streams: () => StreamOpti
     height: 0,
     async onBlock(block) {
       const height = Number(block.height);
-      while (height > intake.appliedHeight && !signal.aborted) await sleep(50, signal);
+      while (height > store.appliedHeight && !signal.aborted) await sleep(50, signal);
       if (signal.aborted) return;
       await dispatcher.replayBlock(block);
       // An old message blocks for as long as no validator serves it. Other institutions must not wait for that.
-      if (height === intake.appliedHeight && height - written > MAX_BACKLOG_BLOCKS) {
+      if (height === store.appliedHeight && height - written > MAX_BACKLOG_BLOCKS) {
         await dispatcher.awaitIdle();
         written = height;
       }
-      if (height < intake.appliedHeight) return;
+      if (height < store.appliedHeight) return;
       // No await since the comparison: the next block that the store applies is the first that these feeds lack.
       admit();
       finished.abort();

@@ -48,9 +48,9 @@ export interface DispatcherOptions {
   readonly validators: readonly Validator[];
   /** By BIC. Others may join between two blocks: they get the next one. */
   readonly institutions: ReadonlyMap<string, Feeds>;
-  readonly owed: PendingReports;
+  readonly pendingReports: PendingReports;
   readonly directory: () => Directory | undefined;
-  readonly intake: Store;
+  readonly store: Store;
   readonly metrics: Metrics;
   readonly log: Logger;
   /** Milliseconds. */
@@ -95,7 +95,7 @@ const createFetchReporters = ({
 });
 
 export function createDispatcher(options: DispatcherOptions): Dispatcher {
-  const { institutions, owed, intake, metrics, signal } = options;
+  const { institutions, pendingReports, store, metrics, signal } = options;
   /** The last work queued for each feed. */
   const feedTails = new Map<Feed, Promise<void>>(options.held);
   /** Blocks being processed, oldest first. */
@@ -190,7 +190,7 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
   ): Promise<void> {
     for (const { part, position, resolveState } of unsettled) {
       const state = await resolveState();
-      const file = await loadPartRecord(part, intake);
+      const file = await loadPartRecord(part, store);
       if (state !== undefined && file !== undefined) await report(feed, { block, position }, file, state);
     }
   }
@@ -206,7 +206,7 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
       const reports = reportsOf(sender);
       yield reports
         ? enqueue(reports, () => runAsSettlement(sender, () => reportUnsettled(reports, block, own)))
-        : runAsSettlement(sender, () => owed.save(bicOf(sender), block.height, own));
+        : runAsSettlement(sender, () => pendingReports.save(bicOf(sender), block.height, own));
     }
     for (const [creditor, credited] of groupByInstitution(block, ({ creditors }) => creditors)) {
       const feed = institutions.get(bicOf(creditor))?.feed;
@@ -241,10 +241,10 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
       isAfterGap = true;
     },
     async dispatchBlock(block) {
-      const { untold, abandoned } = await reconcileExpired(options, block, isAfterGap);
+      const { indeterminate, abandoned } = await reconcileExpired(options, block, isAfterGap);
       if (signal.aborted) return;
       const [height, time] = [Number(block.height), Number(block.time)];
-      const applied = intake.applyBlock(height, time, block.messages.map(toSettledMessage), untold);
+      const applied = store.applyBlock(height, time, block.messages.map(toSettledMessage), indeterminate);
       isAfterGap = false;
       if (applied === undefined) return;
       for (const { received } of applied.finished)
@@ -255,7 +255,7 @@ export function createDispatcher(options: DispatcherOptions): Dispatcher {
         metrics.height.set(height);
       });
     },
-    replayBlock: async (block) => enqueueBlock(block, await owed.load(institutions.keys(), block.height)),
+    replayBlock: async (block) => enqueueBlock(block, await pendingReports.load(institutions.keys(), block.height)),
     failed: failed.promise,
     async awaitIdle() {
       await Promise.allSettled([...feedTails.values(), ...backlog]);
@@ -272,8 +272,8 @@ function collectUnsettled(
 ): readonly UnsettledMessage[] {
   const expiredState = { kind: "expired", height: Number(block.height), time: Number(block.time) } as const;
   return [
-    ...expired.map((part) => ({ part, judge: async () => expiredState })),
-    ...conflicting.map((part) => ({ part, judge: () => resolveIdConflict(options, part, block) })),
+    ...expired.map((part) => ({ part, resolveState: async () => expiredState })),
+    ...conflicting.map((part) => ({ part, resolveState: () => resolveIdConflict(options, part, block) })),
   ]
     .map((one, at) => ({ ...one, position: block.messages.length + at }))
     .filter(({ part }) => !abandoned.has(part.hash));
@@ -288,7 +288,7 @@ async function resolveIdConflict(
   if ((await reconcileMessage(options, conflicting, block)) !== "id-conflict") return undefined;
   const { institution, messageId, part } = conflicting;
   const refusal = { code: "DU01", message: REASONS.DU01 };
-  await options.intake.recordResponse(institution, messageId, [{ part, ...refusal }]);
+  await options.store.recordResponse(institution, messageId, [{ part, ...refusal }]);
   return { kind: "refused", ...refusal };
 }
 
@@ -306,9 +306,9 @@ async function resolveOwnPart(
   block: SettledBlock,
   options: DispatcherOptions,
 ): Promise<FilePart | undefined> {
-  const own = await options.intake.part(institution, toHex(messageKey));
+  const own = await options.store.part(institution, toHex(messageKey));
   if (own?.hash === toHex(message)) {
-    await options.intake.adoptOutcome(Number(block.height), Number(block.time), [institution, own.key, reasons]);
+    await options.store.adoptOutcome(Number(block.height), Number(block.time), [institution, own.key, reasons]);
     return own;
   }
   // Unpaid payments may now have settled through an equivalent message.
@@ -326,11 +326,11 @@ async function loadFileRecords(
   options: DispatcherOptions,
   fetcher: MessageFetcher,
 ): Promise<readonly (FileRecord | undefined)[]> {
-  const { intake } = options;
+  const { store } = options;
   const own = await Promise.all(outcomes.map((outcome) => resolveOwnPart(outcome, block, options)));
   const alreadyReported = own.map((part) => part !== undefined && stateOf(part).kind === "expired");
   const files = await Promise.all(
-    own.map((part, at) => (alreadyReported[at] ? undefined : part && loadPartRecord(part, intake))),
+    own.map((part, at) => (alreadyReported[at] ? undefined : part && loadPartRecord(part, store))),
   );
   const others = outcomes.filter((_, at) => files[at] === undefined && !alreadyReported[at]);
   if (others.length === 0) return files;
@@ -339,10 +339,10 @@ async function loadFileRecords(
   const foreign = await Promise.all(
     others.map(({ message }, at) => opened[at] && runCooperatively(rebuildRecord(opened[at], toHex(message)))),
   );
-  await intake.addForeignMessages(
+  await store.addForeignMessages(
     others.flatMap((outcome, at) => {
       const [file, message] = [foreign[at], opened[at]];
-      return file && message ? [{ ...file, outcome: outcomeToKeep(outcome, message, block, intake) }] : [];
+      return file && message ? [{ ...file, outcome: outcomeToKeep(outcome, message, block, store) }] : [];
     }),
   );
   const next = foreign.values();
@@ -354,10 +354,10 @@ function outcomeToKeep(
   { institution, messageKey, settled, reasons }: MessageOutcome,
   { message, items }: MessageWithPayload,
   { height, time }: SettledBlock,
-  intake: Store,
+  store: Store,
 ): ForeignMessage["outcome"] {
   const key = toHex(messageKey);
-  if (settled > 0 && !intake.wasRejected(institution, key)) return undefined;
+  if (settled > 0 && !store.wasRejected(institution, key)) return undefined;
   const place = { height: Number(height), time: Number(time) };
   return {
     ...place,
@@ -367,8 +367,8 @@ function outcomeToKeep(
   };
 }
 
-async function loadPartRecord({ file, part }: FilePart, intake: Store): Promise<FileRecord | undefined> {
-  const record = await intake.loadRecord(file);
+async function loadPartRecord({ file, part }: FilePart, store: Store): Promise<FileRecord | undefined> {
+  const record = await store.loadRecord(file);
   return record && runCooperatively(sliceRecord(record, part));
 }
 

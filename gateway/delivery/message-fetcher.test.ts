@@ -8,8 +8,8 @@ import { readDirectory } from "../chain/directory.ts";
 import { testDirectory } from "../testing/fake-swarm.ts";
 import { createMessageFetcher } from "./message-fetcher.ts";
 
-const row = new Uint8Array(entryLength);
-const outcome = { message: hashEntry(row), settled: 1, rejected: 0 } as MessageOutcome;
+const entry = new Uint8Array(entryLength);
+const outcome = { message: hashEntry(entry), settled: 1, rejected: 0 } as MessageOutcome;
 /** Seat d alone is in a residency zone. */
 const directory = readDirectory(testDirectory());
 
@@ -22,7 +22,7 @@ async function search(answer: (seat: string, request: number) => Code | undefine
     const getPrivate = async () => {
       const code = answer(seat, ++request);
       if (code !== undefined) throw new ConnectError("not served", code);
-      return { signed: [row], contents: [new Uint8Array()] };
+      return { signed: [entry], contents: [new Uint8Array()] };
     };
     return { seat, client: { getPrivate } as never };
   });

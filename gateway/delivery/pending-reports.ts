@@ -44,8 +44,8 @@ const schema = z.array(
 );
 
 /** Keeps a small file for each institution and block, beside the institution's reports. */
-export function createPendingReports(folder: string, intake: Pick<Store, "part">): PendingReports {
-  const folderOf = (bic: string) => join(folder, "reports", bic, "owed");
+export function createPendingReports(folder: string, store: Pick<Store, "part">): PendingReports {
+  const folderOf = (bic: string) => join(folder, "reports", bic, "pending");
   const fileOf = (bic: string, height: bigint) => join(folderOf(bic), String(height));
 
   async function write(file: string, messages: readonly UnsettledMessage[]): Promise<void> {
@@ -72,7 +72,7 @@ export function createPendingReports(folder: string, intake: Pick<Store, "part">
       const reports: UnsettledMessage[] = [];
       for (const file of Array.from(bics, (bic) => fileOf(bic, height)).filter((each) => existsSync(each)))
         for (const { institution, key, position, state } of schema.parse(JSON.parse(await readFile(file, "utf8")))) {
-          const part = await intake.part(institution, key);
+          const part = await store.part(institution, key);
           if (part !== undefined) reports.push({ part, position, resolveState: async () => state });
         }
       return reports;

@@ -70,7 +70,7 @@ test("a feed is resumed by its cursor and survives restarts without repeating", 
   expect((await it.get("/institutions/QSWDSESSXXX/feed", "QSWADEFFXXX")).status).toBe(403);
   await it.stop();
   // Without its record of heights the gateway acts on every block again, but the feed adds no entry twice.
-  await rm(join(it.folder, "data", "intake"), { recursive: true });
+  await rm(join(it.folder, "data", "store"), { recursive: true });
   await it.start();
   await until(() => it.settledHeight() === 3);
   expect(await it.feedOf("QSWDSESSXXX")).toEqual(all);

@@ -10,30 +10,30 @@ async function serve(path: (url: string, answer: (text: string) => void) => void
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
   const agent = new Agent({ keepAlive: true });
-  const ask = async (url: string): Promise<IncomingMessage> => {
+  const fetchPath = async (url: string): Promise<IncomingMessage> => {
     const [response] = await once(request({ host: "127.0.0.1", port, path: url, agent }).end(), "response");
     return response.resume();
   };
-  return { drain, ask };
+  return { drain, fetchPath };
 }
 
 test("an in-flight request gets its response, with connection: close", async () => {
   let answer = (_: string) => {};
   const asked = Promise.withResolvers<void>();
-  const { drain, ask } = await serve((url, respond) => {
+  const { drain, fetchPath } = await serve((url, respond) => {
     if (url === "/quick") return respond("done");
     answer = respond;
     asked.resolve();
   });
-  const slow = ask("/slow");
+  const slow = fetchPath("/slow");
   await asked.promise;
   // The connection is idle afterwards and does not delay the shutdown.
-  expect((await ask("/quick")).headers.connection).toBe("keep-alive");
-  const told = Promise.withResolvers<void>();
-  const ended = drain.end(new AbortController().signal, told.promise);
-  await expect(ask("/quick")).rejects.toThrow();
+  expect((await fetchPath("/quick")).headers.connection).toBe("keep-alive");
+  const reported = Promise.withResolvers<void>();
+  const ended = drain.end(new AbortController().signal, reported.promise);
+  await expect(fetchPath("/quick")).rejects.toThrow();
   expect(drain.stopping.aborted).toBe(false);
-  told.resolve();
+  reported.resolve();
   await once(drain.stopping, "abort");
   answer("late");
   expect((await slow).headers.connection).toBe("close");
@@ -43,24 +43,24 @@ test("an in-flight request gets its response, with connection: close", async () 
 test("a stream whose entries do not arrive in time is ended cleanly, not cut off", async () => {
   const asked = Promise.withResolvers<void>();
   let leave = () => {};
-  const { drain, ask } = await serve((_, respond) => {
+  const { drain, fetchPath } = await serve((_, respond) => {
     leave = () => respond("what there is");
     asked.resolve();
   });
   drain.stopping.addEventListener("abort", () => leave());
-  const reader = ask("/");
+  const reader = fetchPath("/");
   await asked.promise;
-  const told = Promise.withResolvers<void>();
-  const ended = drain.end(AbortSignal.timeout(10), told.promise);
+  const reported = Promise.withResolvers<void>();
+  const ended = drain.end(AbortSignal.timeout(10), reported.promise);
   expect((await reader).statusCode).toBe(200);
-  told.resolve();
+  reported.resolve();
   await ended;
 });
 
 test("a request that exceeds the grace period is cut off", async () => {
   const asked = Promise.withResolvers<void>();
-  const { drain, ask } = await serve(() => asked.resolve());
-  const never = ask("/");
+  const { drain, fetchPath } = await serve(() => asked.resolve());
+  const never = fetchPath("/");
   const cut = expect(never).rejects.toThrow();
   await asked.promise;
   await drain.end(AbortSignal.timeout(10));

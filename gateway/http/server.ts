@@ -11,7 +11,8 @@ import { limitPipelining } from "../../lib/net/pipelining.ts";
 import { createRevocationCheck, parseTrustStore } from "../../lib/net/revocation.ts";
 import { missingZoneError } from "../chain/directory.ts";
 import type { Gateway } from "../gateway.ts";
-import { type CreditTransferParser, createCreditTransferParser, type ParseResult } from "../iso20022/parse.ts";
+import { type CreditTransferParser, createCreditTransferParser } from "../iso20022/parse.ts";
+import type { ParseResult } from "../iso20022/reader.ts";
 import {
   activeCaFile,
   readTls,

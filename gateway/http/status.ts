@@ -1,11 +1,8 @@
 /** Status queries: of a file by message id, and of a payment by UETR. */
 import { createHash } from "node:crypto";
-import { recordLength } from "../../protocol/codec/payment-message.ts";
-import {
-  type GetPaymentResponse,
-  GetMessageResponse_State as State,
-} from "../../protocol/proto/validator/v1/validator_pb.js";
+import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Directory } from "../chain/directory.ts";
+import { type AgreedPayment, readReceivedPayment, readSentPayment } from "../chain/payment-lookup.ts";
 import { quorumRead } from "../chain/quorum-read.ts";
 import { reasonOf } from "../chain/receipts.ts";
 import { readFromAny, type Validator } from "../chain/validator-client.ts";
@@ -54,12 +51,12 @@ const NOT_ACCEPTED_YET = retryLater(503, 1000, "the file has come, but is not ac
 
 /** Replaces a 404 for a file that is in the store: its sender might pay again under another message id. */
 function overrideNotFound(
-  { intake }: Gateway,
+  { store }: Gateway,
   institution: number,
   messageId: string,
   response: HttpResponse,
 ): HttpResponse {
-  return response.status === 404 && intake.isOpen(institution, messageId) ? NOT_ACCEPTED_YET : response;
+  return response.status === 404 && store.isOpen(institution, messageId) ? NOT_ACCEPTED_YET : response;
 }
 
 /** Returns the current report on a file in this gateway's store; `full` without capacity for its payments. */
@@ -69,14 +66,14 @@ async function reportFromStore(
   messageId: string,
   reserveCapacity: ReserveCapacity,
 ): Promise<{ readonly state: FileState; readonly report: StatusReport } | "full" | undefined> {
-  const found = await gateway.intake.find(institution, messageId);
+  const found = await gateway.store.find(institution, messageId);
   const state =
     found && (await reconcileAbandoned({ ...gateway, submitTimeoutMs: QUERY_TIMEOUT_MS }, found, Date.now()));
   if (state === undefined) return undefined;
   // A sender that sees "accepted" does not retry. Only the chain shows whether another gateway submitted the file.
   if (!state.answered && state.parts.every(({ kind }) => kind === "pending")) return undefined;
   if (!reserveCapacity(state.payments)) return "full";
-  const record = await gateway.intake.loadRecord(state);
+  const record = await gateway.store.loadRecord(state);
   if (record === undefined) return undefined;
   return {
     state,
@@ -123,7 +120,7 @@ export async function getPaymentStatus(
 ): Promise<HttpResponse> {
   const uetr = normalizeUuid(text);
   if (uetr === undefined) return problem(400, "this is not a UETR");
-  const found = gateway.intake.findByUetr(uetr);
+  const found = gateway.store.findByUetr(uetr);
   if (found?.institution === institution) {
     const own = await reportFromStore(gateway, institution, found.messageId, reserveCapacity);
     if (own === "full") return TOO_MANY_UNREAD;
@@ -141,7 +138,7 @@ export async function getPaymentStatus(
 /** Returns whether the ledger made the payment that the institution sent, under whatever message id. */
 async function isPaymentSettled(gateway: Gateway, institution: number, uetr: string): Promise<boolean> {
   const directory = gateway.directory();
-  const sent = directory && (await readSentPayment(gateway, directory, institution, uuidToBytes(uetr)));
+  const sent = directory && (await readSentPayment(gateway.validators, directory, institution, uuidToBytes(uetr)));
   return sent?.reason === 0;
 }
 
@@ -192,12 +189,12 @@ async function paymentStatusFromLedger(
   const directory = gateway.directory();
   if (directory === undefined) return problem(503, "the gateway does not know the participants yet; try again");
   const bytes = uuidToBytes(uetr);
-  const sent = await readSentPayment(gateway, directory, caller, bytes);
+  const sent = await readSentPayment(gateway.validators, directory, caller, bytes);
   const own = sent && (await reportFromChain(gateway, directory, caller, sent, reserveCapacity));
   if (own === "full") return TOO_MANY_UNREAD;
   const at = own?.record.payments.findIndex((payment) => payment.uetr === uetr) ?? -1;
   if (own !== undefined && at >= 0) return singleReport(own.report, at, { uetr, ...settledAt(own) }, xml);
-  const answer = sent ?? (await readReceivedPayment(gateway, directory, caller, bytes));
+  const answer = sent ?? (await readReceivedPayment(gateway.validators, directory, caller, bytes));
   if (answer === "no-quorum") return problem(503, "too few validators can look for a payment to you now");
   if (answer === undefined) return problem(404, PAYMENT_NOT_FOUND);
   const status =
@@ -252,64 +249,9 @@ const MAX_HEIGHT_SKEW = 1_000;
 export async function isEarlierChainCursor(gateway: Gateway, institution: number, cursor: number): Promise<boolean> {
   const isBeyond = (height: number) => cursor > lastCursorOfBlock(height + MAX_HEIGHT_SKEW);
   const directory = gateway.directory();
-  if (directory === undefined || !isBeyond(gateway.intake.appliedHeight)) return false;
+  if (directory === undefined || !isBeyond(gateway.store.appliedHeight)) return false;
   // This gateway itself may be far behind, as after its start.
   const query = async ({ getAccounts }: Validator["client"]) =>
     isBeyond(Number((await getAccounts({ institution }, { timeoutMs: QUERY_TIMEOUT_MS })).height));
   return (await quorumRead(gateway.validators, directory, query, String)) === true;
 }
-
-interface AgreedPayment {
-  /** Institution that sent the payment. */
-  readonly sender: number;
-  readonly height: number;
-  readonly reason: number;
-  /** 64 bytes; empty, and the message key zeros, if validators only remember that the payment settled. */
-  readonly record: Uint8Array;
-  readonly messageKey: Uint8Array;
-}
-
-/** Quorum read of a payment that the institution sent. */
-export async function readSentPayment(
-  { validators }: Pick<Gateway, "validators">,
-  directory: Directory,
-  institution: number,
-  uetr: Uint8Array,
-): Promise<AgreedPayment | undefined> {
-  const queryFor =
-    (length: number) =>
-    async ({ getPayment }: Validator["client"]) => {
-      const answer = await getPayment({ institution, uetr }, { timeoutMs: QUERY_TIMEOUT_MS });
-      return settledPayment({ ...answer, sender: institution }, length);
-    };
-  const kept = await quorumRead(validators, directory, queryFor(recordLength), identityOf);
-  // Validators remember that a payment settled for longer than they keep its block.
-  return kept ?? (await quorumRead(validators, directory, queryFor(0), identityOf));
-}
-
-/** Quorum read of a payment to the institution; `no-quorum` if validators fail or do not support the lookup. */
-function readReceivedPayment(
-  { validators }: Gateway,
-  directory: Directory,
-  institution: number,
-  uetr: Uint8Array,
-): Promise<AgreedPayment | "no-quorum" | undefined> {
-  const query = async ({ getReceivedPayment }: Validator["client"]) => {
-    try {
-      return settledPayment(await getReceivedPayment({ institution, uetr }, { timeoutMs: QUERY_TIMEOUT_MS }));
-    } catch {
-      return "no-quorum";
-    }
-  };
-  return quorumRead(validators, directory, query, (answer) => (answer === "no-quorum" ? answer : identityOf(answer)));
-}
-
-/** `length`: the expected record length. */
-function settledPayment(answer: GetPaymentResponse, length = recordLength): AgreedPayment | undefined {
-  const { state, sender, height, reason, record, messageKey } = answer;
-  const isSettled = state === State.SETTLED && record.length === length;
-  return isSettled ? { sender, height: Number(height), reason, record, messageKey } : undefined;
-}
-
-const identityOf = ({ sender, height, reason, record, messageKey }: AgreedPayment): string =>
-  [sender, height, reason, ...[record, messageKey].map((bytes) => Buffer.from(bytes).toString("hex"))].join("/");

@@ -117,7 +117,7 @@ test("a certificate of several institutions authenticates the one that the heade
 });
 
 test("an unregistered subject is refused", async () => {
-  expect(await post(await issueCertificate(root, "CN=somebody"))).toBe(403);
+  expect(await post(await issueCertificate(root, "CN=unknown"))).toBe(403);
 });
 
 test("a missing certificate, or another authority's, is refused", async () => {
@@ -159,7 +159,7 @@ test("metrics report when a certificate's renewal is overdue, two days before ex
     ],
   ]);
   // The older, expired list blocks no client.
-  expect(await post(await issueCertificate(root, "CN=somebody"))).toBe(403);
+  expect(await post(await issueCertificate(root, "CN=unknown"))).toBe(403);
 });
 
 test("a revoked certificate is refused, and its open connections are closed", async () => {

@@ -1,7 +1,8 @@
 /** Reading pacs.008 in every version and spelling, and refusing everything else. */
 import { expect, test } from "vitest";
 import { uetrAt, writeFile, writeHeader } from "../testing/files.ts";
-import { createCreditTransferParser, type ParseResult, parseCreditTransfer } from "./parse.ts";
+import { createCreditTransferParser, parseCreditTransfer } from "./parse.ts";
+import type { ParseResult } from "./reader.ts";
 
 function parse(document: string | Uint8Array): ParseResult {
   return parseCreditTransfer(typeof document === "string" ? Buffer.from(document) : document);

@@ -3,35 +3,13 @@
  * or without an envelope and a business application header. DTDs and entities other than XML's five are refused; size,
  * depth and count are bounded.
  */
-import type { CreditTransfer, GroupHeader, Version } from "./message.ts";
-import { Reader } from "./reader.ts";
-import type { Finding } from "./reasons.ts";
+import { type ParseLimits, type ParseResult, Reader } from "./reader.ts";
 import { createTextStream } from "./text-decoder.ts";
-
-export interface ParseLimits {
-  readonly maxBytes: number;
-  readonly maxTransactions: number;
-}
 
 const DEFAULT_LIMITS: ParseLimits = { maxBytes: 64 * 1024 * 1024, maxTransactions: 200_000 };
 
 /** Bytes given to the parser at once: few, so that a fault stops it soon. */
 const SLICE_BYTES = 16 * 1024;
-
-/** The outcome of parsing. A refusal keeps what was read of the group header, for the answer. */
-export type ParseResult =
-  | { readonly kind: "parsed"; readonly transfer: CreditTransfer }
-  | {
-      readonly kind: "refused";
-      readonly finding: Finding;
-      readonly version: Version | undefined;
-      readonly group: GroupHeader;
-    }
-  /**
-   * Another message, e.g. `pacs.004.001.10`, with the references found in it by element name. One to an original message
-   * or payment is empty when there are several.
-   */
-  | { readonly kind: "other"; readonly name: string; readonly references: ReadonlyMap<string, string> };
 
 export interface CreditTransferParser {
   /** Parses a chunk; false once the document is refused and the rest need not be read. */

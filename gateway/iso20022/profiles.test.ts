@@ -40,7 +40,7 @@ test.each([
     { "<AccptncDtTm>2026-11-23T09:00:00Z</AccptncDtTm>": "" },
     ["CH21 AccptncDtTm"],
   ],
-  ["to nobody", { [creditor]: "" }, ["CH21 Cdtr/Nm"]],
+  ["to an unnamed creditor", { [creditor]: "" }, ["CH21 Cdtr/Nm"]],
   ["to Pakistan", { SE4550000000058398257466: "PK36SCBL0000001123456702" }, ["AG03 CdtrAcct/Id/IBAN"]],
   ["to a structured address", address(`${town}<Ctry>SE</Ctry>`), []],
   ["to one with two lines", address(`${town}<Ctry>SE</Ctry>${line}${line}`), []],

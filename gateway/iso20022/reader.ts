@@ -7,9 +7,17 @@ import { escapeXml } from "./escape.ts";
 import { normalizeBic } from "./fields.ts";
 import { type Binding, createForeignElement, type ForeignElement, XSI } from "./foreign-elements.ts";
 import { isIban } from "./iban.ts";
-import { emptyGroup, emptyTransaction, type Header, messageNameOf, type Transaction, type Version } from "./message.ts";
+import {
+  type CreditTransfer,
+  emptyGroup,
+  emptyTransaction,
+  type GroupHeader,
+  type Header,
+  messageNameOf,
+  type Transaction,
+  type Version,
+} from "./message.ts";
 import { isFinerThan } from "./money.ts";
-import type { ParseLimits, ParseResult } from "./parse.ts";
 import { isoNamespaceOf } from "./profiles.ts";
 import type { Finding, ReasonCode } from "./reasons.ts";
 import { collapse } from "./schema/values.ts";
@@ -32,6 +40,26 @@ const STOP = new Error("the document is refused");
 const NAMESPACE = /^urn:iso:std:iso:20022:tech:xsd:([a-z]{4}\.\d{3}\.\d{3}\.\d{2})$/;
 /** References that are needed to answer a message of another kind. */
 const REFERENCES = new Set(["MsgId", "OrgnlMsgId", "OrgnlUETR"]);
+
+export interface ParseLimits {
+  readonly maxBytes: number;
+  readonly maxTransactions: number;
+}
+
+/** The outcome of parsing. A refusal keeps what was read of the group header, for the answer. */
+export type ParseResult =
+  | { readonly kind: "parsed"; readonly transfer: CreditTransfer }
+  | {
+      readonly kind: "refused";
+      readonly finding: Finding;
+      readonly version: Version | undefined;
+      readonly group: GroupHeader;
+    }
+  /**
+   * Another message, e.g. `pacs.004.001.10`, with the references found in it by element name. One to an original message
+   * or payment is empty when there are several.
+   */
+  | { readonly kind: "other"; readonly name: string; readonly references: ReadonlyMap<string, string> };
 
 /** Handles the parser's events for one document. This is a class because every tag calls back into shared state. */
 export class Reader {

@@ -120,8 +120,8 @@ const payments: readonly [string, TestPayment, string][] = [
 ];
 
 test.each(payments)("%s refuses the payment and leaves the others", (_, payment, expected) => {
-  const told = summarizeFindings(writeFile({ payments: [{}, payment, {}] }));
-  expect(told.map((line) => line.replace(/CdtTrfTxInf\[2\]$/, ""))).toEqual([`payment 2 ${expected}`]);
+  const summaries = summarizeFindings(writeFile({ payments: [{}, payment, {}] }));
+  expect(summaries.map((line) => line.replace(/CdtTrfTxInf\[2\]$/, ""))).toEqual([`payment 2 ${expected}`]);
 });
 
 test.each([
@@ -148,11 +148,11 @@ test.each([
   ["a member of a clearing system", member("USABA", "091000019"), 2],
   ["one whose number begins like an entry", member("INFSC", "QSWC0123456"), 4],
   ["a BIC beside another's number", bicfi("QSWDSESS") + member("USABA", "091000019"), 6],
-  ["a number that nobody has", member("USABA", "091000018"), "AGNT"],
+  ["an unassigned number", member("USABA", "091000018"), "AGNT"],
   ["a number of another system", member("INFSC", "091000019"), "AGNT"],
   ["a number of no system", "<ClrSysMmbId><MmbId>091000019</MmbId></ClrSysMmbId>", "AGNT"],
   ["another bank of the same country", bicfi("QSWDSE22"), "AGNT"],
-  ["a bank that nobody pays for, with digits in its BIC", bicfi("E097AEXX"), "AGNT"],
+  ["a bank without a sponsor, with digits in its BIC", bicfi("E097AEXX"), "AGNT"],
   ["of a country that does not exist", bicfi("QSWDZZSS"), "RC01"],
 ] as const)("the creditor's agent is %s", (_, institution, expected) => {
   const file = writeFile({ payments: [{ creditorAgent: "CREDITOR" }] }).replace("<BICFI>CREDITOR</BICFI>", institution);
@@ -199,8 +199,8 @@ test.each([
   if (parsed.kind !== "parsed") throw new Error(JSON.stringify(parsed));
   const checked = validateTransfer(parsed.transfer, "QSWADEFFXXX", directory, undefined, now);
   const refused = checked.kind === "checked" ? checked.refused : [];
-  const told = refused.map(({ finding }) => `${finding.code} ${finding.element.replace("CdtTrfTxInf[2]/", "")}`);
-  expect(told).toEqual(expected === undefined ? [] : [expected]);
+  const summaries = refused.map(({ finding }) => `${finding.code} ${finding.element.replace("CdtTrfTxInf[2]/", "")}`);
+  expect(summaries).toEqual(expected === undefined ? [] : [expected]);
 });
 
 function timed(element: string, time: string): string {

@@ -25,7 +25,7 @@ test("a complete renewal is applied; a partial one is not", async () => {
   const root = await makeAuthority();
   const [first, second] = [await issueCertificate(root, "CN=first"), await issueCertificate(root, "CN=second")];
   const files = { cert: put("cert", first.cert), key: put("key", first.key), ca: put("ca", root.cert) };
-  const heard = Promise.withResolvers<TlsMaterial>();
+  const reloaded = Promise.withResolvers<TlsMaterial>();
   const said: string[] = [];
   const warned = new EventTarget();
   const write = (line: string) => {
@@ -33,14 +33,14 @@ test("a complete renewal is applied; a partial one is not", async () => {
     warned.dispatchEvent(new Event("line"));
   };
   const log = pino({}, { write });
-  const stop = watchTlsFiles(files, heard.resolve, log, 5);
+  const stop = watchTlsFiles(files, reloaded.resolve, log, 5);
   try {
     const half = once(warned, "line");
     put("cert", second.cert);
     await half;
     expect(said[0]).toContain("cannot be used");
     put("key", second.key);
-    expect(await heard.promise).toEqual(readTls(files));
+    expect(await reloaded.promise).toEqual(readTls(files));
     expect(said.join("")).not.toContain("PRIVATE KEY");
   } finally {
     stop();

@@ -9,7 +9,6 @@ import { join } from "node:path";
 import { z } from "zod";
 import { replaceFile } from "../../lib/fs/durable-files.ts";
 import { toHex } from "../../protocol/codec/bytes.ts";
-import type { Directory } from "../chain/directory.ts";
 
 const chainSchema = z.object({
   /** Hexadecimal; "" for records of releases that did not note it. */
@@ -27,6 +26,12 @@ const chainSchema = z.object({
 /** A chain, as far as this gateway's records know it. */
 export type RecordedChain = Readonly<z.infer<typeof chainSchema>>;
 
+/** A chain as validators report it. */
+interface ReportedChain {
+  readonly chainId: Uint8Array;
+  readonly restored: { readonly chainId: Uint8Array; readonly height: number } | undefined;
+}
+
 export interface ChainFolders {
   /** Folder of the records that are in use until the gateway stops. */
   readonly folder: string;
@@ -39,7 +44,7 @@ export interface ChainFolders {
   /** Notes that the records of an earlier chain were removed. */
   forget(id: string): Promise<void>;
   /** Returns whether the records belong to this chain. If not, the gateway must reopen them to get the right ones. */
-  accept(directory: Pick<Directory, "chainId" | "restored">): Promise<boolean>;
+  accept(chain: ReportedChain): Promise<boolean>;
   /** Records that the feeds lack these blocks. */
   recordGap(first: number, last: number): Promise<void>;
 }
@@ -51,7 +56,7 @@ export async function openChainFolders(dataDir: string, now = Date.now): Promise
   let chains: readonly RecordedChain[] = existsSync(file)
     ? z.array(chainSchema).parse(JSON.parse(await readFile(file, "utf8")))
     : [];
-  if (chains.length === 0 && existsSync(join(dataDir, "intake"))) chains = [{ id: "", folder: ".", gaps: [] }];
+  if (chains.length === 0 && existsSync(join(dataDir, "store"))) chains = [{ id: "", folder: ".", gaps: [] }];
   let changed = Promise.resolve();
   /** Updates the list. Updates from concurrent tasks are serialized. */
   const change = (of: (before: readonly RecordedChain[]) => readonly RecordedChain[]): Promise<void> => {

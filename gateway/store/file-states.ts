@@ -116,7 +116,7 @@ export class FileStates {
   }
 
   /** Applies a block's outcomes and returns the files that they changed. */
-  applyBlock({ height, time, outcomes, expired, untold = [] }: BlockRecord): readonly MutableFileState[] {
+  applyBlock({ height, time, outcomes, expired, indeterminate = [] }: BlockRecord): readonly MutableFileState[] {
     const changed = new Map<MutableFileState, MessageState[]>();
     const change = (institution: number, key: string, event: MessageState): void => {
       const found = this.messages.get(keyOf(institution, key));
@@ -130,7 +130,7 @@ export class FileStates {
       change(institution, key, { kind: "settled", height, time, reasons: Buffer.from(reasons, "base64") });
     }
     for (const [institution, key] of expired) change(institution, key, { kind: "expired", height, time });
-    for (const [institution, key] of untold) change(institution, key, { kind: "untold" });
+    for (const [institution, key] of indeterminate) change(institution, key, { kind: "indeterminate" });
     for (const [file, parts] of changed) file.parts = parts;
     return [...changed.keys()];
   }

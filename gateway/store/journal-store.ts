@@ -48,9 +48,9 @@ export async function openStore(
   let index: JournalIndex | undefined;
   try {
     index = await openJournalIndex(join(folder, "index"), journal, segmentBytes);
-    const intake = new JournalStore(journal, index, maxRetainedPayments, Math.ceil(segmentBytes / 1024));
-    await intake.replay();
-    return intake;
+    const store = new JournalStore(journal, index, maxRetainedPayments, Math.ceil(segmentBytes / 1024));
+    await store.replay();
+    return store;
   } catch (error) {
     await Promise.allSettled([journal.close(), index?.close()]);
     throw error;
@@ -103,7 +103,7 @@ class JournalStore implements Store {
     for await (const { json, position } of linesFrom(this.journal, from)) {
       const line = await runCooperatively(parseLine(json));
       if (line.kind === "file") await this.registerFile(line, position);
-      else if (line.kind === "heard") {
+      else if (line.kind === "foreign") {
         this.index.count(position, line.payments.length);
         await runCooperatively(this.foreign.add(line));
       } else if (line.kind === "answer") this.applyResponse(line, position);
@@ -166,7 +166,7 @@ class JournalStore implements Store {
 
   async addForeignMessages(messages: readonly ForeignMessage[]): Promise<void> {
     const lines = messages.map(
-      ({ institution, payments, outcome }) => ({ kind: "heard", institution, payments, outcome }) as const,
+      ({ institution, payments, outcome }) => ({ kind: "foreign", institution, payments, outcome }) as const,
     );
     const position = await this.journal.append(
       await Promise.all(lines.map((one) => runCooperatively(encodeChunks(serializeLine(one))))),
@@ -227,7 +227,7 @@ class JournalStore implements Store {
     height: number,
     time: number,
     messages: readonly SettledMessage[],
-    untold: ReadonlySet<string> = new Set(),
+    indeterminate: ReadonlySet<string> = new Set(),
   ): AppliedBlock | undefined {
     if (height <= this.appliedHeight) return undefined;
     const known: Outcome[] = [];
@@ -243,14 +243,14 @@ class JournalStore implements Store {
     const settled = new Set(known.map(([institution, key]) => keyOf(institution, key)));
     const hasOutcome = ({ institution, key }: FilePart) => settled.has(keyOf(institution, key));
     const overdue = this.findExpired(time, height).filter((part) => !hasOutcome(part));
-    const expired = overdue.filter(({ hash }) => !untold.has(hash));
-    const others = overdue.filter(({ hash }) => untold.has(hash));
+    const expired = overdue.filter(({ hash }) => !indeterminate.has(hash));
+    const others = overdue.filter(({ hash }) => indeterminate.has(hash));
     const block: BlockRecord = {
       height,
       time,
       outcomes: known.map(([institution, key, reasons]) => [institution, key, Buffer.from(reasons).toString("base64")]),
       expired: expired.map(({ institution, key }) => [institution, key]),
-      ...(others.length > 0 && { untold: others.map(({ institution, key }) => [institution, key]) }),
+      ...(others.length > 0 && { indeterminate: others.map(({ institution, key }) => [institution, key]) }),
     };
     const changed = this.states.applyBlock(block);
     for (const file of changed) file.changedAtHeight = height;
@@ -266,8 +266,8 @@ class JournalStore implements Store {
   }
 
   private async recordBlock(block: BlockRecord, changed: readonly MutableFileState[]): Promise<void> {
-    const { height, outcomes, expired, untold = [] } = block;
-    const isEmpty = outcomes.length + expired.length + untold.length === 0;
+    const { height, outcomes, expired, indeterminate = [] } = block;
+    const isEmpty = outcomes.length + expired.length + indeterminate.length === 0;
     if (!isEmpty || height - this.writtenHeight >= EMPTY_BLOCK_INTERVAL) {
       await this.write(block);
       this.writtenHeight = height;
@@ -360,8 +360,8 @@ class JournalStore implements Store {
     if (file !== undefined) this.closeCompleted([file]);
   }
 
-  private indexBlock({ outcomes, expired, untold = [] }: BlockRecord, position: number): void {
-    for (const [institution, key] of [...outcomes, ...expired, ...untold])
+  private indexBlock({ outcomes, expired, indeterminate = [] }: BlockRecord, position: number): void {
+    for (const [institution, key] of [...outcomes, ...expired, ...indeterminate])
       this.indexMessage(keyOf(institution, key), position);
   }
 

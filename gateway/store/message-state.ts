@@ -8,7 +8,7 @@ export type MessageState =
   | { readonly kind: "settled"; readonly height: number; readonly time: number; readonly reasons: Uint8Array }
   | { readonly kind: "expired"; readonly height: number; readonly time: number }
   /** The message is past its expiry, and whether it settled before is not known any more. */
-  | { readonly kind: "untold" };
+  | { readonly kind: "indeterminate" };
 
 /** Returns a message's state after an event. */
 export function nextMessageState(before: MessageState, event: MessageState): MessageState {

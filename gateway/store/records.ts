@@ -64,14 +64,14 @@ const blockSchema = z.object({
   /** Messages that expired before this block's time: institution, message key. */
   expired: z.array(z.tuple([z.int(), z.string()])),
   /** Messages that expired before it and whose outcome can no longer be determined; absent if there are none. */
-  untold: z.array(z.tuple([z.int(), z.string()])).optional(),
+  indeterminate: z.array(z.tuple([z.int(), z.string()])).optional(),
   /** Every block up to this height is done; absent: every block up to and including this one. */
   done: z.int().optional(),
 });
 
 /** References of the payments in a message that another gateway submitted. */
 const foreignMessageSchema = z.object({
-  kind: z.literal("heard"),
+  kind: z.literal("foreign"),
   institution: z.int(),
   payments: z.array(paymentSchema),
   /** The message's outcome if all payments were rejected, or if that was its outcome before. */

@@ -17,7 +17,7 @@ const nothing = { creationTime: undefined, numberOfTransactions: undefined, cont
 let folder: string;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "intake-"));
+  folder = await mkdtemp(join(tmpdir(), "store-"));
 });
 
 afterEach(() => rm(folder, { recursive: true, force: true }));
@@ -49,10 +49,10 @@ const settled = ({ institution, messages }: FileRecord, ...reason: readonly numb
 
 test("a journal of only foreign payments retains the newest, and the height", async () => {
   // Retains sixteen payments, in segments of about two.
-  const intake = await openStore(folder, 16, 256);
-  await intake.applyBlock(7, 1, [])?.commit();
-  for (let i = 0; i < 500; i++) await intake.addForeignMessages([fileOf(i, 1)]);
-  await intake.close();
+  const store = await openStore(folder, 16, 256);
+  await store.applyBlock(7, 1, [])?.commit();
+  for (let i = 0; i < 500; i++) await store.addForeignMessages([fileOf(i, 1)]);
+  await store.close();
   expect((await readdir(folder)).length).toBeLessThan(50);
 
   const again = await openStore(folder, 16, 256);
@@ -62,15 +62,15 @@ test("a journal of only foreign payments retains the newest, and the height", as
 });
 
 test("a payment is known by TxId and debtor's agent, and one in an earlier release's journal by its TxId alone", async () => {
-  const intake = await openStore(folder, 16);
-  await intake.add(fileOf(0, 1));
+  const store = await openStore(folder, 16);
+  await store.add(fileOf(0, 1));
   const file = fileOf(1, 1);
-  await intake.add({ ...file, payments: file.payments.map((one) => ({ ...one, debtorAgent: "KLNBDE33XXX" })) });
-  await intake.close();
+  await store.add({ ...file, payments: file.payments.map((one) => ({ ...one, debtorAgent: "KLNBDE33XXX" })) });
+  await store.close();
 
   const again = await openStore(folder, 16);
-  const told = ["KLNBDE33", "QSWFCHZZ"].map((bank) => ["TX-0", "TX-1"].map((id) => again.findUetr(0, id, bank)));
-  expect(told).toEqual([
+  const uetrs = ["KLNBDE33", "QSWFCHZZ"].map((bank) => ["TX-0", "TX-1"].map((id) => again.findUetr(0, id, bank)));
+  expect(uetrs).toEqual([
     ["U-0-0", "U-1-0"],
     ["U-0-0", undefined],
   ]);
@@ -78,7 +78,7 @@ test("a payment is known by TxId and debtor's agent, and one in an earlier relea
 });
 
 test("a message id is free again after a week, also if another gateway had it", async () => {
-  const intake = await openStore(folder, 4);
+  const store = await openStore(folder, 4);
   const paid = "the same";
   const sent = (received: number): FileRecord => {
     const file = fileOf(0, 1, received);
@@ -86,21 +86,21 @@ test("a message id is free again after a week, also if another gateway had it", 
   };
   const [before, again] = [sent(1e12), sent(1e12 + 8 * 24 * HOUR)];
   const { key } = before.messages[0]!;
-  await intake.applyBlock(1, before.received, settled(before, 9))?.commit();
+  await store.applyBlock(1, before.received, settled(before, 9))?.commit();
   const outcome = { key, paid, height: 1, time: before.received, reasons: Buffer.from([9]).toString("base64") };
-  await intake.addForeignMessages([{ ...before, outcome }]);
-  expect(intake.isSettledElsewhere(0, key)).toBe(true);
-  await intake.add(again);
-  expect(intake.isSettledElsewhere(0, key)).toBe(false);
-  expect((await intake.find(0, again.messageId))?.parts).toEqual([{ kind: "pending" }]);
-  await intake.close();
+  await store.addForeignMessages([{ ...before, outcome }]);
+  expect(store.isSettledElsewhere(0, key)).toBe(true);
+  await store.add(again);
+  expect(store.isSettledElsewhere(0, key)).toBe(false);
+  expect((await store.find(0, again.messageId))?.parts).toEqual([{ kind: "pending" }]);
+  await store.close();
 });
 
 test("a file with many payments and messages is the same after a restart", async () => {
-  const intake = await openStore(folder, 1);
+  const store = await openStore(folder, 1);
   const files = [1, 256, 257, 1_000].map((count, i) => fileOf(i, count));
-  for (const one of files) await intake.add(one);
-  await intake.close();
+  for (const one of files) await store.add(one);
+  await store.close();
 
   const again = await openStore(folder, 1);
   for (const one of files) {
@@ -112,12 +112,12 @@ test("a file with many payments and messages is the same after a restart", async
 
 /** Settles sixty single-payment files, of which the store caches four. */
 async function settleSixty(): Promise<void> {
-  const intake = await openStore(folder, 4, 1_000);
+  const store = await openStore(folder, 4, 1_000);
   for (let i = 0; i < 60; i++) {
-    await intake.add(fileOf(i, 1));
-    await intake.applyBlock(i + 1, i, settled(fileOf(i, 1)))?.commit();
+    await store.add(fileOf(i, 1));
+    await store.applyBlock(i + 1, i, settled(fileOf(i, 1)))?.commit();
   }
-  await intake.close();
+  await store.close();
 }
 
 test("startup reads only the newest records; older files are reloaded on demand", async () => {
@@ -137,10 +137,10 @@ test("a deleted journal's stale index hides no file of the next journal", async 
   await settleSixty();
   for (const name of await readdir(folder)) if (name.endsWith(".journal")) await rm(join(folder, name));
   for (const _ of ["first", "again"]) {
-    const intake = await openStore(folder, 4, 1_000);
-    if ((await intake.find(0, "M-0")) === undefined) await intake.add(fileOf(0, 1));
-    expect(intake.findExpired(Number.POSITIVE_INFINITY)).toMatchObject([{ messageId: "M-0" }]);
-    await intake.close();
+    const store = await openStore(folder, 4, 1_000);
+    if ((await store.find(0, "M-0")) === undefined) await store.add(fileOf(0, 1));
+    expect(store.findExpired(Number.POSITIVE_INFINITY)).toMatchObject([{ messageId: "M-0" }]);
+    await store.close();
   }
 });
 
@@ -151,9 +151,9 @@ test("a damaged index is rebuilt, whichever byte changed", async () => {
   const sound = await readFile(path);
   for (const at of [0, sound.indexOf("\n"), Math.floor(sound.length / 2), sound.length - 1]) {
     await writeFile(path, sound.with(at, sound[at]! ^ 1));
-    const intake = await openStore(folder, 4, 1_000);
-    for (const i of [0, 20, 59]) expect((await intake.find(0, `M-${i}`))?.parts).toMatchObject([{ height: i + 1 }]);
-    await intake.close();
+    const store = await openStore(folder, 4, 1_000);
+    for (const i of [0, 20, 59]) expect((await store.find(0, `M-${i}`))?.parts).toMatchObject([{ height: i + 1 }]);
+    await store.close();
   }
 });
 
@@ -171,24 +171,24 @@ test("a journal that is damaged where it begins prevents the start, also when it
 test("without disk space for the index, files are accepted and the next block forces a restart", async () => {
   await mkdir(join(folder, "index"));
   await symlink("/dev/full", join(folder, "index", `${"0".repeat(16)}.journal`));
-  const intake = await openStore(folder, 4, 1_000);
+  const store = await openStore(folder, 4, 1_000);
   const settleAll = async (): Promise<void> => {
     for (let i = 0; i < 60; i++) {
-      await expect(intake.add(fileOf(i, 1))).resolves.toBeUndefined();
-      await intake.applyBlock(i + 1, i, settled(fileOf(i, 1)))?.commit();
+      await expect(store.add(fileOf(i, 1))).resolves.toBeUndefined();
+      await store.applyBlock(i + 1, i, settled(fileOf(i, 1)))?.commit();
     }
   };
   await expect(settleAll()).rejects.toMatchObject({ code: "ENOSPC" });
-  await intake.close();
+  await store.close();
 });
 
 test("after a failed file write, the next block stops the gateway even if nothing settles", async () => {
   await symlink("/dev/full", join(folder, `${"0".repeat(16)}.journal`));
-  const intake = await openStore(folder, 4);
-  await intake.applyBlock(1, 1, [])?.commit();
-  await expect(intake.add(fileOf(0, 1))).rejects.toMatchObject({ code: "ENOSPC" });
-  await expect(intake.applyBlock(2, 2, [])?.commit()).rejects.toMatchObject({ code: "ENOSPC" });
-  await intake.close();
+  const store = await openStore(folder, 4);
+  await store.applyBlock(1, 1, [])?.commit();
+  await expect(store.add(fileOf(0, 1))).rejects.toMatchObject({ code: "ENOSPC" });
+  await expect(store.applyBlock(2, 2, [])?.commit()).rejects.toMatchObject({ code: "ENOSPC" });
+  await store.close();
 });
 
 interface Block {
@@ -198,18 +198,18 @@ interface Block {
 }
 
 /** Applies a block as the gateway does, then updates messages whose files were evicted from memory. */
-async function processBlock(intake: Store, { height, time, messages }: Block): Promise<void> {
-  const taken = intake.applyBlock(height, time, messages);
+async function processBlock(store: Store, { height, time, messages }: Block): Promise<void> {
+  const applied = store.applyBlock(height, time, messages);
   for (const { outcome, hash } of messages)
-    if ((await intake.part(outcome[0], outcome[1]))?.hash === hash) await intake.adoptOutcome(height, time, outcome);
-  await taken?.commit();
+    if ((await store.part(outcome[0], outcome[1]))?.hash === hash) await store.adoptOutcome(height, time, outcome);
+  await applied?.commit();
 }
 
 /** Returns everything that the store reports about a file. */
-async function describeFile(intake: Store, { messageId, messages }: FileRecord): Promise<unknown> {
-  const file = await intake.find(0, messageId);
-  const record = file && { kind: "file", ...(await intake.loadRecord(file)) };
-  const parts = await Promise.all(messages.map(({ key }) => intake.part(0, key)));
+async function describeFile(store: Store, { messageId, messages }: FileRecord): Promise<unknown> {
+  const file = await store.find(0, messageId);
+  const record = file && { kind: "file", ...(await store.loadRecord(file)) };
+  const parts = await Promise.all(messages.map(({ key }) => store.part(0, key)));
   return [file?.answered, file?.parts, record, parts.map((part) => part && [part.hash, stateOf(part)])];
 }
 
@@ -224,11 +224,11 @@ const steps = fc.array(
 
 test("a store with a small cache behaves like one that keeps everything in memory", async () => {
   let run = 0;
-  const live = async (most: number, segmentBytes: number, happened: readonly (readonly [string, number])[]) => {
+  const live = async (maxPayments: number, segmentBytes: number, happened: readonly (readonly [string, number])[]) => {
     const base = join(folder, String(run++));
     const keeper = await openStore(join(base, "keeper"), 1_000_000);
     let starts = 0;
-    let intake = await openStore(join(base, "0"), most, segmentBytes);
+    let store = await openStore(join(base, "0"), maxPayments, segmentBytes);
     let now = 1e12;
     const blocks: Block[] = [];
     const files = Array.from({ length: 8 }, (_, i) => fileOf(i, 1 + (i % 3)));
@@ -242,15 +242,15 @@ test("a store with a small cache behaves like one that keeps everything in memor
     /** Restarts from disk, optionally with another index, and applies the blocks that are not recorded. */
     const restart = async (how: string): Promise<void> => {
       const [before, next] = [join(base, String(starts)), join(base, String(++starts))];
-      if (how === "stop") await intake.close();
+      if (how === "stop") await store.close();
       await cp(before, next, { recursive: true });
-      if (how !== "stop") await intake.close();
+      if (how !== "stop") await store.close();
       if (how === "old" || how === "new") await rm(join(next, "index"), { recursive: true });
       // An earlier release wrote for a while, and left the index as it was.
       if (how === "old" && starts > 1)
         await cp(join(base, String(starts - 2), "index"), join(next, "index"), { recursive: true });
-      intake = await openStore(next, most, segmentBytes);
-      for (const block of blocks) if (block.height > intake.height) await processBlock(intake, block);
+      store = await openStore(next, maxPayments, segmentBytes);
+      for (const block of blocks) if (block.height > store.height) await processBlock(store, block);
     };
 
     for (const [what, i] of happened) {
@@ -258,22 +258,22 @@ test("a store with a small cache behaves like one that keeps everything in memor
       if (what === "send" && known === undefined) {
         const file = fileOf(i, 1 + (i % 3), now);
         files[i] = file;
-        for (const each of [keeper, intake]) await each.add(file);
+        for (const each of [keeper, store]) await each.add(file);
       } else if ((what === "answer" || what === "refuse") && known?.answered === false) {
         const refusals = what === "answer" ? [] : [{ part: known.parts.length - 1, code: "AG01", message: "" }];
-        for (const each of [keeper, intake]) await each.recordResponse(0, known.messageId, refusals);
+        for (const each of [keeper, store]) await each.recordResponse(0, known.messageId, refusals);
       } else if (what === "pay" || what === "cut") await settle(settled(files[i]!));
       else if (what === "reject") await settle(settled(files[i]!, 9).slice(0, 1));
       else if (what === "days") await settle([], 72 * HOUR);
-      if (what === "cut") intake.applyBlock(blocks.length, now, blocks.at(-1)!.messages);
+      if (what === "cut") store.applyBlock(blocks.length, now, blocks.at(-1)!.messages);
       if (["stop", "kill", "cut", "old", "new"].includes(what)) await restart(what);
-      for (const block of blocks) if (block.height > intake.appliedHeight) await processBlock(intake, block);
-      expect(await describeFile(intake, files[i]!)).toEqual(await describeFile(keeper, files[i]!));
+      for (const block of blocks) if (block.height > store.appliedHeight) await processBlock(store, block);
+      expect(await describeFile(store, files[i]!)).toEqual(await describeFile(keeper, files[i]!));
     }
-    for (const file of files) expect(await describeFile(intake, file)).toEqual(await describeFile(keeper, file));
+    for (const file of files) expect(await describeFile(store, file)).toEqual(await describeFile(keeper, file));
     const open = (one: Store) => one.findExpired(Number.POSITIVE_INFINITY).map(({ hash }) => hash);
-    expect(open(intake)).toEqual(open(keeper));
-    for (const each of [keeper, intake]) await each.close();
+    expect(open(store)).toEqual(open(keeper));
+    for (const each of [keeper, store]) await each.close();
   };
   await fc.assert(fc.asyncProperty(fc.constantFrom(1, 4), fc.constantFrom(600, 2 ** 20), steps, live), { numRuns: 25 });
 });

@@ -71,14 +71,14 @@ export interface Store {
   /** Returns the pending messages that have expired at this block time and are not deferred beyond its height. */
   findExpired(time: number, height?: number): readonly FilePart[];
   /**
-   * Applies a block's outcomes and expires pending messages by its time; undefined if it was already applied. `untold`:
+   * Applies a block's outcomes and expires pending messages by its time; undefined if it was already applied. `indeterminate`:
    * hashes of messages that may have settled in blocks that this gateway never received.
    */
   applyBlock(
     height: number,
     time: number,
     messages: readonly SettledMessage[],
-    untold?: ReadonlySet<string>,
+    indeterminate?: ReadonlySet<string>,
   ): AppliedBlock | undefined;
   close(): Promise<void>;
 }

@@ -94,7 +94,7 @@ test("hundreds of concurrent single payments are accepted, and sent in few bundl
   // On a busy machine a second validator may also get a bundle, or a payment may go into a second bundle.
   const bundles = new Map(submitted().map((bundle) => [toHex(bundle.header.privateRoot), bundle]));
   const payments = bundles.values().flatMap(({ header, records }) => {
-    return Array.from({ length: header.count }, (_, row) => toHex(readEntry(records, row).messageKey));
+    return Array.from({ length: header.count }, (_, entry) => toHex(readEntry(records, entry).messageKey));
   });
   expect(new Set(payments).size).toBe(400);
   expect(bundles.size).toBeLessThan(200);
@@ -146,12 +146,12 @@ test.each([
 });
 
 test("a bundle that one validator drops, and no other accepts any more, falls back to each bank's own key", async () => {
-  const [liar, ...others] = it.swarm.validators.map(({ seat }) => seat);
-  it.swarm.scripts.set(liar!, { submit: () => ({ outcome: Outcome.ACCEPTED }) });
+  const [byzantine, ...others] = it.swarm.validators.map(({ seat }) => seat);
+  it.swarm.scripts.set(byzantine!, { submit: () => ({ outcome: Outcome.ACCEPTED }) });
   for (const seat of others)
     it.swarm.scripts.set(seat, { submit: (message) => (isBundle(message) ? notForThem : undefined) });
   expect((await it.post(writeFile())).status).toBe(202);
-  it.swarm.scripts.delete(liar!);
+  it.swarm.scripts.delete(byzantine!);
   it.swarm.pass(Date.now() + 5_000);
   await expect.poll(() => submitted().at(-1)?.header.kind, { timeout: 4_000 }).toBe(creditTransfer);
   it.swarm.settle();

@@ -29,7 +29,7 @@ import type { Resubmitter, TrackedMessage } from "./resubmission.ts";
 /** A payment queued for a bundle, with the message that its institution's own key would sign. */
 export interface PendingEntry extends SentMessage, TrackedMessage {
   /** The bundle entry, 128 bytes. */
-  readonly row: Uint8Array;
+  readonly entry: Uint8Array;
   /** Index of the payment's zone, as in messages. */
   readonly zone: number;
   readonly submitOptions: SubmitOptions;
@@ -77,7 +77,7 @@ export function createBundles({ keys, directory, resubmitter, now }: BundlesOpti
         signedAt: now(),
         privateRoot: merkleRoot(Buffer.concat(items.map((item) => privateLeaf(item, sha256)))),
       },
-      Buffer.concat(entries.map(({ row }) => row)),
+      Buffer.concat(entries.map(({ entry }) => entry)),
     );
     const signed = await signer.sign(messageSignedBytes(bundle));
     if (signed.kind === "failed") return submitAllUnbundled(entries);
@@ -101,7 +101,7 @@ export function createBundles({ keys, directory, resubmitter, now }: BundlesOpti
       return BigInt(amount) <= limit ? messageToEntry(message.value) : undefined;
     },
     submit(pending) {
-      const { institution } = readEntry(pending.row, 0);
+      const { institution } = readEntry(pending.entry, 0);
       const delegate = directory()?.institutions.get(institution)?.delegate?.key;
       if (!delegate) return pending.submitUnbundled();
       const name = `${pending.zone}/${Buffer.from(delegate).toString("hex")}`;

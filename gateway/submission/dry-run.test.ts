@@ -31,18 +31,18 @@ test("a dry run returns the same response as a submission, and stores nothing", 
   balance(1_000_000n);
   const before = written();
   const file = { payments: [{}, { debtorIban: "DE00370400440532013000" }, { creditorAgent: "DEUTDEFFXXX" }] };
-  const foreseen = await postDryRun(file);
-  expect(foreseen.status).toBe(200);
-  expect([foreseen.headers.get("location"), foreseen.headers.get("x-message-id")]).toEqual([null, null]);
-  const { time: _, ...seen } = (await foreseen.json()) as { time: string };
+  const dryRun = await postDryRun(file);
+  expect(dryRun.status).toBe(200);
+  expect([dryRun.headers.get("location"), dryRun.headers.get("x-message-id")]).toEqual([null, null]);
+  const { time: _, ...seen } = (await dryRun.json()) as { time: string };
   expect(it.swarm.submissions).toEqual([]);
   expect(written()).toEqual(before);
   expect((await it.get("/messages/FILE-1")).status).toBe(404);
   expect(await (await it.get("/metrics")).text()).not.toMatch(/gateway_(files|payments|refusals)_total\{[^}]*\} [1-9]/);
 
   const answer = await it.post(writeFile(file), inJson);
-  const { time: __, ...told } = (await answer.json()) as { time: string };
-  expect(seen).toEqual(told);
+  const { time: __, ...expected } = (await answer.json()) as { time: string };
+  expect(seen).toEqual(expected);
   expect(seen).toMatchObject({
     payments: [{ status: "ACTC" }, { reason: { code: "AC01" } }, { reason: { code: "AGNT" } }],
   });
@@ -82,8 +82,8 @@ test("a previously submitted payment is a duplicate, unless it did not settle", 
   balance(1_000_000n);
   await it.post(writeFile({ payments: [{}, {}] }));
   const again = { messageId: "FILE-2", payments: [{}, {}, { uetr: uetrAt(3) }] };
-  const told = { payments: [{ reason: { code: "DU03" } }, { reason: { code: "DU03" } }, { status: "ACTC" }] };
-  expect(await (await postDryRun(again)).json()).toMatchObject(told);
+  const expected = { payments: [{ reason: { code: "DU03" } }, { reason: { code: "DU03" } }, { status: "ACTC" }] };
+  expect(await (await postDryRun(again)).json()).toMatchObject(expected);
   it.swarm.settle((payment) => (payment === 1 ? receiptCode("insufficient-funds") : 0));
   await until(() => it.settledHeight() === 1);
   expect(await (await postDryRun(again)).json()).toMatchObject({
@@ -96,7 +96,7 @@ test("an old, possibly large file is not reread for each duplicate payment", asy
   await it.post(writeFile({ payments: [{}, {}] }));
   it.swarm.settle();
   await until(() => it.settledHeight() === 1);
-  const find = vi.spyOn(it.gateway.intake, "find");
+  const find = vi.spyOn(it.gateway.store, "find");
   const duplicate = { reason: { code: "DU03" } };
   const again = await postDryRun({ messageId: "FILE-2", payments: [{}, {}] });
   expect(await again.json()).toMatchObject({ payments: [duplicate, duplicate] });

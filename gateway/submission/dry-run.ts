@@ -2,9 +2,9 @@
 import { parseMessage } from "../../protocol/codec/payment-message.ts";
 import { currencyOf } from "../../protocol/ledger/currencies.ts";
 import { createDryRun, dayOf } from "../../protocol/ledger/dry-run.ts";
+import { readAccounts } from "../chain/account-lookup.ts";
 import { findPriorSubmission } from "../chain/message-lookup.ts";
 import type { UnsignedMessage } from "../chain/messages.ts";
-import { readAccounts } from "../http/accounts.ts";
 import { runCooperatively, yieldToEventLoop } from "../runtime/scheduler.ts";
 import type { MessageState } from "../store/message-state.ts";
 import { findDuplicates } from "./duplicates.ts";
@@ -48,7 +48,7 @@ export async function runDryRun(attempt: SubmissionAttempt): Promise<FileResult>
   const unhashed = messages.map((message) => ({ ...message, hash: new Uint8Array(0) }));
   const record = await runCooperatively(buildFileRecord(attempt, prepared, unhashed));
   const parts = codes.map((reasons): MessageState => ({ kind: "settled", height: 0, time, reasons }));
-  return toFileResult(messageId, await runCooperatively(buildStatusReport(record, { parts }, "foreseen")), isRepeated);
+  return toFileResult(messageId, await runCooperatively(buildStatusReport(record, { parts }, "dry-run")), isRepeated);
 }
 
 /** Returns the ledger's receipt code for each payment, message by message; undefined while balances are not known. */
@@ -58,7 +58,7 @@ async function predictReceipts(
   executed: ReadonlySet<number>,
 ): Promise<readonly Uint8Array[] | undefined> {
   const { validators, now } = options;
-  const states = await readAccounts({ validators, directory: () => directory }, institution);
+  const states = await readAccounts(validators, () => directory, institution);
   if (states === undefined) return undefined;
   const own = new Map(states.accounts.map((account) => [account.index, account]));
   const day = dayOf(Number(states.time));

@@ -1,17 +1,32 @@
 /** Detects duplicate payments: those already made under another message id. */
 import { GetMessageResponse_State as State } from "../../protocol/proto/validator/v1/validator_pb.js";
+import type { Directory } from "../chain/directory.ts";
 import { readSettledByDeadline } from "../chain/message-lookup.ts";
-import { readFromAny } from "../chain/validator-client.ts";
-import { readSentPayment } from "../http/status.ts";
+import { readSentPayment } from "../chain/payment-lookup.ts";
+import { readFromAny, type Validator } from "../chain/validator-client.ts";
 import { parseDateTime } from "../iso20022/fields.ts";
+import type { CreditTransfer } from "../iso20022/message.ts";
 import type { Finding } from "../iso20022/reasons.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
 import type { Payment, ValidationResult } from "../iso20022/validate.ts";
-import type { SubmissionAttempt } from "./validate.ts";
+import type { Store } from "../store/store.ts";
 
 /** Maximum payments of a file that are looked up on chain, and the concurrency of the lookups. */
 const MAX_LOOKUPS = 1_000;
 const LOOKUP_CONCURRENCY = 16;
+
+/** The file being submitted, and where to look for earlier submissions of its payments. */
+interface DuplicateQuery {
+  readonly options: {
+    readonly validators: readonly Validator[];
+    readonly store: Store;
+    readonly submitTimeoutMs: number;
+  };
+  readonly directory: Directory;
+  readonly institution: number;
+  readonly messageId: string;
+  readonly transfer: CreditTransfer;
+}
 
 /** Thrown while it is unknown whether a now-late payment settled in time, or still will. */
 export class OutcomePendingError extends Error {}
@@ -22,20 +37,20 @@ export class OutcomePendingError extends Error {}
  * settle, this rejects with `OutcomePendingError`.
  */
 export async function findDuplicates(
-  { options, directory, institution, messageId }: SubmissionAttempt,
+  { options, directory, institution, messageId }: DuplicateQuery,
   payments: readonly Payment[],
   maxLookups = MAX_LOOKUPS,
   deadlineOf?: (payment: Payment) => number | undefined,
 ): Promise<ReadonlySet<number>> {
-  const { validators, intake } = options;
+  const { validators, store } = options;
   const executed = new Set<number>();
   const isExecuted = async (payment: Payment, at: number): Promise<boolean> => {
     const { uetr } = payment;
-    const stored = intake.findByUetr(uetr);
+    const stored = store.findByUetr(uetr);
     if (
       stored?.institution === institution &&
       stored.messageId !== messageId &&
-      intake.isOpen(institution, stored.messageId)
+      store.isOpen(institution, stored.messageId)
     )
       return true;
     const bytes = uuidToBytes(uetr);
@@ -58,7 +73,7 @@ export async function findDuplicates(
     if (deadlineOf && (hint?.state === State.PENDING || hint?.state === State.ORDERED)) throw new OutcomePendingError();
     // Most payments are new, so one validator is asked first; only a positive answer has to be confirmed by others.
     if (hint?.state !== State.SETTLED) return false;
-    return (await readSentPayment({ validators }, directory, institution, bytes))?.reason === 0;
+    return (await readSentPayment(validators, directory, institution, bytes))?.reason === 0;
   };
   let next = 0;
   const worker = async (): Promise<void> => {
@@ -75,7 +90,7 @@ export async function findDuplicates(
  * `OutcomePendingError`.
  */
 export async function markLateDuplicates(
-  attempt: SubmissionAttempt,
+  attempt: DuplicateQuery,
   withDates: ValidationResult,
   withoutDates: ValidationResult,
 ): Promise<ValidationResult> {

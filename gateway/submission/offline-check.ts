@@ -26,5 +26,5 @@ export async function checkOffline(content: Uint8Array, sender: string | undefin
   if (checked.payments.length === 0) return rejectAllPayments(time, transfer, checked.refused);
   const file = { options: { now: () => time }, institution: 0, messageId, transfer, file: { digest: "" } };
   const record = runToCompletion(buildFileRecord(file, { checked, expiry: 0 }, []));
-  return toFileResult(messageId, runToCompletion(buildStatusReport(record, { parts: [] }, "foreseen")));
+  return toFileResult(messageId, runToCompletion(buildStatusReport(record, { parts: [] }, "dry-run")));
 }

@@ -1,4 +1,5 @@
 /** Reconciles this gateway's messages with the chain, including blocks that the gateway never received. */
+import type { Logger } from "pino";
 import { sleep } from "../../lib/async/sleep.ts";
 import { toHex } from "../../protocol/codec/bytes.ts";
 import {
@@ -11,7 +12,6 @@ import { paymentsDigest } from "../chain/messages.ts";
 import { fetchMessage } from "../chain/private-payloads.ts";
 import { quorumRead } from "../chain/quorum-read.ts";
 import type { Validator } from "../chain/validator-client.ts";
-import type { DispatcherOptions } from "../delivery/dispatcher.ts";
 import { uuidToBytes } from "../iso20022/uetr.ts";
 import { runCooperatively } from "../runtime/scheduler.ts";
 import type { FilePart, FileState } from "../store/file-states.ts";
@@ -30,9 +30,16 @@ const PRUNED_RECEIPT = 255;
 interface ReconciliationOptions {
   readonly validators: readonly Validator[];
   readonly directory: () => Directory | undefined;
-  readonly intake: Store;
+  readonly store: Store;
   /** Milliseconds. */
   readonly submitTimeoutMs: number;
+}
+
+interface ExpiryOptions extends ReconciliationOptions {
+  readonly log: Logger;
+  readonly signal: AbortSignal;
+  /** This gateway's file submitter. */
+  readonly files: () => { isInFlight(institution: number, messageId: string): boolean };
 }
 
 type ReconciliationResult =
@@ -49,7 +56,7 @@ type ReconciliationResult =
 
 interface ExpiredMessages {
   /** Hashes of messages that may have settled so long ago that validators have pruned the result. */
-  readonly untold: ReadonlySet<string>;
+  readonly indeterminate: ReadonlySet<string>;
   /** Hashes of single payments that their senders abandoned. */
   readonly abandoned: ReadonlySet<string>;
 }
@@ -60,12 +67,12 @@ interface ExpiredMessages {
  * gateway lacks the preceding blocks, in which messages may have settled.
  */
 export async function reconcileExpired(
-  options: ReconciliationOptions & Pick<DispatcherOptions, "log" | "signal" | "files">,
+  options: ExpiryOptions,
   block: SettledBlock,
   isAfterGap: boolean,
 ): Promise<ExpiredMessages> {
-  const { intake, log, signal } = options;
-  const expired = () => intake.findExpired(Number(block.time), Number(block.height));
+  const { store, log, signal } = options;
+  const expired = () => store.findExpired(Number(block.time), Number(block.height));
   const abandoned = new Set(
     isAfterGap ? [] : expired().flatMap((part) => (isAbandoned(part, options) ? part.hash : [])),
   );
@@ -94,7 +101,7 @@ export async function reconcileExpired(
       { messages: pruned.size },
       "the outcome of expired messages can no longer be determined: see the audit trail",
     );
-  return { untold: pruned, abandoned };
+  return { indeterminate: pruned, abandoned };
 }
 
 /**
@@ -102,10 +109,8 @@ export async function reconcileExpired(
  * thousands of them expire, and reconciling each would delay all banks' outcomes. They are reconciled on demand
  * (`reconcileAbandoned`), and not reported until then.
  */
-const isAbandoned = (
-  { file, institution, messageId }: FilePart,
-  { files }: Pick<DispatcherOptions, "files">,
-): boolean => !file.answered && file.parts.length === 1 && !files().isInFlight(institution, messageId);
+const isAbandoned = ({ file, institution, messageId }: FilePart, { files }: ExpiryOptions): boolean =>
+  !file.answered && file.parts.length === 1 && !files().isInFlight(institution, messageId);
 
 /** True if validators may have pruned the message: they retain it for the chain's expiry window, by their clocks. */
 function mayBePruned({ directory }: ReconciliationOptions, { file }: FilePart, { time }: SettledBlock): boolean {
@@ -118,21 +123,21 @@ export async function reconcileMessage(
   part: FilePart,
   block: Pick<SettledBlock, "height" | "time">,
 ): Promise<ReconciliationResult> {
-  const { intake } = options;
+  const { store } = options;
   const directory = options.directory();
   const found = directory && (await readSettlementUpTo(options, directory, part, block.height));
   if (directory === undefined || found === undefined) return "no-quorum";
   if (found === "unsettled") return found;
   if (found.height > block.height) {
-    intake.deferExpiry(part, Number(found.height));
+    store.deferExpiry(part, Number(found.height));
     return "settled-later";
   }
   const time = Number(block.time);
   const reasons = await resolveReasons(options, directory, part, found, time);
   if (typeof reasons === "string") return reasons;
   // An outcome in a block that this gateway never received is recorded at its newest applied height.
-  const height = Math.min(Number(found.height), intake.appliedHeight);
-  await intake.adoptOutcome(height, time, [part.institution, part.key, reasons]);
+  const height = Math.min(Number(found.height), store.appliedHeight);
+  await store.adoptOutcome(height, time, [part.institution, part.key, reasons]);
   return "matched";
 }
 
@@ -147,12 +152,12 @@ export async function reconcileAbandoned(
 ): Promise<FileState | undefined> {
   const { answered, parts, institution, messageId } = file;
   if (answered || parts.length > 1 || parts[0]?.kind !== "expired") return file;
-  const { intake } = options;
-  const [message] = (await intake.loadRecord(file))?.messages ?? [];
+  const { store } = options;
+  const [message] = (await store.loadRecord(file))?.messages ?? [];
   if (message === undefined) return undefined;
-  const newest = { height: BigInt(intake.appliedHeight), time: BigInt(now) };
+  const newest = { height: BigInt(store.appliedHeight), time: BigInt(now) };
   const result = await reconcileMessage(options, { file, institution, messageId, part: 0, ...message }, newest);
-  return result === "no-quorum" || result === "settled-later" ? undefined : intake.find(institution, messageId);
+  return result === "no-quorum" || result === "settled-later" ? undefined : store.find(institution, messageId);
 }
 
 /** What settled under a message's id; without an outcome when validators no longer keep the block. */
@@ -200,7 +205,7 @@ async function resolveReasons(
   if (opened === undefined)
     return outcome.settled === 0 ? "unsettled" : readReasonsPerPayment(options, directory, part, time);
   const { header, records } = opened.message;
-  const { paid, expiry } = (await options.intake.loadRecord(part.file))?.messages[part.part] ?? {};
+  const { paid, expiry } = (await options.store.loadRecord(part.file))?.messages[part.part] ?? {};
   const isSame = paid !== undefined && paymentsDigest(records, opened.items).startsWith(paid);
   // The id stays free as long as no payment has settled under it, so a message of another gateway that was rejected
   // decides nothing. One with the same expiry is this one, signed by the bank's own key instead of its delegate's.
@@ -210,12 +215,12 @@ async function resolveReasons(
 
 /** Looks up each payment individually: validators may retain its settled status for longer than its block. */
 async function readReasonsPerPayment(
-  { validators, intake, submitTimeoutMs }: ReconciliationOptions,
+  { validators, store, submitTimeoutMs }: ReconciliationOptions,
   directory: Directory,
   { institution, file, part }: FilePart,
   time: number,
 ): Promise<Uint8Array | "unsettled" | "no-quorum"> {
-  const record = await intake.loadRecord(file);
+  const record = await store.loadRecord(file);
   if (record === undefined) return "no-quorum";
   const reasons: number[] = [];
   for (const { uetr = "" } of (await runCooperatively(sliceRecord(record, part))).payments) {

@@ -29,8 +29,8 @@ const statuses = () => Promise.all(files.map(async (id) => (await it.statusOf(id
 test.each(["", ", after a restart of the gateway, too"])(
   "a payment that one validator accepts and drops gets into a block by another one%s",
   async (restart) => {
-    const liar = it.swarm.validators[0]!.seat;
-    it.swarm.scripts.set(liar, { submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+    const byzantine = it.swarm.validators[0]!.seat;
+    it.swarm.scripts.set(byzantine, { submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
     expect(await postAll()).toEqual([202, 202, 202, 202]);
     if (restart !== "") {
       it.swarm.scripts.clear();
@@ -40,7 +40,7 @@ test.each(["", ", after a restart of the gateway, too"])(
     it.swarm.settle(() => 0, Date.now());
     it.swarm.pass(Date.now() + 10_000);
     await until(() => it.swarm.submissions.length === files.length + 1);
-    const [dropped, again] = [it.swarm.submissions.find(({ seat }) => seat === liar), it.swarm.submissions.at(-1)];
+    const [dropped, again] = [it.swarm.submissions.find(({ seat }) => seat === byzantine), it.swarm.submissions.at(-1)];
     expect([again?.message, again?.private]).toEqual([dropped?.message, dropped?.private]);
     await expect.poll(async () => it.swarm.settle() && (await statuses())).toEqual(["ACSC", "ACSC", "ACSC", "ACSC"]);
   },
@@ -89,7 +89,7 @@ test.each([
 /** Tracks messages to three validators that accept everything. `state`: what they report for any message. */
 function createFixture(state?: State) {
   const [asked, blamed]: [string[], string[]] = [[], []];
-  const seen = { reached: 0, looks: 0, questions: 0 };
+  const seen = { includedUpTo: 0, checks: 0, queries: 0 };
   const seats = ["a", "b", "c"];
   const validators = seats.map((seat) => {
     const submit = async () => {
@@ -97,7 +97,7 @@ function createFixture(state?: State) {
       return { outcome: Outcome.ACCEPTED, height: 0n };
     };
     const getMessage = async () => {
-      seen.questions += 1;
+      seen.queries += 1;
       return { state };
     };
     return { seat, client: { submit, getMessage } } as unknown as Validator;
@@ -107,7 +107,7 @@ function createFixture(state?: State) {
   const options = {
     dataDir: join(it.folder, "other"),
     directory: () => (state === undefined ? undefined : directory),
-    reached: () => seen.reached,
+    includedUpTo: () => seen.includedUpTo,
     metrics: { missing: { inc: ({ seat }: { seat: string }) => blamed.push(seat) } } as unknown as Metrics,
     submitTimeoutMs: 1_000,
     now: () => 0,
@@ -115,7 +115,7 @@ function createFixture(state?: State) {
   };
   const resubmitter = createResubmitter(options, { first: 1, last: 1 });
   const isPending = () => {
-    seen.looks += 1;
+    seen.checks += 1;
     return true;
   };
   const adopt = async () => true;
@@ -128,9 +128,9 @@ const anything = { message: new Uint8Array(288), privatePayload: new Uint8Array(
 test("a message is resubmitted only if a later block lacks it, each time to a validator that has not accepted it", async () => {
   const { asked, blamed, seen, submit, stop } = createFixture();
   await submit(anything);
-  await until(() => seen.looks > 3);
+  await until(() => seen.checks > 3);
   expect(asked).toEqual(["b"]);
-  seen.reached = 1_000;
+  seen.includedUpTo = 1_000;
   await until(() => asked.length >= 3);
   stop();
   expect(asked.slice(0, 3).toSorted()).toEqual(["a", "b", "c"]);
@@ -141,12 +141,12 @@ test("a message that other validators hold waits for block capacity, and no seat
   await it.post(writeFile());
   const { message, private: privatePayload } = it.swarm.submissions[0]!;
   const { asked, blamed, seen, submit, stop } = createFixture(State.PENDING);
-  seen.reached = 5_000;
+  seen.includedUpTo = 5_000;
   await submit({ message, privatePayload });
-  await until(() => seen.questions > 9 || asked.length > 1);
+  await until(() => seen.queries > 9 || asked.length > 1);
   expect(asked).toEqual(["b"]);
   // What they have may be a forgery with the message's id.
-  seen.reached = 10_000;
+  seen.includedUpTo = 10_000;
   await until(() => asked.length > 1);
   stop();
   expect(blamed).toEqual([]);
@@ -157,8 +157,8 @@ test("a message that is accepted repeatedly is tracked once", async () => {
   await submit(anything);
   let looksOfSecond = 0;
   await submit(anything, { validators, isPending: () => ++looksOfSecond > 0, adopt });
-  const { looks } = seen;
-  await until(() => seen.looks > looks + 5);
+  const { checks } = seen;
+  await until(() => seen.checks > checks + 5);
   stop();
   expect(looksOfSecond).toBe(0);
 });

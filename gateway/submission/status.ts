@@ -9,7 +9,7 @@ import type { MessageState } from "../store/message-state.ts";
 import type { FileRecord } from "../store/records.ts";
 
 /** The time that a report describes: the file's acceptance, now, or its execution as predicted by a dry run. */
-export type ReportTime = "accepted" | "now" | "foreseen";
+export type ReportTime = "accepted" | "now" | "dry-run";
 
 /** True when a pending message is in a block already; callers that need to know ask a validator. */
 export type IsOrdered = (part: number) => boolean;
@@ -81,14 +81,14 @@ function outcomeOf(
   switch (part.kind) {
     case "pending":
       return { status: ordered() ? "ACSP" : "ACTC", reason: undefined };
-    case "untold":
+    case "indeterminate":
       return { status: "ACTC", reason: { code: "NARR", message: INDETERMINATE_MESSAGE } };
     case "expired":
       return { status: "RJCT", reason: { code: "AB03", message: REASONS.AB03 } };
     case "settled": {
       const reason = part.reasons.length === 0 ? 0 : (part.reasons[position] ?? 0);
       if (reason !== 0) return { status: "RJCT", reason: reasonOf(reason) };
-      return { status: moment === "foreseen" ? "ACTC" : "ACSC", reason: undefined };
+      return { status: moment === "dry-run" ? "ACTC" : "ACSC", reason: undefined };
     }
   }
 }

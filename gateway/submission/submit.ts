@@ -126,7 +126,7 @@ async function acceptFile(
   if (file.atomic && (messages.length > 1 || checked.refused.length > 0))
     return rejectAtomicFile(options.now(), transfer, checked.refused);
   if (record === undefined) {
-    await options.intake.add(await runCooperatively(buildFileRecord(attempt, prepared, messages)));
+    await options.store.add(await runCooperatively(buildFileRecord(attempt, prepared, messages)));
   } else if (!matchesRecord(record, messages)) {
     return {
       kind: "unavailable",
@@ -197,9 +197,9 @@ async function buildSignedMessages(
   const { options, institution, directory } = attempt;
   const messages: SignedMessage[] = [];
   for (const unsigned of await runCooperatively(buildUnsignedMessages(attempt, prepared, key))) {
-    const row = inBundle ? options.bundles.entryFor(unsigned, institution, directory) : undefined;
-    if (row) {
-      messages.push({ ...unsigned, row, hash: hashEntry(row) });
+    const entry = inBundle ? options.bundles.entryFor(unsigned, institution, directory) : undefined;
+    if (entry) {
+      messages.push({ ...unsigned, entry, hash: hashEntry(entry) });
       continue;
     }
     const signed = await signMessage(unsigned, key.signer);
@@ -241,7 +241,7 @@ async function adoptIfExecuted(
     const adopted = await adoptPriorOutcome(sender, validators, message, isRetry, message.hash);
     return adopted === "unknown" ? "new" : adopted;
   }
-  return isExecuted(outcome, sender.options.intake.appliedHeight)
+  return isExecuted(outcome, sender.options.store.appliedHeight)
     ? adoptPriorOutcome(sender, validators, message, isRetry)
     : "new";
 }
@@ -263,22 +263,22 @@ async function adoptPriorOutcome(
     acceptedHash,
   );
   if (prior.kind === "forgotten") {
-    const part = isRetry ? await options.intake.part(institution, toHex(message.key)) : undefined;
+    const part = isRetry ? await options.store.part(institution, toHex(message.key)) : undefined;
     // Another file's payments may differ from these, so its outcome must not be reported for them.
     if (part === undefined) return "other";
-    const newest = { height: BigInt(options.intake.appliedHeight), time: BigInt(options.now()) };
+    const newest = { height: BigInt(options.store.appliedHeight), time: BigInt(options.now()) };
     return (await reconcileMessage(options, part, newest)) === "matched" ? "settled" : "unknown";
   }
   if (prior.kind !== "settled") return prior.kind;
-  await options.intake.adoptOutcome(prior.height, options.now(), [institution, toHex(message.key), prior.reasons]);
+  await options.store.adoptOutcome(prior.height, options.now(), [institution, toHex(message.key), prior.reasons]);
   return "settled";
 }
 
 function submitOne(sender: Sender, one: SignedMessage, submitOptions: SubmitOptions): Promise<SubmitResult> {
-  const { row } = one;
+  const { entry } = one;
   const { resubmitter, bundles } = sender.options;
-  return row
-    ? bundles.submit(toPendingEntry(sender, { ...one, row }, submitOptions))
+  return entry
+    ? bundles.submit(toPendingEntry(sender, { ...one, entry }, submitOptions))
     : resubmitter.submit(one, [trackMessage(sender, one)], submitOptions);
 }
 
@@ -293,7 +293,7 @@ function trackMessage(
     get validators() {
       return validators();
     },
-    isPending: () => options.intake.isPending(institution, name),
+    isPending: () => options.store.isPending(institution, name),
     async adopt(answer) {
       const sender = { options, client, directory: options.directory() ?? directory, institution };
       // The store may have closed meanwhile. Tracking resumes after the restart.
@@ -307,12 +307,12 @@ function trackMessage(
 
 function toPendingEntry(
   sender: Sender,
-  one: UnsignedMessage & Pick<PendingEntry, "row">,
+  one: UnsignedMessage & Pick<PendingEntry, "entry">,
   submitOptions: SubmitOptions,
 ): PendingEntry {
   const { options, directory, client } = sender;
-  const { row, message, privatePayload } = one;
-  const tracked = trackMessage(sender, { ...one, hash: hashEntry(row) });
+  const { entry, message, privatePayload } = one;
+  const tracked = trackMessage(sender, { ...one, hash: hashEntry(entry) });
   const submitUnbundled = async (): Promise<SubmitResult> => {
     const [own] = signingKeysOf(sender);
     const signed = own && (await signMessage(one, own.signer));
@@ -320,7 +320,7 @@ function toPendingEntry(
     return options.resubmitter.submit(signed.message, [trackMessage(sender, signed.message)], submitOptions);
   };
   return {
-    row,
+    entry,
     message,
     privatePayload,
     get validators() {
@@ -364,8 +364,8 @@ function restoreTracking(
     return [sender && trackMessage(sender, identity)];
   }
   return items.value.map((item, i) => {
-    const row = records.slice(i * entryLength, (i + 1) * entryLength);
-    const { header: own, records: record } = entryToMessage(row);
+    const entry = records.slice(i * entryLength, (i + 1) * entryLength);
+    const { header: own, records: record } = entryToMessage(entry);
     const sender = senderFor(own.institution);
     const common = { zone: header.zone, chainId: toHex(header.chainId) as Digest };
     const unsigned = buildUnsigned({ ...own, ...common, privateRoot: merkleRoot(privateLeaf(item, sha256)) }, record);
@@ -377,7 +377,7 @@ function restoreTracking(
       paid: paymentsDigest(record, [item]),
       message: unsigned,
       privatePayload: encodePrivatePayload([item]),
-      row,
+      entry,
     };
     return sender && toPendingEntry(sender, one, { traceparent: "", timeoutMs: options.submitTimeoutMs, first: 0 });
   });
@@ -406,7 +406,7 @@ async function submitAll(
     return { kind: "unavailable", reason: `no validator of residency zone ${client.zone} is known` };
   const isRetry = record !== undefined;
   const outcomes: SubmitResult[] = new Array(messages.length);
-  const parts = (await options.intake.find(institution, messageId))?.parts;
+  const parts = (await options.store.find(institution, messageId))?.parts;
   let next = 0;
   const worker = async (): Promise<void> => {
     for (let at = next++; at < messages.length; at = next++) {
@@ -414,7 +414,7 @@ async function submitAll(
       if ((parts?.[at]?.kind ?? "pending") !== "pending") continue;
       const one = messages[at]!;
       const submitOptions = { traceparent, timeoutMs: options.submitTimeoutMs, first: roundRobin + at };
-      const isKnown = isRepeated || options.intake.isSettledElsewhere(institution, toHex(one.key));
+      const isKnown = isRepeated || options.store.isSettledElsewhere(institution, toHex(one.key));
       const send = () => submitOne(attempt, one, submitOptions);
       const isLarge = one.message.length + one.privatePayload.length > LARGE_MESSAGE_BYTES;
       const outcome = isKnown ? DUPLICATE_ID : await (isLarge ? largeMessageMutex(institution, send) : send());
@@ -444,9 +444,9 @@ async function submitAll(
       refusals.push({ part, code: isReasonCode(effective.code) ? effective.code : "NARR", message: effective.reason });
   }
   if (retryAfterMs !== undefined) return { kind: "busy", retryAfterMs };
-  await options.intake.recordResponse(institution, messageId, refusals);
-  const state = await options.intake.find(institution, messageId);
-  const recorded = state && (await options.intake.loadRecord(state));
+  await options.store.recordResponse(institution, messageId, refusals);
+  const state = await options.store.find(institution, messageId);
+  const recorded = state && (await options.store.loadRecord(state));
   if (state === undefined || recorded === undefined) throw new Error("a file just recorded is not in the store");
   return toFileResult(messageId, await runCooperatively(buildStatusReport(recorded, state, "accepted")));
 }

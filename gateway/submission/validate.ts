@@ -7,7 +7,7 @@ import type { InstitutionKey, Keys } from "../chain/signing.ts";
 import type { Validator } from "../chain/validator-client.ts";
 import { parseDateTime } from "../iso20022/fields.ts";
 import type { CreditTransfer } from "../iso20022/message.ts";
-import type { ParseResult } from "../iso20022/parse.ts";
+import type { ParseResult } from "../iso20022/reader.ts";
 import { isUetr } from "../iso20022/uetr.ts";
 import { type ValidationResult, validateIncrementally } from "../iso20022/validate.ts";
 import type { Metrics } from "../runtime/metrics.ts";
@@ -52,7 +52,7 @@ export interface ClientInstitution {
 export interface SubmissionOptions {
   readonly validators: readonly Validator[];
   readonly directory: () => Directory | undefined;
-  readonly intake: Store;
+  readonly store: Store;
   readonly metrics: Metrics;
   readonly bundles: Bundles;
   readonly resubmitter: Resubmitter;
@@ -139,7 +139,7 @@ export interface PreparedFile {
 /** Runs the idempotency check against earlier attempts, then validates the file. */
 export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedFile | FileResult> {
   const { options, client, directory, institution, messageId, transfer } = attempt;
-  const existing = await options.intake.find(institution, messageId);
+  const existing = await options.store.find(institution, messageId);
   if (existing !== undefined && !isSameFile(existing, fingerprintOf(attempt)))
     return rejectDuplicate(options.now(), transfer);
   // A part may have settled although the rest was never submitted.
@@ -148,7 +148,7 @@ export async function prepareFile(attempt: SubmissionAttempt): Promise<PreparedF
   const zoneError = missingZoneError(directory, client.zone);
   if (zoneError !== undefined) return { kind: "unavailable", reason: zoneError };
 
-  const record = existing && (await options.intake.loadRecord(existing));
+  const record = existing && (await options.store.loadRecord(existing));
   // Dates are validated as of the first attempt.
   const withDates = await validateFile(attempt, record?.received ?? options.now());
   // A file that another gateway settled in time is not refused as late here.
@@ -176,7 +176,7 @@ function validateFile(attempt: SubmissionAttempt, now?: number): Promise<Validat
   const fits = (transaction: CreditTransfer["transactions"][number]): boolean =>
     fitsPrivateContent(transfer.version, messageId, transfer.group.paymentType, transaction);
   const findUetr = (transactionId: string, debtorAgent: string | undefined) =>
-    options.intake.findUetr(institution, transactionId, debtorAgent);
+    options.store.findUetr(institution, transactionId, debtorAgent);
   return runCooperatively(validateIncrementally(transfer, client.bic, directory, fits, now, findUetr));
 }
 
@@ -192,7 +192,7 @@ async function replayResult(attempt: SubmissionAttempt, existing: FileState): Pr
   const { options, messageId, transfer, file } = attempt;
   const state = await reconcileAbandoned(options, existing, options.now());
   if (state === undefined) return { kind: "unavailable", reason: "whether it has settled is not known yet" };
-  const record = await options.intake.loadRecord(state);
+  const record = await options.store.loadRecord(state);
   if (record === undefined) return { kind: "unavailable", reason: "the file's record is no longer kept" };
   if (existing.digest !== file.digest && (await isCorrected(attempt, record)))
     return rejectDuplicate(options.now(), transfer);

@@ -135,7 +135,7 @@ export function harness(): Harness {
       const status: ReadStatus = JSON.parse(await (await it.get(`/messages/${messageId}`)).text());
       return status;
     },
-    settledHeight: () => gateway.intake.height,
+    settledHeight: () => gateway.store.height,
   };
 
   beforeEach(async () => {

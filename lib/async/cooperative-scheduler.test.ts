@@ -41,8 +41,8 @@ test("no event loop iteration is long, and all work completes", async () => {
   await fc.assert(
     fc.asyncProperty(works, async (all) => {
       const { turns, clock, work, run } = createFixture();
-      const inTurns = createCooperativeScheduler(clock);
-      const done = all.map(({ sender, steps }) => inTurns({ sender }, work(steps)));
+      const runCooperatively = createCooperativeScheduler(clock);
+      const done = all.map(({ sender, steps }) => runCooperatively({ sender }, work(steps)));
       await run();
       await Promise.all(done);
       const asked = turns.shift()!;
@@ -56,10 +56,10 @@ test("no event loop iteration is long, and all work completes", async () => {
 
 test("short work runs at once despite other senders' backlog, and their short work runs soon", async () => {
   const { clock, work, run } = createFixture();
-  const inTurns = createCooperativeScheduler(clock);
-  const long = Array.from({ length: 20 }, () => inTurns({ sender: "a" }, work(Array(100).fill(0.4))));
-  const short = inTurns({ sender: "b" }, work([0.2]));
-  const own = inTurns({ sender: "a" }, work([0.2]));
+  const runCooperatively = createCooperativeScheduler(clock);
+  const long = Array.from({ length: 20 }, () => runCooperatively({ sender: "a" }, work(Array(100).fill(0.4))));
+  const short = runCooperatively({ sender: "b" }, work([0.2]));
+  const own = runCooperatively({ sender: "a" }, work([0.2]));
   await run();
   expect(await short).toBe(0);
   // Each long request has had one piece before.
@@ -69,12 +69,12 @@ test("short work runs at once despite other senders' backlog, and their short wo
 
 test("long work is not starved by the same sender's short work", async () => {
   const { clock, work, run, turns } = createFixture();
-  const inTurns = createCooperativeScheduler(clock);
+  const runCooperatively = createCooperativeScheduler(clock);
   const [payments, files] = [{ sender: "a" }, { sender: "a" }];
-  const file = inTurns(files, work(Array(20).fill(0.4)));
+  const file = runCooperatively(files, work(Array(20).fill(0.4)));
   const more = () => {
     // Twice the work that there is time for.
-    for (let i = 0; i < 10; i++) void inTurns(payments, work([0.4]));
+    for (let i = 0; i < 10; i++) void runCooperatively(payments, work([0.4]));
     if (turns.length < 100) void clock.yield().then(more);
   };
   more();
@@ -84,8 +84,8 @@ test("long work is not starved by the same sender's short work", async () => {
 
 test("however many requests come, the earlier ones are not overtaken", async () => {
   const { clock, work, run, turns } = createFixture();
-  const inTurns = createCooperativeScheduler(clock);
-  const ask = () => inTurns({ sender: "a" }, work([0.2]));
+  const runCooperatively = createCooperativeScheduler(clock);
+  const ask = () => runCooperatively({ sender: "a" }, work([0.2]));
   const first = Array.from({ length: 100 }, ask);
   const later: Promise<number>[] = [];
   const more = () => {

@@ -3,8 +3,8 @@
  * Memory is laid out as on 64-bit Linux: CK_ULONG and pointers have 8 bytes, little-endian.
  */
 import koffi from "koffi";
+import type { DeviceSession } from "./device.ts";
 import { DeviceError } from "./failure.ts";
-import type { Session } from "./main.ts";
 import type { ObjectReference, TokenReference } from "./reference.ts";
 
 /** Positions in CK_FUNCTION_LIST, and types of the arguments. */
@@ -54,7 +54,7 @@ const serialSession = 4;
 const user = 1;
 
 /** Loads the module, finds the token and logs in. Call it once in a process. */
-export function openToken({ module, labels }: TokenReference, pin: string): Session {
+export function openToken({ module, labels }: TokenReference, pin: string): DeviceSession {
   const call = loadModule(module);
   call("C_Initialize", null);
   const slot = findSlot(call, labels);

@@ -20,6 +20,13 @@ export type Task =
 
 export type TaskResult = { readonly kind: "done"; readonly bytes: Uint8Array } | Failure;
 
+export interface DeviceSession {
+  /** Returns the ed25519 public key, 32 bytes, of the key that has this name now. */
+  readonly find: (key: ObjectReference) => Uint8Array | Promise<Uint8Array>;
+  /** Returns a signature of 64 bytes. */
+  readonly sign: (key: ObjectReference, bytes: Uint8Array) => Uint8Array | Promise<Uint8Array>;
+}
+
 export interface Device {
   readonly request: (task: Exclude<Task, { readonly kind: "open" }>) => Promise<TaskResult>;
   readonly close: () => void;

@@ -4,10 +4,10 @@
  */
 import { createPublicKey } from "node:crypto";
 import { GetPublicKeyCommand, KMSClient, KMSServiceException, SignCommand } from "@aws-sdk/client-kms";
+import type { DeviceSession } from "./device.ts";
 import { DeviceError } from "./failure.ts";
-import type { Session } from "./main.ts";
 
-export function openKms(region: string): Session {
+export function openKms(region: string): DeviceSession {
   const client = new KMSClient({ region });
   const call = async <T>(work: Promise<T>): Promise<T> => {
     try {

@@ -2,24 +2,17 @@
  * The process that uses a device for another one (device.ts). It receives its tasks and the PIN from that process, so
  * that no command line or environment shows them.
  */
-import type { Task, TaskResult } from "./device.ts";
+import type { DeviceSession, Task, TaskResult } from "./device.ts";
 import { DeviceError } from "./failure.ts";
-import type { DeviceReference, ObjectReference } from "./reference.ts";
-
-export interface Session {
-  /** Returns the ed25519 public key, 32 bytes, of the key that has this name now. */
-  readonly find: (key: ObjectReference) => Uint8Array | Promise<Uint8Array>;
-  /** Returns a signature of 64 bytes. */
-  readonly sign: (key: ObjectReference, bytes: Uint8Array) => Uint8Array | Promise<Uint8Array>;
-}
+import type { DeviceReference } from "./reference.ts";
 
 /** Each kind of device is imported only when used, with its libraries. */
-const open = async (device: DeviceReference, pin: string): Promise<Session> =>
+const open = async (device: DeviceReference, pin: string): Promise<DeviceSession> =>
   device.kind === "pkcs11"
     ? (await import("./cryptoki.ts")).openToken(device, pin)
     : (await import("./kms.ts")).openKms(device.region);
 
-let session: Session | undefined;
+let session: DeviceSession | undefined;
 
 async function runTask(task: Task): Promise<TaskResult> {
   try {

@@ -59,16 +59,16 @@ test.each(["http", "https"])("%s: clients that never read their responses lock o
   const isPlain = scheme === "http";
   const secured = { ...own, ca: authority.cert, requestCert: true };
   const port = await listen(isPlain ? createServer(handle) : createTlsServer(secured, handle));
-  const ask = (path: string, who: object) => {
+  const sendRequest = (path: string, who: object) => {
     const options = { host: "127.0.0.1", port, path, agent: false as const, ca: authority.cert, ...who };
     const asked = isPlain ? requestHttp(options) : requestHttps(options);
     closers.push(() => asked.destroy());
     return once(asked.on("error", () => {}).end(), "response");
   };
   const [one, many] = isPlain ? [{}, { localAddress: "127.0.0.2" }] : [client!, attacker!];
-  const first = ask("/held", one);
-  for (let i = 0; i < 3 * maxOpen; i++) await ask("/large", many);
-  expect((await ask("/", one))[0].statusCode).toBe(200);
+  const first = sendRequest("/held", one);
+  for (let i = 0; i < 3 * maxOpen; i++) await sendRequest("/large", many);
+  expect((await sendRequest("/", one))[0].statusCode).toBe(200);
   held.resolve();
   expect((await first)[0].statusCode).toBe(200);
 });

@@ -22,7 +22,7 @@ type Peer = Pick<Socket, "remoteAddress" | "remotePort"> &
 interface Connection {
   readonly name: string;
   readonly socket: Socket;
-  readonly patience: NodeJS.Timeout;
+  readonly firstRequestTimer: NodeJS.Timeout;
   /** Connections without a request yet belong to the client "". */
   client: string;
   /** In-flight requests; an HTTP/2 session counts as one for its whole life. */
@@ -42,8 +42,8 @@ export function limitConnections(server: HttpServer | Http2Server, bounds: Conne
   server.prependListener("connection", (socket: Socket) => {
     if (connections.size >= maxOpen) evictOne();
     const name = nameOf(socket);
-    const patience = setTimeout(() => socket.destroy(), firstRequestMs);
-    const connection = { name, socket, patience, client: "", requests: 0 };
+    const firstRequestTimer = setTimeout(() => socket.destroy(), firstRequestMs);
+    const connection = { name, socket, firstRequestTimer, client: "", requests: 0 };
     connections.set(name, connection);
     join(connection, "");
     socket.once("close", () => remove(connection));
@@ -58,7 +58,7 @@ export function limitConnections(server: HttpServer | Http2Server, bounds: Conne
   }
 
   function remove(connection: Connection): void {
-    clearTimeout(connection.patience);
+    clearTimeout(connection.firstRequestTimer);
     leave(connection);
     // The system may have given its port to another connection.
     if (connections.get(connection.name) === connection) connections.delete(connection.name);
@@ -81,7 +81,7 @@ export function limitConnections(server: HttpServer | Http2Server, bounds: Conne
   function begin(peer: Peer): () => void {
     const connection = connections.get(nameOf(peer));
     if (!connection) return () => {};
-    clearTimeout(connection.patience);
+    clearTimeout(connection.firstRequestTimer);
     if (connection.client === "") join(connection, clientOf(peer));
     connection.requests += 1;
     return () => {

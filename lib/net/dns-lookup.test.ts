@@ -4,8 +4,8 @@ import { lookup } from "./dns-lookup.ts";
 
 test("concurrent lookups of one name share a single query", async () => {
   const answers: ((error: Error | null, found: LookupAddress[]) => void)[] = [];
-  const ask = (_name: string, _options: object, done: (typeof answers)[number]) => void answers.push(done);
-  const asked = vi.spyOn(dns, "lookup").mockImplementation(ask as never);
+  const fakeLookup = (_name: string, _options: object, done: (typeof answers)[number]) => void answers.push(done);
+  const asked = vi.spyOn(dns, "lookup").mockImplementation(fakeLookup as never);
   const find = (name: string, all: boolean) =>
     new Promise((resolve) => lookup(name, { all }, (error, found, family) => resolve(error ?? [found, family])));
   const lost = [find("lost.example", true), find("lost.example", false)];

@@ -10,21 +10,21 @@ test("reconnects after a server closes gracefully or abruptly", async () => {
   server.on("session", (session) => connections.push(session));
   await once(server.listen(0, "127.0.0.1"), "listening");
   const session = createSession(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, () => ({}));
-  const ask = async () => {
+  const sendRequest = async () => {
     const stream = await session.request("POST", "/", {}, {});
     const [headers] = await once(stream.resume().end(), "response");
     await once(stream, "close");
     return headers[":status"];
   };
-  expect(await ask()).toBe(200);
-  expect(await ask()).toBe(200);
+  expect(await sendRequest()).toBe(200);
+  expect(await sendRequest()).toBe(200);
   expect(connections).toHaveLength(1);
   for (const leave of ["close", "destroy"] as const) {
     const [now] = connections.slice(-1);
     const gone = once(now!, "close");
     now![leave]();
     await gone;
-    await expect.poll(ask).toBe(200);
+    await expect.poll(sendRequest).toBe(200);
   }
   expect(connections).toHaveLength(3);
   session.end();

@@ -20,7 +20,7 @@ test("continuous requests for final blocks take at most a tenth of the time, and
   let now = 0;
   let worked = 0;
   let waited = 0;
-  const ask = throttleByTime(
+  const sendRequest = throttleByTime(
     async (milliseconds: number) => {
       now += milliseconds;
       worked += milliseconds;
@@ -31,9 +31,9 @@ test("continuous requests for final blocks take at most a tenth of the time, and
       waited += milliseconds;
     },
   );
-  for (let i = 0; i < 100; i++) await ask(10);
+  for (let i = 0; i < 100; i++) await sendRequest(10);
   expect(waited).toBe(0);
-  while (now < 600_000) await ask(10);
+  while (now < 600_000) await sendRequest(10);
   expect(worked).toBeLessThanOrEqual(62_000);
   expect(worked).toBeGreaterThan(59_000);
 });

@@ -2,7 +2,7 @@
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
-  name: orders.validatorswarm.io
+  name: attribution.validatorswarm.io
   labels:
     app.kubernetes.io/name: validator-swarm-operator
 spec:
@@ -65,8 +65,8 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding
 metadata:
-  name: orders.validatorswarm.io
+  name: attribution.validatorswarm.io
   labels:
     app.kubernetes.io/name: validator-swarm-operator
 spec:
-  policyName: orders.validatorswarm.io
+  policyName: attribution.validatorswarm.io

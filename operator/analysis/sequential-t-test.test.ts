@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { noMoments, runSequentialTTest, withValue } from "./sequential-t-test.ts";
 
-const seen = { least: 0, atZero: 1 };
+const seen = { min: 0, atZero: 1 };
 const momentsOf = (values: readonly number[]) => values.reduce(withValue, noMoments);
 
 /** Logarithm of the normal density, without the constant that both hypotheses share. */

@@ -71,7 +71,7 @@ const minWindowsToPromote = 15;
 /** Number of events above which a share shows its own variance. */
 const fewEvents = 3;
 
-const none: GroupStats = { samples: 0, figure: 0 };
+const none: GroupStats = { samples: 0, value: 0 };
 
 /**
  * Adds a window to the tallies, one for each analysis. A window in which a metric was not observed does not count for
@@ -99,7 +99,7 @@ export function withWindow(
 function addDifference({ metric, moments, changed, others }: Tally, difference: Difference): Tally {
   const plus = (a: GroupStats, b: GroupStats): GroupStats => ({
     samples: a.samples + b.samples,
-    figure: a.figure + b.figure,
+    value: a.value + b.value,
   });
   return {
     metric,
@@ -146,8 +146,8 @@ function evaluateMetric(analysis: Analysis, tally: Tally | undefined, abortRate:
     windows: moments.count,
     changedSamples: changed.samples,
     othersSamples: others.samples,
-    changedValue: figureOf(tally, changed),
-    othersValue: figureOf(tally, others),
+    changedValue: groupValue(tally, changed),
+    othersValue: groupValue(tally, others),
     excess: moments.mean,
     ...evidence,
   } as const;
@@ -167,8 +167,8 @@ const emptyFinding = {
 } as const;
 
 /** Share of all trials; for other metrics, the mean of the windows' figures. */
-const figureOf = ({ metric, moments }: Tally, { samples, figure }: GroupStats) =>
-  isProportion(metric) ? figure / Math.max(1, samples) : figure / moments.count;
+const groupValue = ({ metric, moments }: Tally, { samples, value }: GroupStats) =>
+  isProportion(metric) ? value / Math.max(1, samples) : value / moments.count;
 
 /**
  * Bounds the variance of a metric's windows, which may be similar by chance. A proportion's variance is at least that
@@ -181,10 +181,10 @@ function varianceBoundsOf(analysis: Analysis, { metric, moments, changed, others
   // Variance of the Mann-Whitney estimate for identical distributions, without its small term.
   if (metric === "FinalityLatency")
     return { min: (moments.count / 12) * (1 / changed.samples + 1 / others.samples), atZero: 1 };
-  const variance = ({ samples, figure }: GroupStats) => (Math.min(figure, fewEvents) + 1) / samples / (samples + 2);
+  const variance = ({ samples, value }: GroupStats) => (Math.min(value, fewEvents) + 1) / samples / (samples + 2);
   const min = moments.count * (variance(changed) + marginFactor(analysis) ** 2 * variance(others));
-  const share = changed.figure / Math.max(1, changed.samples);
-  const limit = (marginFactor(analysis) * others.figure) / Math.max(1, others.samples) + minProportionMargin;
+  const share = changed.value / Math.max(1, changed.samples);
+  const limit = (marginFactor(analysis) * others.value) / Math.max(1, others.samples) + minProportionMargin;
   return { min, atZero: share > limit ? Math.min(1, (limit * (1 - limit)) / (share * (1 - share))) : 1 };
 }
 

@@ -10,7 +10,7 @@ import type { Analysis, Histogram, Metric, Proportion, SeatWindow, Window } from
 export interface GroupStats {
   readonly samples: number;
   /** Number of events for a proportion; for other metrics, the window's own value. */
-  readonly figure: number;
+  readonly value: number;
 }
 
 export interface Difference {
@@ -81,7 +81,7 @@ function proportionDifference(
   const [a, b] = knownValues(candidates, others)?.map(sumProportions) ?? [];
   if (!a || !b || a.trials === 0 || b.trials === 0) return undefined;
   const limit = (marginFactor(analysis) * b.events) / b.trials + minProportionMargin;
-  const side = ({ trials, events }: Proportion): GroupStats => ({ samples: trials, figure: events });
+  const side = ({ trials, events }: Proportion): GroupStats => ({ samples: trials, value: events });
   return { value: a.events / a.trials - limit, changed: side(a), others: side(b) };
 }
 
@@ -99,7 +99,7 @@ function latencyDifference(candidates: Maybe<Histogram>, others: Maybe<Histogram
   const [a, b] = knownValues(candidates, others)?.map(sumHistograms) ?? [];
   const above = a && b && probabilityAbove(a, b, marginFactor(analysis));
   if (!a || !b || above === undefined) return undefined;
-  const side = (of: Histogram): GroupStats => ({ samples: sizeOf(of), figure: quantile(of, reportedQuantile) ?? 0 });
+  const side = (of: Histogram): GroupStats => ({ samples: sizeOf(of), value: quantile(of, reportedQuantile) ?? 0 });
   return { value: above - 0.5, changed: side(a), others: side(b) };
 }
 
@@ -120,10 +120,10 @@ const lagOf = ({ lag, timeouts }: SeatWindow): Lag | undefined =>
 function lagDifference(candidates: Maybe<Lag>, others: Maybe<Lag>, analysis: Analysis): Difference | undefined {
   const [a, b] = knownValues(candidates, others)?.map(meanLag) ?? [];
   if (!a || !b) return undefined;
-  return { value: a.figure - marginFactor(analysis) * b.figure - minLagMarginBlocks, changed: a, others: b };
+  return { value: a.value - marginFactor(analysis) * b.value - minLagMarginBlocks, changed: a, others: b };
 }
 
 const meanLag = (lags: readonly Lag[]): GroupStats => ({
   samples: lags.reduce((so, { views }) => so + views, 0),
-  figure: lags.reduce((so, { blocks }) => so + blocks, 0) / lags.length,
+  value: lags.reduce((so, { blocks }) => so + blocks, 0) / lags.length,
 });

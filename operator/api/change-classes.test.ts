@@ -7,7 +7,8 @@ import { kinds } from "./crd/definitions.ts";
 import { fieldsOf } from "./crd/reference-docs.ts";
 import { changeRules, objectChangeRules } from "./rules/swarm-rules.ts";
 import { member } from "./testing/invalid-fields.ts";
-import { type Edits, withEdits } from "./testing/invalid-specs.ts";
+import { withEdits } from "./testing/invalid-specs.ts";
+import type { Edits } from "./testing/types.ts";
 import { checkChange, checkValidatorSwarm, type ValidatorSwarmSpec } from "./validator-swarm.ts";
 
 const quickstart: unknown = parse(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));

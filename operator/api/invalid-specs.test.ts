@@ -7,7 +7,8 @@ import { kinds } from "./crd/definitions.ts";
 import { withDefaults } from "./crd/structural-schema.ts";
 import type { SwarmVersion } from "./rules/swarm-rules.ts";
 import { findViolations } from "./testing/admission.ts";
-import { type InvalidSpec, invalidSpecs, withEdits } from "./testing/invalid-specs.ts";
+import { invalidSpecs, withEdits } from "./testing/invalid-specs.ts";
+import type { InvalidSpec } from "./testing/types.ts";
 import { checkChange, checkValidatorSwarm } from "./validator-swarm.ts";
 
 const quickstart: unknown = parse(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));

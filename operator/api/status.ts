@@ -55,7 +55,7 @@ const disruptionLock = z.strictObject({
     .meta({ description: "Identities that are not deleted during the disruption." }),
   power: count().meta({ description: "Voting power that is taken down in addition to what is unavailable already." }),
   podUid: anyText(63).optional().meta({ description: "Pod that is replaced, for `restart`." }),
-  takenAt: time().meta({ description: "When the disruption lock was acquired." }),
+  acquiredAt: time().meta({ description: "When the disruption lock was acquired." }),
 });
 
 const membershipChange = z.strictObject({
@@ -155,7 +155,7 @@ const canary = z.strictObject({
 
 const side = z.strictObject({
   samples: count().meta({ description: "Samples." }),
-  figure: number().meta({ description: "Sum of the events, or of the per-window values." }),
+  value: number().meta({ description: "Sum of the events, or of the per-window values." }),
 });
 
 const tallies = () =>
@@ -183,7 +183,7 @@ const trial = z.strictObject({
   chosenAt: time().meta({ description: "When the seats were chosen, or could start again." }),
   since: time().optional().meta({ description: "When all of these seats voted with the overrides." }),
   idleSince: time().optional().meta({ description: "When the trial was interrupted." }),
-  counted: count().meta({ description: "End of the newest window that is counted, ms since the Unix epoch." }),
+  countedUntil: count().meta({ description: "End of the newest window that is counted, ms since the Unix epoch." }),
   tallies: tallies(),
   outcome: z
     .strictObject({
@@ -198,7 +198,9 @@ const trial = z.strictObject({
 const failure = {
   reason: anyText(80).meta({ description: "Reason, one word." }),
   message: anyText(1_024).meta({ description: "Human-readable reason." }),
-  again: z.boolean().meta({ description: "Whether the same release may be tried again, because it is not at fault." }),
+  retryable: z
+    .boolean()
+    .meta({ description: "Whether the same release may be tried again, because it is not at fault." }),
   at: time().meta({ description: "When the rollout failed." }),
   moved: count().meta({ description: "Seats that green identities held at that time." }),
 };
@@ -208,7 +210,7 @@ const greenRollout = z.strictObject({
   to: anyText(80).meta({ description: "Revision of the green fleet." }),
   stage: z.enum(stages).meta({ description: "Stage of the rollout." }),
   since: time().meta({ description: "When the stage began." }),
-  began: time().meta({ description: "When the rollout began." }),
+  startedAt: time().meta({ description: "When the rollout began." }),
   idleSince: time().optional().meta({ description: "When the swarm was hibernated or paused." }),
   heldSince: time().optional().meta({ description: "When a user paused the rollout." }),
   gatewaysSince: time().optional().meta({ description: "When the promotion started waiting for gateways." }),
@@ -224,21 +226,21 @@ const greenRollout = z.strictObject({
     ["seat"],
     200,
   ).meta({ description: "Both identities of every seat." }),
-  followed: z
+  caughtUp: z
     .array(anyText(80))
     .max(200)
     .meta({ description: "Green identities that have caught up with the chain once." }),
-  unwell: entries(
+  unhealthy: entries(
     z.strictObject({
       identity: anyText(80).meta({ description: "The green identity." }),
-      why: z.enum(["behind", "silent", "unreported"]).meta({ description: "What is wrong with the identity." }),
+      reason: z.enum(["behind", "silent", "unreported"]).meta({ description: "What is wrong with the identity." }),
       since: time().meta({ description: "When the identity became unhealthy." }),
       height: count().optional().meta({ description: "Height at which the identity has stood since then, blocks." }),
     }),
     ["identity"],
     200,
   ).meta({ description: "Green identities that are not healthy." }),
-  consented: z.boolean().meta({ description: "Whether the promotion may begin." }),
+  approved: z.boolean().meta({ description: "Whether the promotion may begin." }),
   before: anyText(80).meta({ description: "Last rollout command issued with `swarm` before the rollout began." }),
   evidence: z
     .strictObject({
@@ -251,7 +253,7 @@ const greenRollout = z.strictObject({
     .strictObject({
       moved: z.array(name()).max(200).meta({ description: "Seats that green identities hold." }),
       since: time().meta({ description: "When all of these seats voted." }),
-      counted: count().meta({ description: "End of the newest window that is counted, ms since the Unix epoch." }),
+      countedUntil: count().meta({ description: "End of the newest window that is counted, ms since the Unix epoch." }),
       tallies: tallies(),
     })
     .optional()
@@ -261,7 +263,7 @@ const greenRollout = z.strictObject({
 
 const failedRollout = z.strictObject({
   revision: anyText(80).meta({ description: "Revision that is not tried again." }),
-  ended: time().meta({ description: "When blue identities held every seat again." }),
+  endedAt: time().meta({ description: "When blue identities held every seat again." }),
   ...failure,
 });
 
@@ -287,12 +289,12 @@ const lossReason = () =>
   ]);
 
 /** State that the operator persists between reconciles. */
-const memory = z.strictObject({
+const operatorState = z.strictObject({
   seats: entries(
     z.strictObject({
       seat: name().meta({ description: "Seat." }),
       generation: count().meta({ description: "Highest generation that the seat has had." }),
-      made: z.boolean().meta({
+      volumeSeen: z.boolean().meta({
         description: "Whether the identity's volume was seen. If so, no volume of this name is created again.",
       }),
     }),
@@ -303,7 +305,7 @@ const memory = z.strictObject({
     z.strictObject({
       identity: anyText(80).meta({ description: "Name of the identity." }),
       since: time().meta({ description: "When the identity went missing." }),
-      why: lossReason().meta({ description: "What is wrong with the identity." }),
+      reason: lossReason().meta({ description: "What is wrong with the identity." }),
     }),
     ["identity"],
     200,
@@ -342,9 +344,9 @@ const governance = z.strictObject({
   transaction: z
     .strictObject({
       id: digest().meta({ description: "SHA-256 of the transaction, hexadecimal." }),
-      outcome: z.enum(["Pending", "Granted", "Refused", "Overtaken"]).meta({
+      outcome: z.enum(["Pending", "Granted", "Refused", "Superseded"]).meta({
         description:
-          "Outcome on the chain. Overtaken: another transaction was executed first, and no validator knows this one.",
+          "Outcome on the chain. Superseded: another transaction was executed first, and no validator knows this one.",
       }),
       message: anyText(1_024).meta({ description: "Reason, or what the transaction waits for; may be empty." }),
     })
@@ -368,7 +370,7 @@ export const status = z.strictObject({
   epoch: count().default(0).meta({ description: "Epoch of the current validator set." }),
   power: power.optional().meta({ description: "Voting power. Unset before genesis." }),
   seats: entries(seat, ["name"], 200).meta({ description: "All seats that the spec or the chain names." }),
-  permit: disruptionLock.optional().meta({
+  disruptionLock: disruptionLock.optional().meta({
     description: "The disruption lock, which the operator must hold to disrupt a validator. Unset while it is free.",
   }),
   membershipChange: membershipChange.optional().meta({ description: "The current change of the validator set." }),
@@ -378,7 +380,7 @@ export const status = z.strictObject({
   lastCheckpoint: checkpoint
     .optional()
     .meta({ description: "Newest checkpoint kept outside the validators' volumes." }),
-  memory: memory.optional().meta({
+  operatorState: operatorState.optional().meta({
     description: "Internal state that the operator persists between reconciles. Do not edit.",
   }),
 });

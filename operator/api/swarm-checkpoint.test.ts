@@ -3,7 +3,8 @@ import { kinds } from "./crd/definitions.ts";
 import { withDefaults } from "./crd/structural-schema.ts";
 import { checkCheckpointChange, checkSwarmCheckpoint, readCheckpointStatus } from "./swarm-checkpoint.ts";
 import { findViolations } from "./testing/admission.ts";
-import { type Edits, withEdits } from "./testing/invalid-specs.ts";
+import { withEdits } from "./testing/invalid-specs.ts";
+import type { Edits } from "./testing/types.ts";
 
 const schema = kinds[1]!.schema;
 const daily = {

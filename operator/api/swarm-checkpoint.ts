@@ -73,7 +73,7 @@ const swarmCheckpointSchema = z.strictObject({
 });
 
 /** Spec of a checkpoint, with every default filled in. */
-export type SwarmCheckpointSpec = z.infer<typeof checkpointSpec>;
+type SwarmCheckpointSpec = z.infer<typeof checkpointSpec>;
 /** Progress and result of a checkpoint. */
 export type SwarmCheckpointStatus = z.infer<typeof checkpointStatus>;
 /** A checkpoint with every default filled in. */

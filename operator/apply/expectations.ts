@@ -6,7 +6,7 @@
 import type { ObjectCache } from "../kube/informers.ts";
 import { type Kind, keyOf, type ObjectKey, type StoredObject } from "../kube/objects.ts";
 import type { WriteResult } from "../kube/writer.ts";
-import type { EnsureResult } from "./gateways.ts";
+import type { EnsureResult } from "./ensure-result.ts";
 
 interface Write {
   readonly kind: Kind;
@@ -53,7 +53,7 @@ export function trackWrite(writes: Expectations, swarm: ObjectKey, kind: Kind, r
   if (result.kind === "unavailable") return { kind: "failed", retryAfterMs: result.retryAfterMs };
   if (result.kind !== "applied" && result.kind !== "unchanged") return { kind: "refused", message: result.message };
   writes.expectWrite(swarm, kind, result.object);
-  return { kind: "kept" };
+  return { kind: "ensured" };
 }
 
 function isObserved({ kind, key, uid, version }: Write, objects: ObjectCache): boolean {

@@ -33,7 +33,7 @@ const [first, second] = ["consortium-frankfurt-0", "consortium-frankfurt-1"];
 
 test("each seat has a Service of the requested type on the peer port, even before it is ready", async () => {
   await writer.apply(services, serviceObject(swarm, spec, "consortium-peers", "peers"));
-  expect(await keep({ type: "NodePort", port: 7200 }, { [first]: 1, [second]: 3 })).toEqual({ kind: "kept" });
+  expect(await keep({ type: "NodePort", port: 7200 }, { [first]: 1, [second]: 3 })).toEqual({ kind: "ensured" });
   expect(all().map(({ metadata }) => metadata.name)).toEqual(["consortium-peers", first, second].sort());
   expect(named(second)).toMatchObject({
     metadata: { ownerReferences: [{ uid: swarm.metadata.uid }] },

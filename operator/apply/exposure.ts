@@ -12,8 +12,8 @@ import { networkPolicyObject } from "../objects/network-policy.ts";
 import type { Platform } from "../objects/platform.ts";
 import { seatServiceObject } from "../objects/service.ts";
 import { contains } from "./compare.ts";
+import type { EnsureResult } from "./ensure-result.ts";
 import { type Expectations, trackWrite } from "./expectations.ts";
-import type { EnsureResult } from "./gateways.ts";
 import { removeObject } from "./remove-object.ts";
 
 export interface PolicyContext {
@@ -37,13 +37,13 @@ export interface ExposureContext extends PolicyContext {
 export async function ensureNetworkPolicy(context: PolicyContext): Promise<EnsureResult> {
   const { swarm, spec, platform } = context;
   // On the devnet everything listens on the loopback address only.
-  if (platform.operatorNamespace === undefined) return { kind: "kept" };
+  if (platform.operatorNamespace === undefined) return { kind: "ensured" };
   return ensureObject(context, networkPolicies, networkPolicyObject(swarm, spec, platform.operatorNamespace));
 }
 
 async function ensureObject(context: PolicyContext, kind: Kind, object: KubeObject): Promise<EnsureResult> {
   const { swarm, objects, writer, writes } = context;
-  if (contains(objects.get(kind, keyOf(object)), object)) return { kind: "kept" };
+  if (contains(objects.get(kind, keyOf(object)), object)) return { kind: "ensured" };
   const result = trackWrite(writes, keyOf(swarm), kind, await writer.apply(kind, object));
   if (result.kind !== "refused") return result;
   return { kind: "refused", message: `${kind.kind} ${object.metadata.name}: ${result.message}` };
@@ -56,7 +56,7 @@ export async function ensureSeatServices(context: ExposureContext): Promise<Ensu
   const { swarm, spec, seats, objects, writer, writes } = context;
   const key = keyOf(swarm);
   const exposed = spec.exposure.type === "ClusterIP" ? [] : seats;
-  let refused: EnsureResult = { kind: "kept" };
+  let refused: EnsureResult = { kind: "ensured" };
   for (const { name: seat, identity, generation } of exposed) {
     // While a seat has no holder, its Service stays as it is.
     if (identity === "") continue;

@@ -58,7 +58,7 @@ test("those of an earlier operator stay until as many others take payments", asy
   const former = { metadata: { name, namespace, labels }, spec: { replicas: 5 } };
   stored.fixture.server.objects.create({ resource: "apps/v1/deployments", namespace, name }, former, "autoscaler");
   for (const available of [0, 4]) {
-    expect(await keep()).toEqual({ kind: "kept" });
+    expect(await keep()).toEqual({ kind: "ensured" });
     expect(replicas()).toBe(5);
     expect(find(deployments)).toBeDefined();
     serve(available);
@@ -87,7 +87,7 @@ test("no gateway runs while the swarm hibernates, even if an autoscaler owns the
   const path = { resource: "apps/v1/statefulsets", namespace, name };
   stored.fixture.server.objects.merge(path, { spec: { replicas: 7 } }, "autoscaler");
   const scaled = async (hibernate: boolean) => {
-    expect(await keep({}, hibernate)).toEqual({ kind: "kept" });
+    expect(await keep({}, hibernate)).toEqual({ kind: "ensured" });
     return replicas();
   };
   expect([await scaled(false), await scaled(true), await scaled(false)]).toEqual([7, 0, stored.spec.gateway.replicas]);
@@ -102,7 +102,7 @@ test("each has a volume, which stays when its pod goes and when there are fewer 
 
 test("volumes are expanded in place, because claim templates are immutable; a new class is rejected with a message", async () => {
   const before = find(statefulSets);
-  expect(await keep({ size: "50Gi" })).toEqual({ kind: "kept" });
+  expect(await keep({ size: "50Gi" })).toEqual({ kind: "ensured" });
   expect(await keep({ storageClassName: "other" })).toMatchObject({
     kind: "refused",
     message: expect.stringContaining("keep their StorageClass"),
@@ -138,9 +138,9 @@ test("deleting the swarm applies the current retain policy to all gateway volume
       writer,
       writes: createExpectations(),
     });
-  expect(await leave("Retain")).toEqual({ kind: "kept" });
+  expect(await leave("Retain")).toEqual({ kind: "ensured" });
   expect(volumes().map((each) => each.metadata.ownerReferences ?? [])).toEqual([[], []]);
-  expect(await leave("Delete")).toEqual({ kind: "kept" });
+  expect(await leave("Delete")).toEqual({ kind: "ensured" });
   expect(volumes().filter((each) => each.metadata.deletionTimestamp === undefined)).toEqual([]);
 });
 

@@ -21,6 +21,7 @@ import { gatewayName, greenGatewayName, operatorName } from "../objects/names.ts
 import type { Platform } from "../objects/platform.ts";
 import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
 import { contains } from "./compare.ts";
+import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./expectations.ts";
 import { removeObject } from "./remove-object.ts";
 import { type RevisionContext, resolveRevision } from "./revisions.ts";
@@ -29,15 +30,6 @@ export interface GatewayContext extends RevisionContext, Pick<GatewayInput, "val
   readonly revisions: GatewayRevisions;
   readonly platform: Platform;
 }
-
-export type EnsureResult =
-  | { readonly kind: "kept" }
-  /** The message is for an Event: a user has to change something. */
-  | { readonly kind: "refused"; readonly message: string }
-  /** The outcome of the write is unknown; the next reconcile starts from fresh objects. */
-  | { readonly kind: "failed"; readonly retryAfterMs: number };
-
-export const ensured: EnsureResult = { kind: "kept" };
 
 export async function ensureGateways(context: GatewayContext): Promise<EnsureResult> {
   const { swarm, spec, validators, protocolVersion, revisions, platform, objects, writer, writes } = context;
@@ -56,10 +48,10 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
     if (result.kind === "refused") refused = result;
   }
   const scaled = await keepFormerScale(context);
-  if (scaled.kind !== "kept") return scaled;
+  if (scaled.kind !== "ensured") return scaled;
   for (const found of findObsoleteDeployments(context)) {
     const removed = await removeObject({ writer, writes, key }, deployments, found);
-    if (removed.kind !== "kept") return removed;
+    if (removed.kind !== "ensured") return removed;
   }
   for (const object of gatewayPods(order, platform, objects.childrenOf(pods, key))) {
     if (contains(objects.get(pods, keyOf(object)), object)) continue;

@@ -52,27 +52,27 @@ test("a disruption budget relaxed by hand for a drain is restored, and unmanaged
     expect(specOf("quickstart")).toEqual({ minAvailable: 3, selector: expect.anything() });
   }
 
-  fixture.server.objects.create(pathOf(resource, "other"), { spec: { minAvailable: 1 } }, "somebody");
+  fixture.server.objects.create(pathOf(resource, "other"), { spec: { minAvailable: 1 } }, "other-manager");
   expect(await keep("other", "")).toMatchObject({ kind: "refused", message: expect.stringContaining("conflict") });
   expect(specOf("other")).toEqual({ minAvailable: 1 });
 });
 
 test("a disruption lock that was edited or restored from a backup can still be released", async () => {
-  const name = "quickstart-permit";
+  const name = "quickstart-disruption-lock";
   const claim = { id: "restart a", purpose: "restart", seats: [], identities: [], power: 0, podUid: "" } as const;
-  const take = (version: string) =>
+  const acquire = (version: string) =>
     act({ kind: "acquire-lock", claim: { ...claim, transaction: undefined }, version, ...why });
   const seen = () => {
     const found = find(configMaps, name);
-    return { version: found?.metadata.resourceVersion ?? "", permit: readLock(found).kind };
+    return { version: found?.metadata.resourceVersion ?? "", lock: readLock(found).kind };
   };
-  expect(await take("")).toEqual({ kind: "done" });
-  edit("/v1/configmaps", name, { data: { "permit.json": JSON.stringify({ ...claim, takenAt: 1 }) } });
-  expect(seen().permit).toBe("found");
+  expect(await acquire("")).toEqual({ kind: "done" });
+  edit("/v1/configmaps", name, { data: { "lock.json": JSON.stringify({ ...claim, acquiredAt: 1 }) } });
+  expect(seen().lock).toBe("found");
   expect(await act({ kind: "release-lock", id: claim.id, version: seen().version, ...why })).toEqual({ kind: "done" });
-  expect(seen().permit).toBe("none");
-  expect(await take(seen().version)).toEqual({ kind: "done" });
-  expect(seen().permit).toBe("found");
+  expect(seen().lock).toBe("none");
+  expect(await acquire(seen().version)).toEqual({ kind: "done" });
+  expect(seen().lock).toBe("found");
 });
 
 test("a validator's next pod starts even if its ConfigMap was edited or deleted", async () => {
@@ -96,6 +96,6 @@ test("a validator's next pod starts even if its ConfigMap was edited or deleted"
 
   // While the pod runs, a deleted one comes back: the pod could not start again once its node restarts.
   fixture.server.objects.remove(pathOf("/v1/configmaps", name), {});
-  expect(await updateRunningPods({ ...context, genesis: undefined })).toEqual({ kind: "kept" });
+  expect(await updateRunningPods({ ...context, genesis: undefined })).toEqual({ kind: "ensured" });
   expect(find(configMaps, name)?.["data"]).toEqual(written);
 });

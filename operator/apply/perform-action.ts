@@ -187,7 +187,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
     }
 
     case "acquire-lock": {
-      const held = { ...action.claim, takenAt: context.now(), submittedAt: undefined };
+      const held = { ...action.claim, acquiredAt: context.now(), submittedAt: undefined };
       // An apply can also update, so a free lock is created first, without its data, which later applies own.
       const { data: _, ...bare } = lockObject(swarm, "", undefined);
       const free = action.version === "" ? await writer.create(configMaps, bare) : undefined;
@@ -198,18 +198,17 @@ export async function performAction(action: Action, context: PerformContext): Pr
     case "release-lock":
       return write(configMaps, applyLock(context, action.version, undefined));
     case "submit-governance": {
-      const { permit } = snapshot;
+      const { lock } = snapshot;
       if (context.operatorKey.kind === "missing") return { kind: "refused", message: context.operatorKey.reason };
-      if (permit?.transaction?.id !== action.transaction.id)
+      if (lock?.transaction?.id !== action.transaction.id)
         return { kind: "outdated", message: "the lock is held for another disruption" };
-      const { version: _, ...claim } = permit;
+      const { version: _, ...claim } = lock;
       const held = { ...claim, submittedAt: context.now() };
       const recordSubmission = () => write(configMaps, applyLock(context, action.version, held));
       const submit = async () => fromCallResult(await validators.submit(key, action.transaction));
       // The first time, `submittedAt` is written before the submission, so a lock without it was certainly never
       // submitted. Later the submission comes first, so it is repeated even if the operator crashes in between.
-      const [first, second] =
-        permit.submittedAt === undefined ? [recordSubmission, submit] : [submit, recordSubmission];
+      const [first, second] = lock.submittedAt === undefined ? [recordSubmission, submit] : [submit, recordSubmission];
       const begun = await first();
       return begun.kind === "done" ? second() : begun;
     }

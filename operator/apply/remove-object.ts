@@ -2,8 +2,8 @@
 
 import type { Kind, ObjectKey, StoredObject } from "../kube/objects.ts";
 import type { RemoveOptions, Writer } from "../kube/writer.ts";
+import type { EnsureResult } from "./ensure-result.ts";
 import type { Expectations } from "./expectations.ts";
-import type { EnsureResult } from "./gateways.ts";
 
 export interface RemovalContext {
   readonly writer: Writer;
@@ -25,7 +25,7 @@ export async function removeObject(
     case "applied":
     case "gone":
       writes.expectDeletion(key, kind, object);
-      return { kind: "kept" };
+      return { kind: "ensured" };
     case "unavailable":
       return { kind: "failed", retryAfterMs: result.retryAfterMs };
     case "conflict":

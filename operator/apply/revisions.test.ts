@@ -24,12 +24,13 @@ const context = (image: string): RevisionContext => ({
 const revision = (image: string) => revisionOf({ ...spec, image });
 const recorded = () => all().flatMap((each) => (readRevision(each) ? [each.metadata.name] : []));
 const names = (...images: readonly string[]) => images.map((image) => `quickstart-revision-${revision(image)}`).sort();
-const memory = { seats: [], lost: [], epoch: 0, declinedDrains: [] };
-const status = (of: object) => ({ memory: { ...memory, ...of } }) as unknown as ValidatorSwarmStatus;
+const operatorState = { seats: [], lost: [], epoch: 0, declinedDrains: [] };
+const status = (of: object) => ({ operatorState: { ...operatorState, ...of } }) as unknown as ValidatorSwarmStatus;
 
 test("every revision that a status names stays on record, however often the spec changes", async () => {
   putConfigMap(fixture, "quickstart-genesis", {}, namespace);
-  for (const image of ["one", "two", "three"]) expect(await recordRevision(context(image))).toEqual({ kind: "kept" });
+  for (const image of ["one", "two", "three"])
+    expect(await recordRevision(context(image))).toEqual({ kind: "ensured" });
   const rollout = { from: revision("one"), to: revision("two") };
   const under = status({ revision: revision("one"), rollout });
   await pruneRevisions(context("three"), [under, under]);

@@ -11,8 +11,8 @@ import { revisionAnnotation, revisionName } from "../objects/names.ts";
 import { readRevision, revisionObject } from "../objects/state-config-maps.ts";
 import { revisionOf, specOfRevision } from "../plan/revision.ts";
 import { contains } from "./compare.ts";
+import type { EnsureResult } from "./ensure-result.ts";
 import { type Expectations, trackWrite } from "./expectations.ts";
-import type { EnsureResult } from "./gateways.ts";
 import { removeObject } from "./remove-object.ts";
 
 export interface RevisionContext {
@@ -31,12 +31,12 @@ export async function recordRevision({ swarm, spec, objects, writer, writes }: R
   const record = revisionObject(swarm, spec);
   const known = objects.get(configMaps, keyOf(record));
   // A record that an earlier swarm of this name owns would be deleted with that swarm, so this swarm takes it over.
-  if (known && contains(known, record)) return { kind: "kept" };
+  if (known && contains(known, record)) return { kind: "ensured" };
   return trackWrite(writes, keyOf(swarm), configMaps, await writer.apply(configMaps, record));
 }
 
 interface ResolvedRevision {
-  readonly kind: "described";
+  readonly kind: "resolved";
   readonly revision: string;
   readonly spec: ValidatorSwarmSpec;
 }
@@ -51,7 +51,7 @@ export function resolveRevision(
   const kept = objects.get(configMaps, namespace === undefined ? record : `${namespace}/${record}`);
   const own = specOfRevision(spec, revision, readRevision(kept));
   return own
-    ? { kind: "described", revision, spec: own }
+    ? { kind: "resolved", revision, spec: own }
     : {
         kind: "refused",
         message: `ConfigMap ${record}, from which its pod is made, is missing or was changed. Restore it, or set the spec back to its former values.`,
@@ -74,12 +74,12 @@ export async function pruneRevisions(
   for (const record of objects.childrenOf(configMaps, key)) {
     if (readRevision(record) === undefined || wanted.has(record.metadata.name)) continue;
     const removed = await removeObject({ writer, writes, key }, configMaps, record);
-    if (removed.kind !== "kept") return removed;
+    if (removed.kind !== "ensured") return removed;
   }
-  return { kind: "kept" };
+  return { kind: "ensured" };
 }
 
 function revisionsIn(status: ValidatorSwarmStatus | undefined): readonly string[] {
-  const { revision, rollout } = status?.memory ?? {};
+  const { revision, rollout } = status?.operatorState ?? {};
   return [revision, rollout?.from, rollout?.to].flatMap((each) => each ?? []);
 }

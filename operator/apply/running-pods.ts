@@ -15,7 +15,7 @@ import {
   userPodMetadata,
 } from "../objects/names.ts";
 import { resourcesOf } from "../plan/revision.ts";
-import type { EnsureResult } from "./gateways.ts";
+import type { EnsureResult } from "./ensure-result.ts";
 import type { RevisionContext } from "./revisions.ts";
 import { type ConfigurationContext, ensureConfiguration } from "./validator-config.ts";
 
@@ -24,7 +24,7 @@ type RunningPodsContext = ConfigurationContext & RevisionContext;
 export async function updateRunningPods(context: RunningPodsContext): Promise<EnsureResult> {
   const { swarm, objects, writes } = context;
   const key = keyOf(swarm);
-  let refused: EnsureResult = { kind: "kept" };
+  let refused: EnsureResult = { kind: "ensured" };
   for (const pod of objects.childrenOf(pods, key)) {
     if (!identityOf(pod) || pod.metadata.deletionTimestamp !== undefined) continue;
     const configured = await ensureConfiguration(context, pod);

@@ -6,8 +6,8 @@ import { identityOf, regionLabel, revisionAnnotation } from "../objects/names.ts
 import type { Platform } from "../objects/platform.ts";
 import { configObject, withFormerRegion } from "../objects/validator-config.ts";
 import type { IdentityLabels, Snapshot } from "../plan/snapshot.ts";
+import { type EnsureResult, ensured } from "./ensure-result.ts";
 import { trackWrite } from "./expectations.ts";
-import { type EnsureResult, ensured } from "./gateways.ts";
 import { type RevisionContext, resolveRevision } from "./revisions.ts";
 
 export interface ConfigurationContext extends Pick<RevisionContext, "swarm" | "spec" | "objects"> {

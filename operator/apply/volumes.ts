@@ -9,8 +9,8 @@ import { isRecord, type KubeObject, keyOf, type ObjectKey, type StoredObject, te
 import type { Writer } from "../kube/writer.ts";
 import { componentOf } from "../objects/names.ts";
 import { keyRecord, readVolume } from "../objects/volume.ts";
+import type { EnsureResult } from "./ensure-result.ts";
 import { type Expectations, trackWrite } from "./expectations.ts";
-import type { EnsureResult } from "./gateways.ts";
 import { removeObject } from "./remove-object.ts";
 
 export interface VolumesContext {
@@ -24,7 +24,7 @@ export interface VolumesContext {
 }
 
 export async function expandVolumes({ claims, spec, key, writer, writes }: VolumesContext): Promise<EnsureResult> {
-  let refused: EnsureResult = { kind: "kept" };
+  let refused: EnsureResult = { kind: "ensured" };
   for (const claim of claims) {
     const wanted = desiredClaim(claim, spec);
     if (!wanted || claim.metadata.deletionTimestamp !== undefined || !isSmaller(claim, wanted.size)) continue;
@@ -63,7 +63,7 @@ export async function applyGatewayRetainPolicy({
     if (componentOf(claim) !== "gateway" || deletionTimestamp !== undefined) continue;
     if (spec.storage.retainPolicy === "Delete") {
       const removed = await removeObject({ writer, writes, key }, persistentVolumeClaims, claim);
-      if (removed.kind !== "kept") return removed;
+      if (removed.kind !== "ensured") return removed;
       continue;
     }
     // Earlier operators let the StatefulSet own the volumes that were to go with it.
@@ -71,9 +71,9 @@ export async function applyGatewayRetainPolicy({
     if (others.length === ownerReferences.length) continue;
     const result = await writer.merge(persistentVolumeClaims, claim, { metadata: { ownerReferences: others } });
     const freed = trackWrite(writes, key, persistentVolumeClaims, result);
-    if (freed.kind !== "kept") return freed;
+    if (freed.kind !== "ensured") return freed;
   }
-  return { kind: "kept" };
+  return { kind: "ensured" };
 }
 
 /** Size of a claim by the spec, and the annotations that the operator applies with it; undefined for others' claims. */

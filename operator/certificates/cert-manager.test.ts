@@ -75,7 +75,7 @@ test("requests all certificates, including the operator's, from the spec's issue
   const files = await issueOwn();
   const before = fixture.server.requests.length;
   const { certificates, result } = keep();
-  expect(await result).toEqual({ kind: "kept" });
+  expect(await result).toEqual({ kind: "ensured" });
   expect(certificates.credentials(keyOf(swarm))).toEqual(files);
   expect(certificates.credentials("bank/another")).toEqual({});
   // Existing Certificates are not written again, and the operator creates no authority of its own.
@@ -104,10 +104,10 @@ test("reports that cert-manager is missing", async () => {
 
 test("an edited Certificate is restored; issued certificates stay in use after cert-manager is removed", async () => {
   const files = await issueOwn();
-  expect(await keep().result).toEqual({ kind: "kept" });
+  expect(await keep().result).toEqual({ kind: "ensured" });
   const path = { resource, namespace, name: "quickstart-tls" };
   fixture.server.objects.merge(path, { spec: { dnsNames: ["elsewhere"] } }, "kubectl-edit");
-  expect(await keep().result).toEqual({ kind: "kept" });
+  expect(await keep().result).toEqual({ kind: "ensured" });
   expect(Object(fixture.server.objects.get(path).body["spec"]).dnsNames).toContain("quickstart-gateway");
 
   removeCertManager();

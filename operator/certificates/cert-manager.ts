@@ -5,7 +5,7 @@
 import { createSecureContext } from "node:tls";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { contains } from "../apply/compare.ts";
-import { type EnsureResult, ensured } from "../apply/gateways.ts";
+import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import { certificates, secrets } from "../kube/kinds.ts";
 import { type KubeObject, pathOf, readObject, type StoredObject, textAt } from "../kube/objects.ts";
@@ -70,7 +70,7 @@ export async function ensureCertificates(
   const files = { ca: pem("ca.crt"), cert: pem("tls.crt"), key: pem("tls.key") };
   if (Object.values(files).includes("")) {
     const why = `cert-manager has not issued Certificate ${own} yet: \`kubectl describe certificate ${own}\` says why.`;
-    return withoutCredentials(asked.kind === "kept" ? refused(why) : asked);
+    return withoutCredentials(asked.kind === "ensured" ? refused(why) : asked);
   }
   try {
     createSecureContext(files);

@@ -99,7 +99,7 @@ async function tryHandshake(
 test("the certificate authenticates a swarm's pods to the operator, and has no other names", async () => {
   const certificates = operator();
   expect(certificates.credentials(keyOf(swarm))).toEqual({});
-  expect(await certificates.ensure(swarm, spec, writer())).toEqual({ kind: "kept" });
+  expect(await certificates.ensure(swarm, spec, writer())).toEqual({ kind: "ensured" });
   const pod = await secret("quickstart-tls");
   const own = certificates.credentials(keyOf(swarm));
   expect(await tryHandshake(pod, own, "quickstart-eu-west-0-g1.quickstart-peers.default.svc")).toBe(
@@ -118,7 +118,7 @@ test("a swarm with checkpoints has a certificate for reading them, whose name va
   const certificates = operator();
   const checkpoints = { destination: {}, retention: 1, maxAgeSeconds: 300, verifyByRestore: true };
   const asking = { ...spec, checkpoints: { ...checkpoints, nodeSelector: {}, tolerations: [] } };
-  expect(await certificates.ensure(swarm, asking, writer())).toEqual({ kind: "kept" });
+  expect(await certificates.ensure(swarm, asking, writer())).toEqual({ kind: "ensured" });
   const { "tls.crt": text = "" } = await secret(checkpointTlsSecret(swarm.metadata.name));
   // `validator/rpc/authorization.ts` reads subjects in this order, the most specific part first.
   const subject = new X509Certificate(text).subject.split("\n").reverse().join(",");
@@ -167,14 +167,14 @@ test("the operator's Secret is renewed even after a backup tool has rewritten it
   const path = pathOf(secrets, namespace, "quickstart-tls");
   const body = { type: "application/merge-patch+json", value: { data: { "tls.crt": "eA==" } } } as const;
   await server.client("person").request({ method: "PATCH", path, body, signal, deadlineMs });
-  expect(await operator().ensure(swarm, spec, writer())).toEqual({ kind: "kept" });
+  expect(await operator().ensure(swarm, spec, writer())).toEqual({ kind: "ensured" });
   expect((await secret("quickstart-tls"))["tls.crt"]).toContain("CERTIFICATE");
 });
 
 test("of two operators that begin at once, both end with one authority", async () => {
   const operators = [operator(), operator()];
   const kept = await Promise.all(operators.map((each) => each.ensure(swarm, spec, writer())));
-  expect(kept).toEqual([{ kind: "kept" }, { kind: "kept" }]);
+  expect(kept).toEqual([{ kind: "ensured" }, { kind: "ensured" }]);
   const pod = await secret("quickstart-tls");
   for (const each of operators) {
     expect(await tryHandshake(pod, each.credentials(keyOf(swarm)), "quickstart-gateway.default.svc")).toContain(

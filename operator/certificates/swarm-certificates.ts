@@ -5,7 +5,7 @@
  */
 import { X509Certificate } from "node:crypto";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { type EnsureResult, ensured } from "../apply/gateways.ts";
+import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import type { Clock } from "../kube/clock.ts";
 import { secrets } from "../kube/kinds.ts";
@@ -112,7 +112,7 @@ export function createCertificates({ api, clock, signal, secret, files }: Certif
         : { own: undefined, asked: await issueAll(wanted, { swarm, validMs, now }, writer) };
       if (client) issued.set(key, client);
       else if (!issuerRef) issued.delete(key);
-      if (asked.kind !== "kept") return asked;
+      if (asked.kind !== "ensured") return asked;
       lastChecks.set(key, { uid, order, until: now + recheckIntervalMs });
       return ensured;
     },
@@ -134,7 +134,7 @@ export function createCertificates({ api, clock, signal, secret, files }: Certif
     if (typeof issuer === "string") return { kind: "refused", message: issuer };
     const results: EnsureResult[] = [];
     for (const each of wanted) results.push(await ensureSecret({ ...common, ...each, issuer }, writer));
-    return results.find(({ kind }) => kind !== "kept") ?? ensured;
+    return results.find(({ kind }) => kind !== "ensured") ?? ensured;
   }
 
   /** Writes one Secret with a new certificate, unless the existing one is still good. */

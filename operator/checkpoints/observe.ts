@@ -7,7 +7,7 @@ import { pods, swarmCheckpoints } from "../kube/kinds.ts";
 import { keyOf, type StoredObject, textAt } from "../kube/objects.ts";
 import { type Destination, isAbandoned, readTermination } from "../objects/checkpoint-run.ts";
 import { checkpointLabel, scheduledLabel } from "../objects/names.ts";
-import type { CheckpointPolicy, ObservedCheckpoint, ObservedRun, RunResult } from "../plan/checkpoints.ts";
+import type { CheckpointPolicy, ObservedCheckpoint, ObservedRun, RunResult } from "../plan/checkpoint-snapshot.ts";
 
 /** A valid SwarmCheckpoint. */
 export interface ReadCheckpoint {

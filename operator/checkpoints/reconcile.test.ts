@@ -46,13 +46,13 @@ test("the volume grows with the spec, and stops no run if it is larger, of anoth
   const [apiVersion, kind] = ["validatorswarm.io/v1alpha1", "SwarmCheckpoint"];
   const mine = { apiVersion, kind, metadata: { name: "mine", namespace }, spec: { swarm: "quickstart" } };
   fixture.server.objects.create(at(`${apiVersion}/swarmcheckpoints`, "mine"), mine, "kubectl");
-  expect(await run("50Gi")).toEqual(["kept", true, "50Gi", "standard"]);
+  expect(await run("50Gi")).toEqual(["ensured", true, "50Gi", "standard"]);
   const larger = { spec: { resources: { requests: { storage: "80Gi" } } } };
   fixture.server.objects.merge(at("/v1/persistentvolumeclaims", "quickstart-checkpoints"), larger, "kubectl-edit");
-  expect(await run("50Gi", "fast")).toEqual(["kept", true, "80Gi", "standard"]);
-  expect(await run("100Gi", "fast")).toEqual(["kept", true, "100Gi", "standard"]);
+  expect(await run("50Gi", "fast")).toEqual(["ensured", true, "80Gi", "standard"]);
+  expect(await run("100Gi", "fast")).toEqual(["ensured", true, "100Gi", "standard"]);
   fixture.server.admission(({ resource }) =>
     resource === "/v1/persistentvolumeclaims" ? statusReply(403, "Forbidden", "its class cannot resize") : undefined,
   );
-  expect(await run("200Gi")).toEqual(["kept", true, "100Gi", "standard"]);
+  expect(await run("200Gi")).toEqual(["ensured", true, "100Gi", "standard"]);
 });

@@ -5,8 +5,8 @@
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { contains, sameJson } from "../apply/compare.ts";
+import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import type { Expectations } from "../apply/expectations.ts";
-import { type EnsureResult, ensured } from "../apply/gateways.ts";
 import { removeObject } from "../apply/remove-object.ts";
 import { isSmaller, sizeOf } from "../apply/volumes.ts";
 import type { EventRecorder } from "../kube/event-recorder.ts";
@@ -102,11 +102,11 @@ export async function reconcileCheckpoints(context: CheckpointsContext): Promise
     const object = { apiVersion: version, kind, metadata: target, status };
     const result = handleWrite(swarmCheckpoints, await writer.applyStatus(swarmCheckpoints, object, { force: true }));
     // Actions wait until their statuses are written.
-    if (result.kind !== "kept") return result;
+    if (result.kind !== "ensured") return result;
   }
   for (const action of planned.plan.actions) {
     const result = await act(action);
-    if (result.kind !== "kept") return result;
+    if (result.kind !== "ensured") return result;
     const about = "checkpoint" in action ? objectOf(action.checkpoint)?.object : undefined;
     events.report(about ?? order.swarm, {
       type: "Normal",
@@ -158,7 +158,7 @@ export async function reconcileCheckpoints(context: CheckpointsContext): Promise
         retention: asked.destination === undefined ? retention + (seen.scheduled ? 0 : 1) : 0,
         // Retention applies only to scheduled checkpoints: manual ones are neither deleted nor counted. Only this run's
         // checkpoint has no manifest yet.
-        spare: checkpoints.flatMap((each) => (!each.seen.scheduled && each.seen.status?.manifest) || []),
+        onDemand: checkpoints.flatMap((each) => (!each.seen.scheduled && each.seen.status?.manifest) || []),
         ...(command === "verify" ? { manifest, manifestDigest, notBelow: 0 } : {}),
       },
       validators: context.validators,
@@ -170,7 +170,7 @@ export async function reconcileCheckpoints(context: CheckpointsContext): Promise
         kind === pods
           ? await create(kind, object)
           : handleWrite(kind, await applyRunObject(writer, kind, object, known));
-      if (result.kind !== "kept") return result;
+      if (result.kind !== "ensured") return result;
     }
     return ensured;
   }

@@ -31,14 +31,14 @@ async function reconcileOnce(pod: StoredObject, remove: Writer["remove"]) {
 
 const message = "pods is forbidden";
 test.each<readonly [RemoveResult, unknown, boolean]>([
-  [{ kind: "applied" }, { kind: "kept" }, false],
-  [{ kind: "gone", message }, { kind: "kept" }, false],
+  [{ kind: "applied" }, { kind: "ensured" }, false],
+  [{ kind: "gone", message }, { kind: "ensured" }, false],
   [{ kind: "forbidden", message }, { kind: "refused", message: `Pod quickstart-restore: ${message}` }, true],
   [{ kind: "invalid", message, causes: [] }, { kind: "refused", message: `Pod quickstart-restore: ${message}` }, true],
   [{ kind: "conflict", message, conflict: { kind: "precondition" } }, { kind: "failed", retryAfterMs: 0 }, true],
   [{ kind: "unavailable", message, retryAfterMs: 7 }, { kind: "failed", retryAfterMs: 7 }, true],
 ])(
-  "visits wait for the removal of a finished run only when the server accepted it: %j",
+  "reconciles wait for the removal of a finished run only when the server accepted it: %j",
   async (result, kept, goesOn) => {
     const finished = { ...run, status: { phase: "Succeeded" } };
     expect(await reconcileOnce(finished, async () => result)).toEqual({ kept, goesOn });

@@ -5,8 +5,8 @@
 import { parseGenesis, type Recovery } from "../../protocol/ledger/genesis.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus } from "../api/swarm-checkpoint.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import type { Expectations } from "../apply/expectations.ts";
-import { type EnsureResult, ensured } from "../apply/gateways.ts";
 import { removeObject } from "../apply/remove-object.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";

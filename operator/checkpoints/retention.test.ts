@@ -68,8 +68,8 @@ async function runFor(next: StoredObject): Promise<unknown> {
 
 test("retention applies to scheduled checkpoints and spares manual ones", async () => {
   const { retention } = spec.checkpoints!;
-  const spare = ["manifests/by-hand"];
-  expect(await runFor(checkpoint("next", true, false))).toMatchObject({ retention, spare });
+  const onDemand = ["manifests/by-hand"];
+  expect(await runFor(checkpoint("next", true, false))).toMatchObject({ retention, onDemand });
   // Its own is not among these yet.
-  expect(await runFor(checkpoint("mine", false, false))).toMatchObject({ retention: retention + 1, spare });
+  expect(await runFor(checkpoint("mine", false, false))).toMatchObject({ retention: retention + 1, onDemand });
 });

@@ -41,7 +41,7 @@ function write(before: StoredObject | null, username: string, { replicas, annota
 }
 
 const attributions = (swarm: StoredObject, isStamped = true) =>
-  Object.fromEntries(readUserCommands(swarm, []).map((order) => [order.kind, authorOf(order, isStamped).by]));
+  Object.fromEntries(readUserCommands(swarm, []).map((command) => [command.kind, authorOf(command, isStamped).by]));
 
 test("each change stays attributed to its author after later changes by others", () => {
   const created = write(null, "ann", { replicas: 4 });

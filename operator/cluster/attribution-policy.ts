@@ -11,7 +11,7 @@ const annotationsOf = (object: string) =>
 const valueIn = (annotations: string, name: string) =>
   `('${name}' in variables.${annotations} ? variables.${annotations}['${name}'] : '')`;
 /** CEL: the existing line for this kind of change. */
-const previousLine = (order: string) => `variables.before.filter(it, it.startsWith('${order} ')).join('')`;
+const previousLine = (command: string) => `variables.before.filter(it, it.startsWith('${command} ')).join('')`;
 
 /** Variables of the policy. The last is the annotation: one line per kind of change, ending with the user's name. */
 export const attributionVariables = [
@@ -24,13 +24,13 @@ export const attributionVariables = [
     // The generation reveals spec changes that bypassed the policy through the scale subresource.
     expression: `oldObject == null ? 'spec 1 ' + variables.user : object.spec != oldObject.spec ? 'spec ' + string(oldObject.metadata.generation + 1) + ' ' + variables.user : ${previousLine("spec")}`,
   },
-  ...Object.entries(commandAnnotations).map(([order, annotation]) => ({
-    name: order,
-    expression: `${valueIn("now", annotation)} != ${valueIn("was", annotation)} ? '${order} ' + variables.user : ${previousLine(order)}`,
+  ...Object.entries(commandAnnotations).map(([command, annotation]) => ({
+    name: command,
+    expression: `${valueIn("now", annotation)} != ${valueIn("was", annotation)} ? '${command} ' + variables.user : ${previousLine(command)}`,
   })),
   {
     name: "stamp",
-    expression: `[${["spec", ...Object.keys(commandAnnotations)].map((order) => `variables.${order}`).join(", ")}].filter(it, it != '').join('\\n')`,
+    expression: `[${["spec", ...Object.keys(commandAnnotations)].map((command) => `variables.${command}`).join(", ")}].filter(it, it != '').join('\\n')`,
   },
 ];
 

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { evaluate } from "../api/testing/admission.ts";
-import { type Edits, withEdits } from "../api/testing/invalid-specs.ts";
+import { withEdits } from "../api/testing/invalid-specs.ts";
+import type { Edits } from "../api/testing/types.ts";
 import type { allowlistValidations, allowlistVariables } from "./editor-policy.ts";
 
 const read = (file: string) => readFileSync(join(import.meta.dirname, "../../manifests", file), "utf8");
@@ -40,7 +41,7 @@ const tracing = { endpoint: "https://theirs.example", headersSecretName: "any" }
 const foreign: readonly (readonly [what: string, edits: Edits])[] = [
   ["an image", { "spec.image": "evil/x" }],
   ["an image of a registry named like the repository", { "spec.image": "validator-swarm:5000/evil/x:1" }],
-  ["an image of a repository that begins alike", { "spec.image": "validator-swarm-other:1" }],
+  ["an image of a repository with the same prefix", { "spec.image": "validator-swarm-other:1" }],
   ["a canary's image", { "spec.canary": { seats: 1, overrides: { image: "evil/x" } } }],
   ["a sidecar's image", { "spec.podTemplate.sidecars": [{ name: "agent", image: "evil/x" }] }],
   ["a store for checkpoints", { "spec.checkpoints": { everyBlocks: 100, destination: { s3 } } }],
@@ -48,11 +49,13 @@ const foreign: readonly (readonly [what: string, edits: Edits])[] = [
   ["a receiver of headers from a Secret", { "spec.monitoring.tracing": tracing }],
   ["an issuer that tenants share", { "spec.tls.issuerRef": { kind: "ClusterIssuer", name: "shared" } }],
   ["an annotation for Istio", { "spec.podTemplate.annotations": { "sidecar.istio.io/userVolume": "a\nb" } }],
-  ["an annotation that begins alike", { "spec.podTemplate.annotations": { "prometheus.io.evil/x": "" } }],
+  ["an annotation with the same prefix", { "spec.podTemplate.annotations": { "prometheus.io.evil/x": "" } }],
 ];
 
 test.each(foreign)("an editor of a swarm cannot choose %s, and a swarm that has it keeps it", (_, edits) => {
-  expect(chosen(edits)).toEqual([expect.stringMatching(/^[\w./:-]+ is not allowed: .*Who installed the operator can/)]);
+  expect(chosen(edits)).toEqual([
+    expect.stringMatching(/^[\w./:-]+ is not allowed: .*The administrator of the operator can/),
+  ]);
   expect(chosen(edits, {})).toHaveLength(1);
   expect(chosen({ ...edits, "spec.replicas": 5 }, edits)).toEqual([]);
 });

@@ -17,7 +17,7 @@ const record: Action = {
   uid: "u",
   keys: { blsKey: secret, peerKey: secret, proofOfPossession: secret },
   reason: "KeysReported",
-  message: "It has told its keys.",
+  message: "It has reported its keys.",
 };
 
 test("an action is logged as one line with only its reason and result", () => {
@@ -32,7 +32,7 @@ test("an action is logged as one line with only its reason and result", () => {
     action: "record-keys",
     identity: "quickstart-eu-west-0-g1",
     reason: "KeysReported",
-    why: "It has told its keys.",
+    why: "It has reported its keys.",
   };
   expect(said).toEqual([
     { level: "info", ...line, result: "done" },

@@ -27,15 +27,15 @@ function settings(args: readonly string[], env: NodeJS.ProcessEnv = {}): Operato
 
 /** Parses arguments that must be refused; returns the text on standard error. */
 function refused(args: readonly string[], env: NodeJS.ProcessEnv = {}): string {
-  const said: string[] = [];
+  const printed: string[] = [];
   const write = vi.spyOn(process.stderr, "write").mockImplementation((text) => {
-    said.push(String(text));
+    printed.push(String(text));
     return true;
   });
   const parsed = parseOptions(args, env);
   write.mockRestore();
   expect(parsed).toEqual({ kind: "exit", code: exitCodes.usage.code });
-  return said.join("");
+  return printed.join("");
 }
 
 test("without options: the whole cluster, one address, the lease in the context's namespace", () => {

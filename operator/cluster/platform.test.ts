@@ -113,8 +113,8 @@ test("a variable in the spec overrides the operator's instead of duplicating it"
 function gatewaysOf(desired: ValidatorSwarmSpec, overrides?: Pick<GatewayInput, "validators" | "protocolVersion">) {
   const validators = identities.map((each) => ({ ...each, power: 12 }));
   const serving = { revision: "r", spec: desired };
-  const order = { swarm, spec: desired, validators, protocolVersion: 7, ...overrides, serving, green: undefined };
-  const objects = gatewayObjects(order, platform);
+  const input = { swarm, spec: desired, validators, protocolVersion: 7, ...overrides, serving, green: undefined };
+  const objects = gatewayObjects(input, platform);
   const found = (plural: string) => objects.find(({ kind }) => kind.plural === plural)?.object;
   const { template } = Object(found("statefulsets")?.["spec"]);
   return { config: JSON.parse(configIn(found("configmaps")!)), template };

@@ -145,7 +145,7 @@ export function testListAndWatch(session: () => Session): void {
   test("a watch ends after its timeout", async () => {
     const { send, server } = session();
     const list = bodyOf(await send("GET", configMaps, undefined, {}));
-    const query = { resourceVersion: listVersion(list), timeoutSeconds: 1, labelSelector: "nobody=has-this" };
+    const query = { resourceVersion: listVersion(list), timeoutSeconds: 1, labelSelector: "matches=nothing" };
     const found = await collectEvents(watchEvents(server, configMaps, query, AbortSignal.timeout(20_000)), 1);
     expect(found).toEqual([]);
   });

@@ -153,9 +153,9 @@ export function testObjects(session: () => Session): void {
     const { uniqueName, create, send } = session();
     const name = uniqueName("lease");
     const made = await create(leases, name, { spec: { holderIdentity: "a", leaseDurationSeconds: 15 } });
-    const take = (holderIdentity: string) =>
+    const acquire = (holderIdentity: string) =>
       send("PUT", leases, name, { body: { ...made, spec: { ...recordAt(made, "spec"), holderIdentity } } });
-    const answers = await Promise.all([take("b"), take("c")]);
+    const answers = await Promise.all([acquire("b"), acquire("c")]);
     expect(answers.map(({ kind }) => kind).sort()).toEqual(["failed", "ok"]);
     expect(failureOf(answers.find(({ kind }) => kind === "failed")!).status).toBe(409);
   });

@@ -115,18 +115,18 @@ function testOwnership(session: () => Session): void {
     const name = uniqueName("map");
     const made = await create(configMaps, name, {});
     const taken = bodyOf(
-      await apply(configMaps, name, { data: { permit: "1" } }, { metadata: { resourceVersion: versionOf(made) } }),
+      await apply(configMaps, name, { data: { lock: "1" } }, { metadata: { resourceVersion: versionOf(made) } }),
     );
-    expect(taken["data"]).toEqual({ permit: "1" });
+    expect(taken["data"]).toEqual({ lock: "1" });
     const late = await apply(
       configMaps,
       name,
-      { data: { permit: "2" } },
+      { data: { lock: "2" } },
       { metadata: { resourceVersion: versionOf(made) } },
     );
     expect(failureOf(late)).toMatchObject({ status: 409, reason: "Conflict" });
     const free = await apply(configMaps, name, { data: {} }, { metadata: { resourceVersion: versionOf(taken) } });
-    expect(recordAt(bodyOf(free), "data")["permit"]).toBeUndefined();
+    expect(recordAt(bodyOf(free), "data")["lock"]).toBeUndefined();
   });
 }
 
@@ -173,12 +173,12 @@ function testLists(session: () => Session): void {
     const name = uniqueName("vsw");
     const { metadata: _, ...spec } = quickstart;
     await create(validatorSwarms, name, spec);
-    const missed = { identity: "quickstart-0-g1", since: "2026-01-01T00:00:00Z", why: "node-unreachable" };
-    const seat = { seat: "quickstart-0", generation: 1, made: true };
+    const missed = { identity: "quickstart-0-g1", since: "2026-01-01T00:00:00Z", reason: "node-unreachable" };
+    const seat = { seat: "quickstart-0", generation: 1, volumeSeen: true };
     const lost = async (entries: readonly object[]) => {
-      const status = { memory: { epoch: 0, seats: [seat], lost: entries } };
+      const status = { operatorState: { epoch: 0, seats: [seat], lost: entries } };
       const body = bodyOf(await apply(validatorSwarms, name, { status }, { subresource: "status" }));
-      return recordAt(recordAt(body, "status"), "memory")["lost"];
+      return recordAt(recordAt(body, "status"), "operatorState")["lost"];
     };
     expect(await lost([missed])).toEqual([missed]);
     expect(await lost([])).toEqual([]);

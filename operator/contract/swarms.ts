@@ -1,6 +1,7 @@
 /** The swarm's own kinds: defaults, every refusal with its message, the scale subresource. */
 import { expect, test } from "vitest";
-import { type InvalidSpec, invalidSpecs, withEdits } from "../api/testing/invalid-specs.ts";
+import { invalidSpecs, withEdits } from "../api/testing/invalid-specs.ts";
+import type { InvalidSpec } from "../api/testing/types.ts";
 import type { ApiResponse } from "../kube/api-client.ts";
 import { swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
 import { isRecord, type JsonRecord, numberAt } from "../kube/objects.ts";

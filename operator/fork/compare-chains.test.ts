@@ -42,13 +42,13 @@ describe("one chain", () => {
   });
 
   test("ignores members that do not respond or return blocks without a quorum", async () => {
-    const liar = { show: (height: number) => forged(other().show(height)!, main.show(1)!) };
+    const byzantine = { show: (height: number) => forged(other().show(height)!, main.show(1)!) };
     const silent = { show: () => undefined };
-    const members = [member("a", main), member("b", main), member("liar", liar), member("silent", silent)];
+    const members = [member("a", main), member("b", main), member("byzantine", byzantine), member("silent", silent)];
     const { verdict, uncounted } = await compareChains(members, [], anchor);
     expect(verdict).toMatchObject({ kind: "one-chain", height: 100, holders: ["a", "b"] });
     expect(uncounted).toEqual([
-      { name: "liar", reason: "shows a block that is not proven final: it is not signed by a quorum of epoch 0" },
+      { name: "byzantine", reason: "shows a block that is not proven final: it is not signed by a quorum of epoch 0" },
       { name: "silent", reason: "answered 404" },
     ]);
   });

@@ -90,12 +90,12 @@ test("a deleted namespace that can no longer be listed does not block the others
 test("shutdown lets a run finish as leader, then releases the lease", async () => {
   putConfigMap(world, "a", {});
   const { promise: begun, resolve: begin } = Promise.withResolvers<void>();
-  const { promise: told, resolve: tell } = Promise.withResolvers<void>();
+  const { promise: signalled, resolve: sendSignal } = Promise.withResolvers<void>();
   const results: string[] = [];
   const ann = start("ann", async ({ key, writer }) => {
     if (key !== "swarm/a") return done;
     begin();
-    await told;
+    await signalled;
     results.push((await writer.create(configMaps, configMap("last-words"))).kind);
     return { kind: "again", afterMs: 1 };
   });
@@ -103,7 +103,7 @@ test("shutdown lets a run finish as leader, then releases the lease", async () =
   ann.stop.abort();
   putConfigMap(world, "b", {});
   expect(holder()).toBe("ann");
-  tell();
+  sendSignal();
   expect(await ann.controller.done).toEqual({ kind: "stopped" });
   expect(results).toEqual(["applied"]);
   expect(holder()).toBe("");

@@ -1,6 +1,5 @@
 /** Indexes a collection's objects by their parent object. */
 
-import type { WatchedKind } from "./informers.ts";
 import type { ObjectKey, StoredObject } from "./objects.ts";
 import type { Change } from "./store.ts";
 
@@ -11,7 +10,12 @@ export interface ParentIndex {
   readonly of: (parent: ObjectKey) => readonly StoredObject[];
 }
 
-export function createParentIndex({ part = () => undefined }: Pick<WatchedKind, "part">): ParentIndex {
+interface ParentIndexOptions {
+  /** Returns the key of the object's parent. */
+  readonly part?: (object: StoredObject) => ObjectKey | undefined;
+}
+
+export function createParentIndex({ part = () => undefined }: ParentIndexOptions): ParentIndex {
   const byParent = new Map<ObjectKey, Map<ObjectKey, StoredObject>>();
   /**
    * Key under which each object is indexed. The state in a deletion can lead to another key, so it cannot be used to

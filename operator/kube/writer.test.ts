@@ -38,7 +38,7 @@ describe("apply", () => {
     putConfigMap(world, "a", { x: "theirs" });
     expect(await writer.apply(configMaps, configMap("a", { x: "ours" }))).toMatchObject({
       kind: "conflict",
-      conflict: { kind: "fields", fields: [{ field: ".data.x", manager: "somebody" }] },
+      conflict: { kind: "fields", fields: [{ field: ".data.x", manager: "other-manager" }] },
     });
     expect(dataOf("a")).toEqual({ x: "theirs" });
     expect((await writer.apply(configMaps, configMap("a", { x: "ours" }), { force: true })).kind).toBe("applied");
@@ -68,7 +68,7 @@ describe("apply", () => {
 });
 
 test("one of two concurrent creations gets an exists conflict", async () => {
-  const results = await Promise.all([1, 2].map(() => writer.create(configMaps, configMap("permit"))));
+  const results = await Promise.all([1, 2].map(() => writer.create(configMaps, configMap("lock"))));
   expect(results.map(({ kind }) => kind).sort()).toEqual(["applied", "conflict"]);
   expect(results.find(({ kind }) => kind === "conflict")).toMatchObject({ conflict: { kind: "exists" } });
 });

@@ -168,8 +168,8 @@ export const collidingNames = (swarm: string): readonly string[] =>
 
 export const genesisName = (swarm: string) => `${swarm}-genesis`;
 /** ConfigMap with the user commands that validators have recorded in their audit trails. */
-export const auditedCommandsName = (swarm: string) => `${swarm}-orders`;
-export const lockName = (swarm: string) => `${swarm}-permit`;
+export const auditedCommandsName = (swarm: string) => `${swarm}-commands`;
+export const lockName = (swarm: string) => `${swarm}-disruption-lock`;
 /** ConfigMap that records what pods of a revision are made from. */
 export const revisionName = (swarm: string, revision: string) => `${swarm}-revision-${revision}`;
 export const gatewayName = (swarm: string) => `${swarm}-gateway`;

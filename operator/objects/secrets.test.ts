@@ -26,10 +26,10 @@ function podsOf(spec: ValidatorSwarmSpec): Readonly<Record<string, JsonRecord>> 
     ...{ command: "take" as const, destination: spec.checkpoints?.destination ?? {} },
   };
   const serving = { revision: "", spec };
-  const order = { swarm, spec, validators: [], protocolVersion: 7, serving, green: serving };
+  const input = { swarm, spec, validators: [], protocolVersion: 7, serving, green: serving };
   const made = [
     podObject({ swarm, spec, identity, revision: "", place }, platform),
-    ...gatewayObjects(order, platform).map(({ object }) => object),
+    ...gatewayObjects(input, platform).map(({ object }) => object),
     ...runObjects(run, platform).map(({ object }) => object),
   ];
   const specs = made.flatMap(({ kind, spec: of }) => {

@@ -66,7 +66,7 @@ const body = z.discriminatedUnion("kind", [
 
 const lockSchema = z.strictObject({
   id: text(),
-  // Former releases also had permits for drains; they end like those for restarts.
+  // Former releases also had locks for drains; they end like those for restarts.
   purpose: z.preprocess(
     (purpose) => (purpose === "drain" ? "restart" : purpose),
     z.enum(["restart", "membership", "parameters"]),
@@ -76,7 +76,7 @@ const lockSchema = z.strictObject({
   power: count(),
   podUid: text(),
   transaction: z.strictObject({ id: text(), epoch: count(), body }).optional(),
-  takenAt: count(),
+  acquiredAt: count(),
   submittedAt: count().optional(),
 });
 
@@ -151,10 +151,10 @@ export function readGenesis(
 export function lockObject(
   swarm: StoredObject,
   version: string,
-  held: (Disruption & Pick<DisruptionLock, "takenAt" | "submittedAt">) | undefined,
+  held: (Disruption & Pick<DisruptionLock, "acquiredAt" | "submittedAt">) | undefined,
 ): KubeObject {
   const object = buildConfigMap(swarm, lockName(swarm.metadata.name), {
-    "permit.json": held ? JSON.stringify(held) : "",
+    "lock.json": held ? JSON.stringify(held) : "",
   });
   const ownerReferences = [controllerReference(swarm)];
   const precondition = version === "" ? {} : { resourceVersion: version };
@@ -162,8 +162,8 @@ export function lockObject(
 }
 
 export function readLock(object: StoredObject | undefined): ReadResult<DisruptionLock> {
-  if (!object || textAt(object["data"], "permit.json") === "") return { kind: "none" };
-  const parsed = parseStored(lockSchema, parseEntry(object, "permit.json"));
+  if (!object || textAt(object["data"], "lock.json") === "") return { kind: "none" };
+  const parsed = parseStored(lockSchema, parseEntry(object, "lock.json"));
   if (!parsed.success)
     return {
       kind: "damaged",

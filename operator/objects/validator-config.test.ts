@@ -30,7 +30,7 @@ const platform: Platform = {
 };
 
 function configOf(asked: Partial<typeof spec>, on = platform) {
-  const order = {
+  const input = {
     swarm,
     spec: { ...spec, ...asked },
     identity,
@@ -38,7 +38,7 @@ function configOf(asked: Partial<typeof spec>, on = platform) {
     genesis: undefined,
     others: [],
   };
-  const result = parseConfig(textAt(configObject(order, on)["data"], "config.json"));
+  const result = parseConfig(textAt(configObject(input, on)["data"], "config.json"));
   if (result.kind === "invalid") throw new Error(result.problems.join("\n"));
   return result.config;
 }

@@ -2,7 +2,8 @@
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import type { KubeObject, StoredObject } from "../kube/objects.ts";
 import { textAt } from "../kube/objects.ts";
-import type { IdentityLabels, PublicKeys, Volume } from "../plan/snapshot.ts";
+import type { IdentityLabels, Volume } from "../plan/snapshot.ts";
+import type { PublicKeys } from "../plan/transactions.ts";
 import { identityLabels, identityOf, keyAnnotations } from "./names.ts";
 
 /**

@@ -33,7 +33,7 @@ interface ChainOptions {
   readonly sequence?: number;
 }
 
-/** Proven knowledge of a chain with four seats in epoch 0. */
+/** Light client of a chain with four seats in epoch 0. */
 function chain(options: ChainOptions = {}): LightClient & { readonly genesis: Genesis } {
   const parsed = parseGenesis({
     chainName: "test",
@@ -115,7 +115,7 @@ describe("signing authority", () => {
       owner: { owner: keyOf(3) },
       authority: "governance",
     },
-    { name: "in the governance set's, when the seat is nobody's", owner: {}, authority: "governance" },
+    { name: "in the governance set's, when the seat has no owner", owner: {}, authority: "governance" },
   ];
   test.each(cases)("$name", ({ owner, authority }) => {
     const known = chain({ owners: [{}, owner] });
@@ -164,7 +164,7 @@ describe("transaction contents", () => {
       kind: "change-learners",
       dismiss: [{ seat: "seat-0", learner: "seat-0-g2" }],
     });
-    expect(dismiss("nobody")).toMatchObject({ kind: "not-possible" });
+    expect(dismiss("unknown")).toMatchObject({ kind: "not-possible" });
   });
 
   test("remaining members keep their proof of possession, and a new member supplies its own", () => {
@@ -272,7 +272,7 @@ describe("a user-signed transaction", () => {
     const taken: Uint8Array[] = [];
     let followed: readonly TrackedTransaction[] = [];
     const reporters = {
-      knowledge: known,
+      lightClient: known,
       refresh: async () => {},
       submitGovernance: async (bytes: Uint8Array) => {
         taken.push(bytes);
@@ -313,7 +313,7 @@ describe("a user-signed transaction", () => {
     const { governor, advance, taken } = world(() => chain({ sequence: 6 }));
     expect(await governor.relay(signedBy(operator))).toMatchObject({ outcome: "Pending" });
     advance(30_000);
-    expect(await governor.relay(signedBy(operator))).toMatchObject({ outcome: "Overtaken" });
+    expect(await governor.relay(signedBy(operator))).toMatchObject({ outcome: "Superseded" });
     expect(taken).toEqual([]);
   });
 

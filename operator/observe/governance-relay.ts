@@ -62,7 +62,7 @@ export function createGovernanceRelay(
       if (!transaction) return undefined;
       const status = evaluateTransaction(transaction, reporters.lightClient());
       const now = clock.monotonic();
-      if (status.outcome === "Overtaken") {
+      if (status.outcome === "Superseded") {
         pastSince ??= now;
         return now - pastSince < proofTimeoutMs
           ? { ...status, outcome: "Pending", message: awaitingProofMessage }
@@ -103,7 +103,7 @@ export function evaluateTransaction(
   // about its signatures.
   if (isStaleTransaction(transaction, { governance, set: config }))
     return statusOf(
-      "Overtaken",
+      "Superseded",
       "Another transaction was executed first, and no validator knows this one. Check the current values before you sign again.",
     );
   const fault = checkAuthorization({ governance, set }, known.chainId, parsed.value, verifyEd25519);

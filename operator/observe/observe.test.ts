@@ -13,8 +13,8 @@ const { apiVersion, kind, spec } = parsed.swarm;
 const metadata = { name: "quickstart", namespace: "bank", uid: "u", resourceVersion: "1" };
 
 /** Observes the swarm in a cluster that has none of its other objects, except for a disruption lock if one is given. */
-function observeOnly(object: StoredObject, permit?: StoredObject) {
-  const get: ObjectCache["get"] = (_, key) => (key === "bank/quickstart-permit" ? permit : undefined);
+function observeOnly(object: StoredObject, lock?: StoredObject) {
+  const get: ObjectCache["get"] = (_, key) => (key === "bank/quickstart-disruption-lock" ? lock : undefined);
   const objects: ObjectCache = { get, list: () => [], childrenOf: () => [], hasReached: () => true };
   return observeSwarm({ object, objects, seesNodes: false, reports: [], samples: { windows: [], problem: "" } });
 }
@@ -34,16 +34,24 @@ test("a running chain whose genesis record is gone is not mistaken for a new one
 
 test("after a rollback an operator reads what a newer one wrote, without the fields that only that one knows", () => {
   const newer = { colour: "blue" };
-  const claim = { purpose: "restart", seats: [], identities: [], power: 0, podUid: "", takenAt: 1 };
-  const data = { "permit.json": JSON.stringify({ id: "restart it", ...claim, ...newer }) };
-  const permit = { apiVersion: "v1", kind: "ConfigMap", metadata: { ...metadata, name: "quickstart-permit" }, data };
-  const lost = [{ identity: "one", since: "2030-01-01T00:00:00Z", why: "retired", ...newer }];
-  const after = (epoch: unknown) => {
-    const status = { memory: { seats: [], lost, epoch, ...newer }, ...newer };
-    const gateway = { ...spec.gateway, ...newer };
-    return observeOnly({ apiVersion, kind, metadata, spec: { ...spec, gateway, ...newer }, status }, permit);
+  const claim = { purpose: "restart", seats: [], identities: [], power: 0, podUid: "", acquiredAt: 1 };
+  const data = { "lock.json": JSON.stringify({ id: "restart it", ...claim, ...newer }) };
+  const lock = {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { ...metadata, name: "quickstart-disruption-lock" },
+    data,
   };
-  const memory = { epoch: 3, lost: [{ identity: "one", why: "retired" }] };
-  expect(after(3)).toMatchObject({ kind: "ok", snapshot: { memory, permit: { id: "restart it" } } });
-  expect(after("three")).toMatchObject({ kind: "damaged", message: expect.stringMatching(/^status\.memory\.epoch /) });
+  const lost = [{ identity: "one", since: "2030-01-01T00:00:00Z", reason: "retired", ...newer }];
+  const after = (epoch: unknown) => {
+    const status = { operatorState: { seats: [], lost, epoch, ...newer }, ...newer };
+    const gateway = { ...spec.gateway, ...newer };
+    return observeOnly({ apiVersion, kind, metadata, spec: { ...spec, gateway, ...newer }, status }, lock);
+  };
+  const memory = { epoch: 3, lost: [{ identity: "one", reason: "retired" }] };
+  expect(after(3)).toMatchObject({ kind: "ok", snapshot: { memory, lock: { id: "restart it" } } });
+  expect(after("three")).toMatchObject({
+    kind: "damaged",
+    message: expect.stringMatching(/^status\.operatorState\.epoch /),
+  });
 });

@@ -104,8 +104,8 @@ export function observeSwarm({ object, objects, seesNodes, reports, samples }: O
   const genesis = genesisOf(object, named(configMaps, genesisName(name)), status);
   if (genesis.kind === "damaged") return genesis;
   const lockMap = named(configMaps, lockName(name));
-  const permit = readLock(lockMap);
-  if (permit.kind === "damaged") return permit;
+  const lock = readLock(lockMap);
+  if (lock.kind === "damaged") return lock;
 
   const nodeObjects = seesNodes ? objects.list(nodes) : [];
   const outOfService = new Set(nodeObjects.filter(isOutOfService).map(({ metadata }) => metadata.name));
@@ -147,7 +147,7 @@ export function observeSwarm({ object, objects, seesNodes, reports, samples }: O
       .map(readBudget),
     nodes: seesNodes ? nodeObjects.map((each) => readNode(each, swarm.spec)) : undefined,
     genesis: record,
-    permit: permit.kind === "found" ? permit.value : undefined,
+    lock: lock.kind === "found" ? lock.value : undefined,
     lockVersion: lockMap?.metadata.resourceVersion ?? "",
     reports,
     analysis: samples,

@@ -17,7 +17,7 @@ const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../..
 if (parsed.kind !== "ok") throw new Error(JSON.stringify(parsed.problems));
 const { spec } = parsed.swarm;
 const desired = desiredOf("quickstart", spec);
-const scene: Scenario = { name: "quickstart", specs: [desired], nodes: 1, deletes: false, namespaced: false };
+const scenario: Scenario = { name: "quickstart", specs: [desired], nodes: 1, deletes: false, namespaced: false };
 
 const revision = (change: Partial<ValidatorSwarmSpec>) => desiredOf("quickstart", { ...spec, ...change }).podRevision;
 
@@ -58,11 +58,11 @@ describe("a pod is replaced", () => {
 });
 
 test("the status fits the API's schema, and the memory in it is read back as it was written", () => {
-  const world = emptyWorld({ ...scene, nodes: 0 });
-  const { status } = planFor(world, { ...scene, nodes: 0 });
+  const world = emptyWorld({ ...scenario, nodes: 0 });
+  const { status } = planFor(world, { ...scenario, nodes: 0 });
   const memory = {
     ...status.memory,
-    lost: [{ identity: "quickstart-eu-west-0-g1", since: now, why: "node-unreachable" as const }],
+    lost: [{ identity: "quickstart-eu-west-0-g1", since: now, reason: "node-unreachable" as const }],
     refused: { id: "0 set-members x", epoch: 0, identities: [], reason: "no", at: now, generation: 1 },
     canary: {
       trial: "one",
@@ -70,13 +70,13 @@ test("the status fits the API's schema, and the memory in it is read back as it 
       seats: ["quickstart-eu-west-0"],
       chosenAt: now,
       since: now,
-      counted: now + 1,
+      countedUntil: now + 1,
       tallies: [
         {
           metric: "FinalityLatency" as const,
           moments: { count: 3, mean: -0.1 / 3, squares: 1e-17 },
-          changed: { samples: 9, figure: 0.1 + 0.2 },
-          others: { samples: 27, figure: 1 / 3 },
+          changed: { samples: 9, value: 0.1 + 0.2 },
+          others: { samples: 27, value: 1 / 3 },
         },
       ],
       outcome: { kind: "Abort" as const, message: "It was worse.", at: now },
@@ -96,7 +96,7 @@ test("the status fits the API's schema, and the memory in it is read back as it 
     message: "x".repeat(5_000),
     waitingFor: "",
   };
-  const written = toStatus({ ...status, memory, canary }, observe(world, scene), "swarm=quickstart");
+  const written = toStatus({ ...status, memory, canary }, observe(world, scenario), "swarm=quickstart");
   const read = statusSchema.parse(JSON.parse(JSON.stringify(written)));
   expect(memoryOf(read)).toEqual(memory);
   expect(read.canary).toMatchObject({ stage: "Aborted", analysis: [{ metric: "FinalityLatency", windows: 3 }] });

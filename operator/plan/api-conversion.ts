@@ -91,7 +91,7 @@ export function memoryOf(
   status: ValidatorSwarmStatus | undefined,
   nameOf = (revision: string) => revision,
 ): PlannerState | undefined {
-  const memory = status?.memory;
+  const memory = status?.operatorState;
   if (!memory) return undefined;
   const { seats, lost, epoch, refused, canary, revision, rollout, failedRollout } = memory;
   return {
@@ -114,7 +114,7 @@ const renamed = (rollout: GreenRollout, nameOf: (revision: string) => string): G
   to: nameOf(rollout.to),
 });
 
-type WrittenTrial = NonNullable<NonNullable<ValidatorSwarmStatus["memory"]>["canary"]>;
+type WrittenTrial = NonNullable<NonNullable<ValidatorSwarmStatus["operatorState"]>["canary"]>;
 
 const deserializeTrial = ({ chosenAt, since, idleSince, outcome, ...rest }: WrittenTrial): CanaryTrial => ({
   ...rest,
@@ -157,8 +157,8 @@ function serializeCanary({ seats, since, until, verdict, message, waitingFor, ..
 /** Converts the status to the API's form. Other concerns add the fields they own (`chainId`, checkpoints). */
 export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: string): ValidatorSwarmStatus {
   const { memory, power, seats, conditions } = status;
-  const { permit } = snapshot;
-  const change = permit?.transaction;
+  const { lock } = snapshot;
+  const change = lock?.transaction;
   return {
     observedGeneration: status.observedGeneration,
     conditions: [...conditions],
@@ -177,22 +177,22 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
       generation,
       ...(replacedAt === undefined ? {} : { replacedAt }),
     })),
-    ...(permit ? { permit: serializeLock(permit) } : {}),
-    ...(permit && change
+    ...(lock ? { disruptionLock: serializeLock(lock) } : {}),
+    ...(lock && change
       ? {
           membershipChange: {
             id: change.id.slice(0, 253),
             kind: change.body.kind,
             epoch: change.epoch,
-            seats: [...permit.seats],
-            powerMoved: permit.power,
-            ...(permit.submittedAt === undefined ? {} : { submittedAt: formatTime(permit.submittedAt) }),
+            seats: [...lock.seats],
+            powerMoved: lock.power,
+            ...(lock.submittedAt === undefined ? {} : { submittedAt: formatTime(lock.submittedAt) }),
           },
         }
       : {}),
     ...(status.canary ? { canary: serializeCanary(status.canary) } : {}),
     ...(status.rollout ? { rollout: serializeRolloutStatus(status.rollout) } : {}),
-    memory: {
+    operatorState: {
       ...(memory.canary ? { canary: serializeTrial(memory.canary) } : {}),
       ...(memory.revision === undefined ? {} : { revision: memory.revision }),
       ...(memory.rollout ? { rollout: serializeRolloutState(memory.rollout) } : {}),
@@ -215,7 +215,7 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
 
 const pick = ({ total, available, fault }: SwarmStatus["power"]) => ({ total, available, fault });
 
-function serializeLock({ id, purpose, seats, identities, power, podUid, takenAt }: DisruptionLock) {
+function serializeLock({ id, purpose, seats, identities, power, podUid, acquiredAt }: DisruptionLock) {
   return {
     id: id.slice(0, 253),
     purpose,
@@ -223,6 +223,6 @@ function serializeLock({ id, purpose, seats, identities, power, podUid, takenAt 
     identities: [...identities],
     power,
     ...(podUid === "" ? {} : { podUid }),
-    takenAt: formatTime(takenAt),
+    acquiredAt: formatTime(acquiredAt),
   };
 }

@@ -42,13 +42,13 @@ function nextGeneration({ memory: { rollout } }: Facts, seat: Seat): readonly De
   const { id, memory, identities, plan } = seat;
   const latest = identities.at(-1);
   const known = memory?.generation ?? 0;
-  const remember = (generation: number, made: boolean, message: string): readonly Decision[] => [
-    { kind: "remember", topic: "Bootstrap", seat: { seat: id, generation, made }, message },
+  const remember = (generation: number, volumeSeen: boolean, message: string): readonly Decision[] => [
+    { kind: "remember", topic: "Bootstrap", seat: { seat: id, generation, volumeSeen }, message },
   ];
-  if (latest && (known < latest.generation || (known === latest.generation && !memory?.made)))
+  if (latest && (known < latest.generation || (known === latest.generation && !memory?.volumeSeen)))
     return remember(latest.generation, true, `${latest.name} exists.`);
   const green = rollout && !isRollingBack(rollout) ? rollout.seats.find((pair) => pair.seat === id)?.green : undefined;
-  if (plan && memory && green === known && !memory.made)
+  if (plan && memory && green === known && !memory.volumeSeen)
     return [
       act("BlueGreen", {
         kind: "create-volume",
@@ -63,7 +63,7 @@ function nextGeneration({ memory: { rollout } }: Facts, seat: Seat): readonly De
   if (!seat.needsIdentity || seat.candidate || !plan) return [];
   if (!memory) return remember(1, false, `Seat ${id} gets its first identity.`);
   const name = identityName(id, known);
-  if (!memory.made)
+  if (!memory.volumeSeen)
     return [
       act(seat.orphaned ? "Repair" : "Bootstrap", {
         kind: "create-volume",
@@ -82,7 +82,7 @@ function nextGeneration({ memory: { rollout } }: Facts, seat: Seat): readonly De
 
 export function describeLoss({ id, holder }: Seat): string {
   if (!holder) return `The identity that holds seat ${id} no longer exists.`;
-  switch (holder.loss?.why) {
+  switch (holder.loss?.reason) {
     case "volume-gone":
       return `${holder.name} lost its volume, and with it its key.`;
     case "keys-differ":

@@ -12,8 +12,8 @@ import type { Claim, Report, Snapshot } from "./snapshot.ts";
 
 const four = specOf([2, 2, 2, 2], 4);
 const revised = { ...four, podRevision: "b" };
-const scene: Scenario = { name: "hostile", specs: [four, revised], nodes: 2, deletes: false, namespaced: false };
-const honest = observe(runningWorld(scene), scene);
+const scenario: Scenario = { name: "hostile", specs: [four, revised], nodes: 2, deletes: false, namespaced: false };
+const honest = observe(runningWorld(scenario), scenario);
 
 /** The snapshot with one member's report changed. */
 const withForgedReport = (
@@ -86,7 +86,7 @@ describe("a Byzantine validator", () => {
     expect(status.memory.seats.find(({ seat }) => seat === "s-r1-0")?.generation).toBe(1);
     // The key now on the volume is not the one that the seat was given to.
     expect(status.memory.seats.find(({ seat }) => seat === "s-r0-0")?.generation).toBe(2);
-    expect(status.memory.lost).toContainEqual({ identity: "s-r0-0-g1", since: now, why: "keys-differ" });
+    expect(status.memory.lost).toContainEqual({ identity: "s-r0-0-g1", since: now, reason: "keys-differ" });
   });
 
   test("two certified sets of one epoch stop everything", () => {

@@ -31,10 +31,10 @@ const scenarioOf = (...specs: readonly Desired[]): Scenario => ({
   deletes: false,
   namespaced: false,
 });
-const scene = scenarioOf(four, { ...four, canary });
+const scenario = scenarioOf(four, { ...four, canary });
 
 /** The world with a canary in its spec, after this many rounds of operator and model. */
-function after(rounds: number, of = scene, spec = 1): World {
+function after(rounds: number, of = scenario, spec = 1): World {
   let world = copyWorld(runningWorld(of));
   world.spec = spec;
   for (let i = 0; i < rounds; i += 1) {
@@ -53,15 +53,15 @@ const waits = ({ decisions }: Plan) =>
   decisions.flatMap((each) => (each.kind === "wait" && each.topic === "Canary" ? [each] : []));
 
 /** The plan after `minutes` of watching, with windows of half a minute up to now. */
-function planAfter(minutes: number, events: (seat: string) => number | undefined, of = scene): Plan {
-  const began = now - minutes * minute;
+function planAfter(minutes: number, events: (seat: string) => number | undefined, of = scenario): Plan {
+  const startedAt = now - minutes * minute;
   const seats = [0, 1, 2, 3].flatMap((r): readonly SeatWindow[] => {
     const count = events(`s-r${r}-0`);
     return count === undefined ? [] : [{ seat: `s-r${r}-0`, timeouts: { trials: 500, events: count } }];
   });
   const windows = Array.from({ length: 2 * minutes }, (_, i) => ({
-    from: began + i * 30_000,
-    to: began + (i + 1) * 30_000,
+    from: startedAt + i * 30_000,
+    to: startedAt + (i + 1) * 30_000,
     seats,
   }));
   const snapshot = observe(watching, of);
@@ -69,7 +69,7 @@ function planAfter(minutes: number, events: (seat: string) => number | undefined
   if (!memory?.canary) throw new Error("it has not begun");
   const aged: Snapshot = {
     ...snapshot,
-    memory: { ...memory, canary: { ...memory.canary, chosenAt: began, since: began } },
+    memory: { ...memory, canary: { ...memory.canary, chosenAt: startedAt, since: startedAt } },
     analysis: { windows, problem: "" },
   };
   const spec = of.specs[1];
@@ -89,7 +89,7 @@ describe("seat selection", () => {
     const planned = chosen({ ...four, canary });
     expect(trialIn(planned)).toMatchObject({ trial: "one", seats: ["s-r0-0"], since: undefined });
     expect(planned.actions).toEqual([]);
-    const [next] = planFor(after(1), scene).actions;
+    const [next] = planFor(after(1), scenario).actions;
     expect(next).toMatchObject({
       kind: "acquire-lock",
       reason: "CanaryStarting",
@@ -141,7 +141,7 @@ describe("watching", () => {
   test("begins when the seat votes with the overrides, and asks for samples from then on", () => {
     expect(watching.memory?.canary?.since).toBe(now);
     expect(watching.regions[0]?.pods.map(({ revision }) => revision)).toEqual(["watched"]);
-    const planned = planFor(watching, scene);
+    const planned = planFor(watching, scenario);
     expect(planned.watch).toEqual({ every: 20_000 });
     expect(planned.actions).toEqual([]);
     expect(health(planned)).toMatchObject({ status: "True", reason: "CanaryAnalyzing" });
@@ -150,7 +150,11 @@ describe("watching", () => {
   test("the first minute is not compared, and no window twice", () => {
     const planned = planAfter(5, () => 0);
     expect(trialIn(planned)?.tallies[0]?.moments.count).toBe(8);
-    const facts = deriveFacts({ ...four, canary }, { ...observe(watching, scene), memory: planned.status.memory }, now);
+    const facts = deriveFacts(
+      { ...four, canary },
+      { ...observe(watching, scenario), memory: planned.status.memory },
+      now,
+    );
     expect(nextTrial(facts)).toEqual(trialIn(planned));
   });
 
@@ -180,45 +184,45 @@ describe("watching", () => {
   const stopped = { kind: "Inconclusive", message: "s-r0-0 stopped voting while it ran with the overrides." };
 
   test("a seat that stops voting ends it", () => {
-    expect(trialIn(planFor(silent, scene))?.outcome).toMatchObject(stopped);
+    expect(trialIn(planFor(silent, scenario))?.outcome).toMatchObject(stopped);
   });
 
   test("a drained node does not end it: it goes on when the seat votes again, which may take five minutes", () => {
     const drained = copyWorld(watching);
     Object.assign(editRegion(drained, 0), { pods: [], processes: [] });
     let memory = watching.memory;
-    const visit = (minutes: number, world: World) => {
+    const trialAt = (minutes: number, world: World) => {
       const time = now + minutes * minute;
-      const seen = observe(world, scene);
+      const seen = observe(world, scenario);
       const reports = seen.reports.map((each) => ({ ...each, observedAt: time }));
       const planned = plan({ ...four, canary }, { ...seen, reports, memory }, time);
       memory = planned.status.memory;
       return trialIn(planned);
     };
-    expect(visit(1, drained)).toMatchObject({ since: now, idleSince: now + minute, outcome: undefined });
-    expect(visit(30, silent)).toMatchObject({ since: now, outcome: undefined });
+    expect(trialAt(1, drained)).toMatchObject({ since: now, idleSince: now + minute, outcome: undefined });
+    expect(trialAt(30, silent)).toMatchObject({ since: now, outcome: undefined });
     const before = memory;
-    expect(visit(34, watching)).toMatchObject({ since: now + 33 * minute, idleSince: undefined, outcome: undefined });
+    expect(trialAt(34, watching)).toMatchObject({ since: now + 33 * minute, idleSince: undefined, outcome: undefined });
     memory = before;
-    expect(visit(35, silent)?.outcome).toMatchObject(stopped);
+    expect(trialAt(35, silent)?.outcome).toMatchObject(stopped);
   });
 
   test("it begins anew when its seat is scaled away", () => {
     const known = watching.memory;
     const memory = known?.canary && { ...known, canary: { ...known.canary, seats: ["s-r0-1"] } };
-    const planned = plan({ ...four, canary }, { ...observe(watching, scene), memory }, now);
+    const planned = plan({ ...four, canary }, { ...observe(watching, scenario), memory }, now);
     expect([trialIn(planned), planned.status.canary?.stage]).toEqual([undefined, "Waiting"]);
   });
 
   test("a pause, and a swarm whose reports are missing, leave it as it is", () => {
     const paused = scenarioOf(four, { ...four, canary, paused: true });
     expect(trialIn(planAfter(10, () => 0, paused))?.outcome).toBeUndefined();
-    const blind = { ...observe(watching, scene), reports: [] };
+    const blind = { ...observe(watching, scenario), reports: [] };
     expect(trialIn(plan({ ...four, canary }, blind, now + 60 * minute))).toEqual(watching.memory?.canary);
   });
 
   test("the time of a pause does not count, which the status remembers", () => {
-    const seen = observe(watching, scene);
+    const seen = observe(watching, scenario);
     const at = (paused: boolean, time: number, { memory }: Pick<Snapshot, "memory">) => {
       const reports = seen.reports.map((each) => ({ ...each, observedAt: time }));
       const snapshot = { ...seen, reports, memory };
@@ -305,7 +309,7 @@ describe("how it ends", () => {
 });
 
 test("a seat whose restart was held back for too long says nothing about the overrides", () => {
-  const snapshot = observe(after(1), scene);
+  const snapshot = observe(after(1), scenario);
   const { memory } = snapshot;
   if (!memory?.canary) throw new Error("it has not begun");
   const late = { ...memory, canary: { ...memory.canary, chosenAt: now - 6 * minute } };

@@ -156,7 +156,9 @@ function resumeTrial(trial: CanaryTrial, canary: DesiredCanary, now: number): Ca
   const { since, idleSince } = trial;
   if (idleSince === undefined) return trial;
   const going = { ...trial, idleSince: undefined, chosenAt: trial.chosenAt || now };
-  return since === undefined ? going : { ...going, since: since + now - idleSince, counted: now + warmUpMs(canary) };
+  return since === undefined
+    ? going
+    : { ...going, since: since + now - idleSince, countedUntil: now + warmUpMs(canary) };
 }
 
 function beginTrial(facts: Facts, chain: Chain, canary: DesiredCanary): CanaryTrial | undefined {
@@ -164,7 +166,7 @@ function beginTrial(facts: Facts, chain: Chain, canary: DesiredCanary): CanaryTr
   const seats = chooseSeats(facts, chain, canary).map(({ id }) => id);
   if (seats.length < canary.seats) return undefined;
   const { trial, terms } = canary;
-  const fresh = { since: undefined, counted: 0, tallies: [], outcome: undefined };
+  const fresh = { since: undefined, countedUntil: 0, tallies: [], outcome: undefined };
   return { trial, terms, seats, chosenAt: facts.now, ...fresh };
 }
 
@@ -174,7 +176,7 @@ function beginTrial(facts: Facts, chain: Chain, canary: DesiredCanary): CanaryTr
  */
 function findStartBlocker({ seats, desired, snapshot, memory, now }: Facts, chain: Chain): string | undefined {
   if (memory.rollout) return "The canary begins when the rollout has ended.";
-  if (snapshot.permit || chain.pending) return "The canary begins when the current disruption has ended.";
+  if (snapshot.lock || chain.pending) return "The canary begins when the current disruption has ended.";
   const window = describeWindowWait(desired, now);
   if (window !== undefined) return window;
   const open = seats.filter(
@@ -243,7 +245,7 @@ function advanceTrial(facts: Facts, chain: Chain, canary: DesiredCanary, known: 
     const open = trial.seats.filter((id) => !runsTrial(facts, chain, canary, id));
     if (open.length === 0) return { ...trial, since: now };
     // A restart in progress ends when its lock is released, at the latest after the same time.
-    const isRestarting = open.some((id) => facts.snapshot.permit?.seats.includes(id));
+    const isRestarting = open.some((id) => facts.snapshot.lock?.seats.includes(id));
     if (isRestarting || now - trial.chosenAt < startTimeoutMs * trial.seats.length) return trial;
     // A seat that still waits for its restart, because another one is down, says nothing about the overrides.
     const tried = open.filter((id) => podOf(facts, id)?.revision === canary.revision).join(", ");
@@ -258,24 +260,24 @@ function advanceTrial(facts: Facts, chain: Chain, canary: DesiredCanary, known: 
   if (silent && (over || !podOf(facts, silent)?.ready))
     return ended("Inconclusive", `${silent} stopped voting while it ran with the overrides.`);
 
-  const counted = addNewWindows(facts, canary, trial, trial.since);
-  const verdict = evaluateAnalysis(canary.analysis, counted.tallies);
-  if (verdict.kind !== "Abort" && !over) return counted;
+  const updated = addNewWindows(facts, canary, trial, trial.since);
+  const verdict = evaluateAnalysis(canary.analysis, updated.tallies);
+  if (verdict.kind !== "Abort" && !over) return updated;
   const message = `${verdict.message}${verdict.kind === "Inconclusive" ? problemOf(facts) : ""}`;
-  return { ...counted, outcome: { kind: verdict.kind, message, at: now } };
+  return { ...updated, outcome: { kind: verdict.kind, message, at: now } };
 }
 
 /** Adds the windows that are not counted yet. */
 function addNewWindows({ snapshot }: Facts, canary: DesiredCanary, trial: CanaryTrial, since: number): CanaryTrial {
-  const from = Math.max(trial.counted, since + warmUpMs(canary));
+  const from = Math.max(trial.countedUntil, since + warmUpMs(canary));
   const changed = new Set(trial.seats);
   const fresh = (snapshot.analysis?.windows ?? []).filter((window) => window.from >= from && window.to > window.from);
-  let { counted, tallies } = trial;
+  let { countedUntil, tallies } = trial;
   for (const window of fresh) {
     tallies = withWindow(tallies, canary.analysis, window, changed);
-    counted = window.to;
+    countedUntil = window.to;
   }
-  return { ...trial, counted, tallies };
+  return { ...trial, countedUntil, tallies };
 }
 
 /** User-facing status of a canary. */

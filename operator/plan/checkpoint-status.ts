@@ -1,6 +1,6 @@
 /** The status of a SwarmCheckpoint: what its runs reported, as conditions. */
 import type { SwarmCheckpointStatus } from "../api/swarm-checkpoint.ts";
-import type { CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./checkpoints.ts";
+import type { CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./checkpoint-snapshot.ts";
 import type { Condition } from "./snapshot.ts";
 import { formatTime } from "./time.ts";
 
@@ -78,18 +78,18 @@ export const notPruned = "NotPruned";
 /** Old checkpoints are removed last, so what failed after the audit trails were stored is that. */
 function completeCondition(
   { height, chunks, bytes }: NonNullable<RunResult["written"]>,
-  { filed, failure }: RunResult,
+  { archived, failure }: RunResult,
 ): Finding {
   const message = `Height ${height}: ${chunks} chunks, ${bytes} bytes, read back.`;
-  if (!filed || !failure) return { type: "Complete", status: "True", reason: "Written", message };
+  if (!archived || !failure) return { type: "Complete", status: "True", reason: "Written", message };
   const stay = `Old checkpoints could not be removed, and fill the store: ${failure.message}`;
   return { type: "Complete", status: "True", reason: notPruned, message: `${message} ${stay}` };
 }
 
 /** Returns nothing if the run did not come to the audit trails. */
-function trailsStored({ written, verification, filed, failure }: RunResult, verify: boolean): readonly Finding[] {
-  const message = `The store has what ${filed?.trails} audit trails contained.`;
-  if (filed) return [{ type: "TrailsStored", status: "True", reason: "Stored", message }];
+function trailsStored({ written, verification, archived, failure }: RunResult, verify: boolean): readonly Finding[] {
+  const message = `The store has what ${archived?.trails} audit trails contained.`;
+  if (archived) return [{ type: "TrailsStored", status: "True", reason: "Stored", message }];
   return written && failure && (verification || !verify)
     ? [falseCondition("TrailsStored", failure.reason, failure.message)]
     : [];

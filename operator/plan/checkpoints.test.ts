@@ -1,14 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { checkpoints as checkpointsSpec } from "../api/spec/storage.ts";
-import {
-  type CheckpointAction,
-  type CheckpointSnapshot,
-  type ObservedCheckpoint,
-  type ObservedRun,
-  planCheckpoints,
-  type RunResult,
-} from "./checkpoints.ts";
+import type { CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./checkpoint-snapshot.ts";
+import { type CheckpointAction, planCheckpoints } from "./checkpoints.ts";
 
 const noon = Date.UTC(2026, 10, 23, 12, 0, 0);
 const minute = 60_000;
@@ -84,7 +78,7 @@ function play(start: CheckpointSnapshot, results: readonly RunResult[], steps = 
     now += 1_000;
     const going = snapshot.runs.find(({ end }) => !end);
     if (going) {
-      const result = results[done++] ?? { failure: { reason: "NoSource", message: "nobody answers" } };
+      const result = results[done++] ?? { failure: { reason: "NoSource", message: "no source answers" } };
       snapshot = { ...snapshot, runs: [{ ...going, end: { at: now, result } }] };
     }
     now += planned.actions.length === 0 ? Math.min(planned.requeueAfterMs ?? minute, minute) : 0;
@@ -210,9 +204,9 @@ test("audit trails that the store did not get, and old checkpoints that stay, ar
     return [finding(snapshot, "mine")?.[2], plan.fresh.status, plan.fresh.reason];
   };
   expect(trails({ failure })).toEqual(["TrailsStored=False TrailRefused", "False", "TrailRefused"]);
-  expect(trails({ filed: { trails: 4 } })).toEqual(["TrailsStored=True Stored", "True", "Fresh"]);
+  expect(trails({ archived: { trails: 4 } })).toEqual(["TrailsStored=True Stored", "True", "Fresh"]);
   // After the trails only old checkpoints are left to be removed.
-  expect(trails({ filed: { trails: 4 }, failure })).toEqual(["TrailsStored=True Stored", "False", "NotPruned"]);
+  expect(trails({ archived: { trails: 4 }, failure })).toEqual(["TrailsStored=True Stored", "False", "NotPruned"]);
 });
 
 test("while the store is down, failed checkpoints replace each other but never a written one", () => {

@@ -22,11 +22,11 @@ const scenarioOf = (...specs: readonly Desired[]): Scenario => ({
   namespaced: false,
 });
 const spec = specOf([2], 1, { members });
-const scene = scenarioOf(spec, { ...spec, podRevision: "b" });
-const up = runningWorld(scene);
+const scenario = scenarioOf(spec, { ...spec, podRevision: "b" });
+const up = runningWorld(scenario);
 
 test("a swarm is ready when the only validator here hears the others, and its status shows their seats", () => {
-  const { conditions, power, seats } = planFor(up, scene).status;
+  const { conditions, power, seats } = planFor(up, scenario).status;
   expect(conditions.find(({ type }) => type === "Ready")).toMatchObject({ status: "True", reason: "AllSeatsVoting" });
   expect(power).toEqual({ total: 8, available: 8, fault: 2, budgetLeft: 2 });
   expect(seats.map(({ seat, voting }) => [seat, voting])).toEqual(["s-r0-0", ...banks].map((seat) => [seat, "yes"]));
@@ -61,7 +61,7 @@ describe("the only seat here", () => {
     ["TooFewReports", 2],
   ])("is not restarted, %s, while other seats are silent: %i", (reason, count) => {
     const silent = banks.slice(0, count);
-    const { actions, decisions, status } = planFor({ ...up, spec: 1, silent }, scene);
+    const { actions, decisions, status } = planFor({ ...up, spec: 1, silent }, scenario);
     expect(actions.map(({ kind }) => kind)).not.toContain("acquire-lock");
     expect(decisions).toContainEqual(expect.objectContaining({ kind: "wait", reason }));
     expect(status.seats.find(({ seat }) => seat === "bank-1")?.voting).not.toBe("yes");
@@ -69,7 +69,7 @@ describe("the only seat here", () => {
 });
 
 test("after the only local seat loses its volume, the status says that another institution must admit the new validator", () => {
-  const seen = observe(up, scene);
+  const seen = observe(up, scenario);
   const successor = { name: "s-r0-0-g2", generation: 2 };
   const keys = keysFor("another key");
   const said = (about: ConditionType, sets: Report["sets"]) => {
@@ -77,7 +77,7 @@ test("after the only local seat loses its volume, the status says that another i
       const claimed = { role: "learner", voting: false, heard: [], blockTime: 0 } as const;
       return { ...report, ...claimed, identity: successor.name, keys: { kind: "verified", value: keys }, sets };
     });
-    const memory = { ...emptyMemory, seats: [{ seat: "s-r0-0", generation: 2, made: true }] };
+    const memory = { ...emptyMemory, seats: [{ seat: "s-r0-0", generation: 2, volumeSeen: true }] };
     const pods = seen.pods.map((pod) => ({ ...pod, ...successor, ready: false }));
     const volumes = seen.volumes.map((volume) => ({ ...volume, ...successor, keys }));
     const { status } = plan(spec, { ...seen, memory, pods, volumes, reports }, now);
@@ -96,7 +96,7 @@ test.each<[string, Partial<SetMember>]>([
   ["the key of the operator is being replaced", { managed: false }],
   ["another institution has the seat that the spec still asks for", { managed: false, blsKey: "another" }],
 ])("the status lists each seat once, here or elsewhere, when %s", (_, said) => {
-  const snapshot = observe(up, scene);
+  const snapshot = observe(up, scenario);
   const reports = snapshot.reports.map((report): Report => {
     if (report.sets.kind !== "verified") return report;
     const { current } = report.sets.value;

@@ -12,7 +12,7 @@ export type Topic =
   | "Canary"
   | "Eviction"
   | "Deletion"
-  | "Permit";
+  | "DisruptionLock";
 
 export type Decision =
   /** An action that takes no power away and can be done at any time. */
@@ -27,7 +27,7 @@ export type Decision =
       readonly claim: Disruption;
       readonly reason: string;
       readonly message: string;
-      readonly steps: (permit: DisruptionLock) => readonly Action[];
+      readonly steps: (lock: DisruptionLock) => readonly Action[];
     }
   /** A fact to write into the status before anything is done that depends on it. */
   | { readonly kind: "remember"; readonly topic: Topic; readonly seat: SeatMemory; readonly message: string }

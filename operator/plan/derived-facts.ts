@@ -6,17 +6,8 @@ import { blueName, greenName, isBlue, isGreen, isSuccessor } from "./blue-green/
 import { type Chain, convictedIn, freshReports, isNodeReachable, readChain } from "./chain-state.ts";
 import type { Desired } from "./desired-state.ts";
 import { type Layout, type SeatPlan, solveLayout } from "./placement.ts";
-import type {
-  LossReason,
-  PlannerState,
-  Pod,
-  PublicKeys,
-  Report,
-  SeatMemory,
-  SetMember,
-  Snapshot,
-  Volume,
-} from "./snapshot.ts";
+import type { LossReason, PlannerState, Pod, Report, SeatMemory, SetMember, Snapshot, Volume } from "./snapshot.ts";
+import type { PublicKeys } from "./transactions.ts";
 
 export interface Identity {
   readonly name: string;
@@ -39,7 +30,7 @@ export interface Identity {
 }
 
 export interface Loss {
-  readonly why: LossReason;
+  readonly reason: LossReason;
   /** ms since the Unix epoch. */
   readonly since: number;
   /** Whether the identity is given up; from then on a new generation may take its seat. */
@@ -113,7 +104,7 @@ function collectIdentities(
   const fresh = freshReports(snapshot, now);
   const recorded = new Map(snapshot.volumes.flatMap(({ keys, name }) => (keys ? [[keys.blsKey, name] as const] : [])));
   const held = new Set([
-    ...(snapshot.permit?.identities ?? []),
+    ...(snapshot.lock?.identities ?? []),
     ...(memory.refused?.epoch === chain?.epoch ? (memory.refused?.identities ?? []) : []),
   ]);
   return [...labels.values()]
@@ -125,7 +116,7 @@ function collectIdentities(
       const inSet = keys !== undefined && chain?.named.has(keys.blsKey) === true;
       // Any other identity may wait for a node without limit: another one would wait as well.
       const isAwaited = inSet || isBlue(memory, { seat, generation });
-      const why =
+      const reason =
         lossOf(volume, pod, report, snapshot, recorded) ??
         (isAwaited && pod?.state === "unscheduled" ? "unscheduled" : undefined) ??
         lastingLoss(name, report, inSet, memory) ??
@@ -140,7 +131,7 @@ function collectIdentities(
         pod,
         report,
         keys,
-        loss: why && trackLoss(name, why, votes, desired, memory, now, snapshot, pod),
+        loss: reason && trackLoss(name, reason, votes, desired, memory, now, snapshot, pod),
         inSet,
         named: inSet || held.has(name),
       };
@@ -152,7 +143,7 @@ function collectIdentities(
 export const isConvicted = ({ member }: Seat): boolean => member?.power === 0;
 
 /** Whether the identity is not waited for any more. One that is merely to be replaced serves until then. */
-export const isGivenUp = ({ loss }: Identity): boolean => loss?.due === true && loss.why !== "replaced";
+export const isGivenUp = ({ loss }: Identity): boolean => loss?.due === true && loss.reason !== "replaced";
 
 /**
  * Marks greens of a rollout that goes back as lost: those whose blue is gone or barred, so that a new identity takes
@@ -172,12 +163,12 @@ function withAbandonedGreens(
   const abandoned = new Set(alone.filter(({ seat }) => !convicted.includes(seat)).map(greenName));
   return identities.map((each) => {
     const isNew = isGreen(memory, each) || isSuccessor(memory, each);
-    if (!isNew || each.loss?.why === "volume-gone") return each;
+    if (!isNew || each.loss?.reason === "volume-gone") return each;
     // An operator that has just started knows only old sets, and would record a loss that the next snapshot disproves.
     const without = chain?.trusted === true && !each.inSet && "rolled-back";
-    const why = without || (!each.loss && abandoned.has(each.name) && "replaced");
+    const reason = without || (!each.loss && abandoned.has(each.name) && "replaced");
     const since = lost.find(({ identity }) => identity === each.name)?.since ?? now;
-    return why ? { ...each, loss: { why, since, due: true } } : each;
+    return reason ? { ...each, loss: { reason, since, due: true } } : each;
   });
 }
 
@@ -215,14 +206,14 @@ function lastingLoss(
   inSet: boolean,
   { lost }: PlannerState,
 ): LossReason | undefined {
-  const why = lost.find(({ identity }) => identity === name)?.why;
+  const reason = lost.find(({ identity }) => identity === name)?.reason;
   const lasts =
-    why === "retired" ||
-    why === "keys-differ" ||
-    (why === "quarantined" && !report) ||
+    reason === "retired" ||
+    reason === "keys-differ" ||
+    (reason === "quarantined" && !report) ||
     // A transaction that was already on its way seated the identity after all.
-    (why === "rolled-back" && !inSet);
-  return lasts ? why : undefined;
+    (reason === "rolled-back" && !inSet);
+  return lasts ? reason : undefined;
 }
 
 const transientLosses: readonly LossReason[] = ["node-unreachable", "unscheduled", "quarantined"];
@@ -230,7 +221,7 @@ const transientLosses: readonly LossReason[] = ["node-unreachable", "unscheduled
 /** Starts or continues the countdown of a loss that may be temporary; any other loss is due at once. */
 function trackLoss(
   name: string,
-  why: LossReason,
+  reason: LossReason,
   votes: boolean,
   { identityTimeout, replaced }: Desired,
   memory: PlannerState,
@@ -240,15 +231,15 @@ function trackLoss(
 ): Loss | undefined {
   // The countdown continues when the reason changes.
   const remembered = memory.lost.find((each) => each.identity === name);
-  if (!transientLosses.includes(why)) return { why, since: remembered?.since ?? now, due: true };
+  if (!transientLosses.includes(reason)) return { reason, since: remembered?.since ?? now, due: true };
   // The operator cannot reach the node, but peers hear the identity vote: it is not lost. A person may still want
   // another in its place.
-  if (why === "node-unreachable" && votes)
-    return replaced.includes(name) ? { why: "replaced", since: remembered?.since ?? now, due: true } : undefined;
+  if (reason === "node-unreachable" && votes)
+    return replaced.includes(name) ? { reason: "replaced", since: remembered?.since ?? now, due: true } : undefined;
   const since = remembered?.since ?? nodes?.find((node) => node.name === pod?.node)?.unreachableSince ?? now;
   // A user who marks it for replacement knows that it will not come back.
   const due = replaced.includes(name) || (remembered !== undefined && now - since >= identityTimeout);
-  return { why, since, due };
+  return { reason, since, due };
 }
 
 function describeSeat(
@@ -290,7 +281,7 @@ function describeSeat(
  */
 function limitToOneReplacement(seats: readonly Seat[]): readonly Seat[] {
   const orphans = seats.filter((seat) => seat.orphaned && !isConvicted(seat));
-  const lost = orphans.filter(({ holder }) => holder?.loss?.why !== "replaced");
+  const lost = orphans.filter(({ holder }) => holder?.loss?.reason !== "replaced");
   const open = lost.length > 0 ? lost : orphans;
   const first = open.find(({ candidate }) => candidate) ?? open[0];
   return seats.map((seat) =>

@@ -3,7 +3,14 @@
  */
 import type { FaultModel } from "../../protocol/consensus/types.ts";
 import type { Analysis } from "../analysis/window.ts";
-import type { MaintenanceWindow } from "./maintenance-windows.ts";
+
+/** A window begins at each moment of the schedule. */
+export interface MaintenanceWindow {
+  /** Five cron fields, UTC. */
+  readonly schedule: string;
+  /** Length of the window, ms. */
+  readonly duration: number;
+}
 
 export interface DesiredRegion {
   readonly name: string;

@@ -33,8 +33,8 @@ export interface LockPlan {
 
 /** Grants at most one claim, continues the granted one, or releases the lock. */
 export function planLock(facts: Facts, claims: readonly Claim[]): LockPlan {
-  const { permit } = facts.snapshot;
-  if (permit) return continueDisruption(facts, permit, claims);
+  const { lock } = facts.snapshot;
+  if (lock) return continueDisruption(facts, lock, claims);
   const waits: Wait[] = [];
   for (const [i, { topic, claim, reason, message }] of claims.entries()) {
     const obstacle = findObstacle(facts, claim);
@@ -55,22 +55,22 @@ const waitBehind = (claim: Claim, first: Pick<Disruption, "id">): Wait => ({
   message: `${claim.message} One disruption at a time: "${first.id}" comes first.`,
 });
 
-function continueDisruption(facts: Facts, permit: DisruptionLock, claims: readonly Claim[]): LockPlan {
-  const granted = claims.find(({ claim }) => claim.id === permit.id);
-  const waits = claims.filter((each) => each !== granted).map((each) => waitBehind(each, permit));
+function continueDisruption(facts: Facts, lock: DisruptionLock, claims: readonly Claim[]): LockPlan {
+  const granted = claims.find(({ claim }) => claim.id === lock.id);
+  const waits = claims.filter((each) => each !== granted).map((each) => waitBehind(each, lock));
   // A member may have failed since the lock was acquired. Its power counts first, and the lock may have to be released
   // unused.
   const obstacle = granted && findObstacle(facts, granted.claim);
   const wanted = granted !== undefined && obstacle === undefined;
-  const open = wanted && !isSubmitted(permit) ? held(granted.message) : checkProgress(facts, permit);
+  const open = wanted && !isSubmitted(lock) ? held(granted.message) : checkProgress(facts, lock);
   if (open.done) {
-    const { id, version } = permit;
+    const { id, version } = lock;
     return { actions: [{ kind: "release-lock", id, version, reason: "LockReleased", message: open.message }], waits };
   }
-  const own: Wait = { kind: "wait", topic: "Permit", reason: "LockHeld", message: open.message };
+  const own: Wait = { kind: "wait", topic: "DisruptionLock", reason: "LockHeld", message: open.message };
   const blocked: readonly Wait[] = granted && obstacle ? [{ kind: "wait", topic: granted.topic, ...obstacle }] : [];
-  const steps = wanted || isSubmitted(permit) ? planSubmission(facts, permit) : [];
-  return { actions: [...steps, ...(wanted ? granted.steps(permit) : [])], waits: [own, ...blocked, ...waits] };
+  const steps = wanted || isSubmitted(lock) ? planSubmission(facts, lock) : [];
+  return { actions: [...steps, ...(wanted ? granted.steps(lock) : [])], waits: [own, ...blocked, ...waits] };
 }
 
 const isSubmitted = ({ submittedAt }: DisruptionLock) => submittedAt !== undefined;
@@ -79,8 +79,8 @@ const isSubmitted = ({ submittedAt }: DisruptionLock) => submittedAt !== undefin
  * Submits the lock's transaction, and resubmits it while it has no effect. Once submitted it may be executed at any
  * time in its epoch: resubmitting risks nothing, while not resubmitting could hold the lock forever.
  */
-function planSubmission({ chain, now }: Facts, permit: DisruptionLock): readonly Action[] {
-  const { transaction, submittedAt, version } = permit;
+function planSubmission({ chain, now }: Facts, lock: DisruptionLock): readonly Action[] {
+  const { transaction, submittedAt, version } = lock;
   if (!transaction || chain?.epoch !== transaction.epoch || chain.state !== "current" || chain.pending) return [];
   // Without a quorum no transaction is executed, so it is repeated only when there is one.
   const again = chain.available >= chain.quorum && now - (submittedAt ?? now) >= resubmitAfterMs;
@@ -98,53 +98,53 @@ const done = (message: string): Progress => ({ done: true, message });
 const held = (message: string): Progress => ({ done: false, message });
 
 /** Whether the disruption has completed or failed, based only on observations. */
-function checkProgress(facts: Facts, permit: DisruptionLock): Progress {
+function checkProgress(facts: Facts, lock: DisruptionLock): Progress {
   const { chain } = facts;
   if (!chain) return done("There is no chain, so no seat votes.");
-  return permit.transaction
-    ? checkTransactionProgress(facts, chain, permit, permit.transaction.epoch)
-    : checkRestartProgress(facts, chain, permit);
+  return lock.transaction
+    ? checkTransactionProgress(facts, chain, lock, lock.transaction.epoch)
+    : checkRestartProgress(facts, chain, lock);
 }
 
-function checkTransactionProgress(facts: Facts, chain: Chain, permit: DisruptionLock, epoch: number): Progress {
-  if (permit.submittedAt === undefined && chain.epoch <= epoch) {
+function checkTransactionProgress(facts: Facts, chain: Chain, lock: DisruptionLock, epoch: number): Progress {
+  if (lock.submittedAt === undefined && chain.epoch <= epoch) {
     // A newly elected operator has no reports yet: it would release its predecessor's lock and acquire it again.
     const lacksReports = facts.identities.some(
-      ({ name, report }) => heightOf(report) < 0 && permit.identities.includes(name),
+      ({ name, report }) => heightOf(report) < 0 && lock.identities.includes(name),
     );
-    if ((!chain.trusted || lacksReports) && facts.now - permit.takenAt < maxReportAgeMs)
+    if ((!chain.trusted || lacksReports) && facts.now - lock.acquiredAt < maxReportAgeMs)
       return held(
-        `"${permit.id}" is not submitted yet. The operator waits for reports that show whether it is still needed.`,
+        `"${lock.id}" is not submitted yet. The operator waits for reports that show whether it is still needed.`,
       );
-    return done(`"${permit.id}" was never submitted, and is no longer needed or possible.`);
+    return done(`"${lock.id}" was never submitted, and is no longer needed or possible.`);
   }
-  if (refusalOf(facts)) return done(`The chain refused "${permit.id}".`);
+  if (refusalOf(facts)) return done(`The chain refused "${lock.id}".`);
   if (chain.epoch <= epoch || !chain.trusted)
-    return held(`"${permit.id}" was submitted. The operator waits until a quorum reports the epoch after ${epoch}.`);
+    return held(`"${lock.id}" was submitted. The operator waits until a quorum reports the epoch after ${epoch}.`);
   // In a rollback the new holder is not waited for: it gives the seat back.
   const back = facts.memory.rollout !== undefined && isRollingBack(facts.memory.rollout);
-  for (const id of back ? [] : permit.seats) {
+  for (const id of back ? [] : lock.seats) {
     const seat = facts.seats.find((each) => each.id === id);
-    if (!seat?.member || !seat.holder || !permit.identities.includes(seat.holder.name)) continue;
-    const open = whyNotRecovered(facts, chain, permit, id);
+    if (!seat?.member || !seat.holder || !lock.identities.includes(seat.holder.name)) continue;
+    const open = whyNotRecovered(facts, chain, lock, id);
     if (open) return held(open);
   }
   return done(`Epoch ${chain.epoch} has begun, and every seat that moved votes or is known to be down.`);
 }
 
-function checkRestartProgress(facts: Facts, chain: Chain, permit: DisruptionLock): Progress {
-  const [id = ""] = permit.seats;
-  const [identity = ""] = permit.identities;
+function checkRestartProgress(facts: Facts, chain: Chain, lock: DisruptionLock): Progress {
+  const [id = ""] = lock.seats;
+  const [identity = ""] = lock.identities;
   const seat = facts.seats.find((each) => each.id === id);
   if (!seat?.member || seat.holder?.name !== identity) return done(`${identity} holds no seat any more.`);
   // A restart that fixes the pod must not wait for the lock of the restart that broke it.
   if (
-    seat.holder.pod?.uid !== permit.podUid &&
+    seat.holder.pod?.uid !== lock.podUid &&
     isOutdated(facts, seat.holder) &&
     isBroken(seat.holder, chain.heard.has(id))
   )
     return done(`${identity} does not work, and the spec has changed since, so it is restarted again.`);
-  const open = whyNotRecovered(facts, chain, permit, id);
+  const open = whyNotRecovered(facts, chain, lock, id);
   return open ? held(open) : done(`${identity} votes again, or is known to be down.`);
 }
 
@@ -152,23 +152,23 @@ function checkRestartProgress(facts: Facts, chain: Chain, permit: DisruptionLock
  * Says why the seat's power is not accounted for yet; undefined when it votes, or has had long enough and counts as
  * down.
  */
-function whyNotRecovered({ now }: Facts, chain: Chain, permit: DisruptionLock, seat: string): string | undefined {
-  if (chain.voting.get(seat) === "yes" || now - permit.takenAt >= recoveryTimeoutMs) return undefined;
+function whyNotRecovered({ now }: Facts, chain: Chain, lock: DisruptionLock, seat: string): string | undefined {
+  if (chain.voting.get(seat) === "yes" || now - lock.acquiredAt >= recoveryTimeoutMs) return undefined;
   return `${seat} does not vote again yet. If that lasts, see its pod's log.`;
 }
 
 /** The verified refusal of the lock's transaction, if there is one. */
 export function refusalOf({ snapshot, now }: Facts): RefusedTransaction | undefined {
-  const { permit, swarm } = snapshot;
-  if (!permit?.transaction) return undefined;
-  const { id, epoch } = permit.transaction;
+  const { lock, swarm } = snapshot;
+  if (!lock?.transaction) return undefined;
+  const { id, epoch } = lock.transaction;
   for (const { outcomes } of freshReports(snapshot, now)) {
     const outcome = outcomes.kind === "verified" ? outcomes.value.find((each) => each.id === id) : undefined;
     if (outcome?.outcome === "refused")
       return {
         id,
         epoch,
-        identities: permit.identities,
+        identities: lock.identities,
         reason: outcome.reason,
         at: now,
         generation: swarm.generation,

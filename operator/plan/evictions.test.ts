@@ -24,8 +24,8 @@ const inZone = (spec: Desired, last = 1): Desired => ({
   regions: spec.regions.map((region, i) => ({ ...region, zones: i <= last ? ["EU"] : [] })),
 });
 
-const reported = (world: World, scene: Scenario) =>
-  planFor(world, scene).status.conditions.find(({ type }) => type === "EvictionAllowed");
+const reported = (world: World, scenario: Scenario) =>
+  planFor(world, scenario).status.conditions.find(({ type }) => type === "EvictionAllowed");
 
 describe("a drain", () => {
   test.each([
@@ -33,11 +33,11 @@ describe("a drain", () => {
     ["by an autoscaler that cordons none", false, false],
     ["where the operator may not read nodes", true, true],
   ])("%s ends, one region after the other", (_, cordoned, namespaced) => {
-    const scene = scenarioOf(specOf([2, 2, 2, 2], 8), namespaced);
-    const world = copyWorld(runningWorld(scene));
+    const scenario = scenarioOf(specOf([2, 2, 2, 2], 8), namespaced);
+    const world = copyWorld(runningWorld(scenario));
     for (const i of world.regions.keys())
       for (const node of editRegion(world, i).nodes.slice(0, 2)) Object.assign(node, { cordoned, drained: true });
-    const end = converge(world, createWorldCache(scene), new Set());
+    const end = converge(world, createWorldCache(scenario), new Set());
     expect(end.kind).toBe("converged");
     const last = end.kind === "converged" ? end.worlds.at(-1) : undefined;
     const nodes = last?.regions.flatMap(({ pods }) => pods.map(({ node }) => node));
@@ -59,19 +59,19 @@ describe("as many seats may be evicted as the protocol can lose", () => {
   });
 
   test("and none while one is down, which the status reports", () => {
-    const scene = scenarioOf(four);
-    const world = copyWorld(runningWorld(scene));
+    const scenario = scenarioOf(four);
+    const world = copyWorld(runningWorld(scenario));
     for (const pod of editRegion(world, 2).pods) pod.healthy = false;
-    expect(reported(world, scene)).toMatchObject({
+    expect(reported(world, scenario)).toMatchObject({
       status: "False",
       message: "s-r2-0 does not vote. The next seat may be evicted when it votes again.",
     });
-    expect(explainPlan(planFor(world, scene))).toContain("Eviction, InsufficientSeats\n    s-r2-0 does not vote");
+    expect(explainPlan(planFor(world, scenario))).toContain("Eviction, InsufficientSeats\n    s-r2-0 does not vote");
   });
 
   test("an indispensable seat is named, with a remedy", () => {
-    const scene = scenarioOf(specOf([2, 2, 2, 2], 5, covered));
-    const { status, message } = reported(runningWorld(scene), scene) ?? {};
+    const scenario = scenarioOf(specOf([2, 2, 2, 2], 5, covered));
+    const { status, message } = reported(runningWorld(scenario), scenario) ?? {};
     expect(status).toBe("True");
     expect(message).toContain("1 seat may be evicted now. Settlement waits for region r1");
     expect(message).toContain("disruption.allowSettlementPause");

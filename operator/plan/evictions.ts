@@ -29,7 +29,7 @@ export interface Evictions {
 
 /** Computes how many seats the protocol can lose at this moment. */
 export function evictionsOf(facts: Facts, chain: Chain): Evictions {
-  const { permit } = facts.snapshot;
+  const { lock } = facts.snapshot;
   const { current, voting, fault, trusted } = chain;
   const held = new Map(
     managed(chain).flatMap((member): [string, string][] => {
@@ -42,7 +42,7 @@ export function evictionsOf(facts: Facts, chain: Chain): Evictions {
   // The API server counts pods that are not ready against the budget itself; every other silent member takes power
   // here.
   const silent = current.members.filter((member) => voting.get(member.id) !== "yes" && !away.includes(member));
-  const taken = permit?.power ?? 0;
+  const taken = lock?.power ?? 0;
   const left = fault - taken - powerOf(silent);
   const regions = maxByCoverage(facts, chain, free) - (taken > 0 ? 1 : 0);
   const maxUnavailable = trusted ? Math.max(0, Math.min(maxSeatsWithin(free, left), regions)) : 0;
@@ -121,7 +121,7 @@ function describeObstacle(
   if (!chain.trusted) return "Too few validators report, so it is not known which seats vote.";
   if (missing.length > 0)
     return `${missing.map(({ id }) => id).join(", ")} does not vote. The next seat may be evicted when it votes again.`;
-  if (snapshot.permit) return `"${snapshot.permit.id}" is under way. The next seat may be evicted after that.`;
+  if (snapshot.lock) return `"${snapshot.lock.id}" is under way. The next seat may be evicted after that.`;
   return [...held.values()][0] ?? "The operator runs no seat.";
 }
 
@@ -141,7 +141,7 @@ export function planBudgets(facts: Facts): readonly Decision[] {
     : [
         // A protected seat whose pod is not ready has nothing to lose.
         ...(fixed.length > 0
-          ? [{ budget: closed, held: fixed, least: fixed.filter((id) => !isUnready(facts, id)).length }]
+          ? [{ budget: closed, held: fixed, minAvailable: fixed.filter((id) => !isUnready(facts, id)).length }]
           : []),
         { budget: open, held: fixed, minAvailable: seats.length - fixed.length - maxUnavailable },
       ];

@@ -21,10 +21,10 @@ function convergeTo(
   specs: readonly Desired[],
   spec: number,
 ): { readonly world: World; readonly said: string } {
-  const scene = scenarioOf(...specs);
+  const scenario = scenarioOf(...specs);
   const outcome = converge(
     { ...copyWorld(from), spec, generation: from.generation + 1 },
-    createWorldCache(scene),
+    createWorldCache(scenario),
     new Set(),
   );
   const world = "worlds" in outcome ? outcome.worlds.at(-1) : undefined;

@@ -61,8 +61,8 @@ export function planDeletion(facts: Facts): readonly Decision[] {
       message,
     })),
     ...services.map(({ service }) => ({ kind: "delete-service" as const, service, reason, message })),
-    ...(snapshot.permit
-      ? [{ kind: "release-lock" as const, id: snapshot.permit.id, version: snapshot.permit.version, reason, message }]
+    ...(snapshot.lock
+      ? [{ kind: "release-lock" as const, id: snapshot.lock.id, version: snapshot.lock.version, reason, message }]
       : []),
     ...(remove
       ? snapshot.volumes

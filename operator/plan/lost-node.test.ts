@@ -16,12 +16,13 @@ const up = runningWorld(base);
 test("a pod whose node was deleted can be released by hand, since that node cannot be declared out of service", () => {
   const { nodes = [], ...seen } = observe(up, base);
   const pods = seen.pods.map((pod) => ({ ...pod, deleting: pod.name === "s-r0-0-g1", nodeLost: true }));
-  const told = (left: Snapshot["nodes"]) => JSON.stringify(plan(four, { ...seen, pods, nodes: left }, now).decisions);
+  const decisionsFor = (left: Snapshot["nodes"]) =>
+    JSON.stringify(plan(four, { ...seen, pods, nodes: left }, now).decisions);
   const lost = pods.find(({ deleting }) => deleting)?.node;
-  expect(told(nodes.filter(({ name }) => name !== lost))).toContain("kubectl patch pod s-r0-0-g1");
+  expect(decisionsFor(nodes.filter(({ name }) => name !== lost))).toContain("kubectl patch pod s-r0-0-g1");
   // An operator that may not list nodes would not see that either.
-  expect(told(undefined)).toContain("kubectl patch pod s-r0-0-g1");
-  expect(told(nodes.map((node) => ({ ...node, reachable: false })))).toContain("declare it out of service");
+  expect(decisionsFor(undefined)).toContain("kubectl patch pod s-r0-0-g1");
+  expect(decisionsFor(nodes.map((node) => ({ ...node, reachable: false })))).toContain("declare it out of service");
 });
 
 test("a person can have a seat replaced that votes on a node which only the operator cannot reach", () => {

@@ -3,14 +3,6 @@ import { Cron } from "croner";
 import type { Desired } from "./desired-state.ts";
 import { formatTime } from "./time.ts";
 
-/** A window begins at each moment of the schedule. */
-export interface MaintenanceWindow {
-  /** Five cron fields, UTC. */
-  readonly schedule: string;
-  /** Length of the window, ms. */
-  readonly duration: number;
-}
-
 /** Says in a sentence which window is waited for; undefined when one is open, or none is defined. */
 export function describeWindowWait({ maintenanceWindows = [] }: Desired, now: number): string | undefined {
   const next = (schedule: string, after: number) =>

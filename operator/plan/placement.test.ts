@@ -105,9 +105,9 @@ describe("an impossible layout is refused with numbers and the nearest feasible 
           const spec = (all: readonly number[]) => specOf(all, all.length, { faultModel });
           const offer = message(spec(weights)).match(/weight of r(\d+) to at most (\d+)/);
           if (!offer) return;
-          const [at, most] = [Number(offer[1]), Number(offer[2])];
-          expect(solveLayout(spec(weights.with(at, most)), undefined).kind).toBe("placed");
-          expect(solveLayout(spec(weights.with(at, most + 1)), undefined).kind).toBe("refused");
+          const [at, max] = [Number(offer[1]), Number(offer[2])];
+          expect(solveLayout(spec(weights.with(at, max)), undefined).kind).toBe("placed");
+          expect(solveLayout(spec(weights.with(at, max + 1)), undefined).kind).toBe("refused");
         },
       ),
     );

@@ -40,11 +40,9 @@ describe("bootstrap", () => {
   test("nothing is created before its generation is in the status", () => {
     const first = planFor(emptyWorld(base), base);
     expect(kinds(first)).toEqual(["add-finalizer", "create-service", "create-service"]);
-    expect(first.status.memory.seats.map(({ seat, generation, made }) => [seat, generation, made])).toContainEqual([
-      "s-r0-0",
-      1,
-      false,
-    ]);
+    expect(
+      first.status.memory.seats.map(({ seat, generation, volumeSeen }) => [seat, generation, volumeSeen]),
+    ).toContainEqual(["s-r0-0", 1, false]);
   });
 
   test("every condition is set in the first reconcile, with a message", () => {
@@ -90,9 +88,9 @@ describe("bootstrap", () => {
       replaced: true,
       message: "s-gateway-x: ImagePullBackOff no such image",
     };
-    const told = plan(four, { ...observe(up, base), gateways }, now);
+    const result = plan(four, { ...observe(up, base), gateways }, now);
     const why = { status: "False", reason: "NoGatewayAvailable", message: expect.stringContaining("no such image") };
-    expect([condition(told, "Ready"), condition(told, "GatewaysAvailable")]).toMatchObject([why, why]);
+    expect([condition(result, "Ready"), condition(result, "GatewaysAvailable")]).toMatchObject([why, why]);
     const served = plan(four, { ...observe(up, base), gateways: { ...gateways, ready: 1 } }, now);
     expect([condition(served, "Ready")?.status, condition(served, "GatewaysAvailable")?.status]).toEqual([
       "True",
@@ -119,14 +117,14 @@ describe("the disruption lock", () => {
     expect(kinds(planFor(deaf, governed))).toEqual([]);
     expect(kinds(planFor(taken, governed))).toEqual(["submit-governance"]);
     const later = changed(deaf, (world) => {
-      if (world.permit) world.permit = { ...world.permit, takenAt: now - tick };
+      if (world.lock) world.lock = { ...world.lock, acquiredAt: now - tick };
     });
     expect(kinds(planFor(later, governed))).toEqual(["release-lock"]);
   });
 
   test("is acquired before the action, and names the pod", () => {
-    const [take] = planFor(revised, base).actions;
-    expect(take).toMatchObject({ kind: "acquire-lock", claim: { purpose: "restart", seats: ["s-r0-0"], power: 2 } });
+    const [acquire] = planFor(revised, base).actions;
+    expect(acquire).toMatchObject({ kind: "acquire-lock", claim: { purpose: "restart", seats: ["s-r0-0"], power: 2 } });
   });
 
   test("a node failure counts against the fault budget first", () => {
@@ -153,8 +151,8 @@ describe("the disruption lock", () => {
     const broken = changed(revised, (world) => {
       for (const pod of editRegion(world, 2).pods) pod.healthy = false;
     });
-    const [take] = planFor(broken, base).actions;
-    expect(take).toMatchObject({ kind: "acquire-lock", claim: { seats: ["s-r2-0"], power: 0 } });
+    const [acquire] = planFor(broken, base).actions;
+    expect(acquire).toMatchObject({ kind: "acquire-lock", claim: { seats: ["s-r2-0"], power: 0 } });
     const taken = performPrefix(broken, planFor(broken, base), 1, base, false).next;
     expect(planFor(taken, base).actions).toMatchObject([
       { kind: "delete-pod", identity: "s-r2-0-g1", version: expect.stringContaining("false") },
@@ -169,8 +167,8 @@ describe("the disruption lock", () => {
         Object.assign(pod, { revision: "b", started: false, healthy: false });
       editRegion(world, 2).processes = [];
       const held = { id: "restart s-r2-0-g1 before", purpose: "restart" as const, seats: ["s-r2-0"], power: 2 };
-      const when = { podUid: "before", transaction: undefined, takenAt: now, submittedAt: undefined };
-      world.permit = { ...held, ...when, identities: ["s-r2-0-g1"] };
+      const when = { podUid: "before", transaction: undefined, acquiredAt: now, submittedAt: undefined };
+      world.lock = { ...held, ...when, identities: ["s-r2-0-g1"] };
     });
     expect(kinds(planFor(missing, fixed))).toContain("delete-pod s-r2-0-g1");
     const crashing = changed(missing, (world) => {
@@ -254,7 +252,7 @@ describe("repair", () => {
   test("a node that does not answer is not waited for once a person has its seat replaced", () => {
     const asking = scenarioOf(four, { ...four, replaced: ["s-r1-0-g1"] });
     const { memory } = planFor({ ...cut, spec: 1 }, asking).status;
-    expect(memory.seats).toContainEqual({ seat: "s-r1-0", generation: 2, made: false });
+    expect(memory.seats).toContainEqual({ seat: "s-r1-0", generation: 2, volumeSeen: false });
   });
 
   test("then a new generation is named, and only then made", () => {
@@ -265,7 +263,7 @@ describe("repair", () => {
     });
     const naming = planFor(late, base);
     expect(kinds(naming)).toEqual([]);
-    expect(naming.status.memory.seats).toContainEqual({ seat: "s-r1-0", generation: 2, made: false });
+    expect(naming.status.memory.seats).toContainEqual({ seat: "s-r1-0", generation: 2, volumeSeen: false });
     const named = performPrefix(late, naming, 0, base, false).next;
     expect(kinds(planFor(named, base))).toEqual(["create-volume s-r1-0-g2"]);
   });
@@ -283,14 +281,22 @@ describe("repair", () => {
       const { memory } = counting.status;
       world.memory = { ...memory, lost: memory.lost.map((each) => ({ ...each, since: now - tick })) };
     });
-    expect(planFor(late, base).status.memory.seats).toContainEqual({ seat: "s-r1-0", generation: 2, made: false });
+    expect(planFor(late, base).status.memory.seats).toContainEqual({
+      seat: "s-r1-0",
+      generation: 2,
+      volumeSeen: false,
+    });
   });
 
   test("a lost volume is a lost identity: its name is never used again", () => {
     const lost = changed(up, (world) => {
       editRegion(world, 0).volumes = [];
     });
-    expect(planFor(lost, base).status.memory.seats).toContainEqual({ seat: "s-r0-0", generation: 2, made: false });
+    expect(planFor(lost, base).status.memory.seats).toContainEqual({
+      seat: "s-r0-0",
+      generation: 2,
+      volumeSeen: false,
+    });
   });
 
   test("an unneeded successor on an unreachable node: its name is retired before its pod is released", () => {
@@ -352,7 +358,7 @@ describe("scale", () => {
     const { members } = runningWorld(one).chain?.current ?? { members: [] };
     expect(members.map(({ power }) => power)).toEqual([3, 3, 3, 3]);
     for (let round = 0; round < 12; round += 1) world = performPrefix(world, planFor(world, one), 99, one, true).next;
-    expect(world.permit === undefined || world.permit.power <= 3).toBe(true);
+    expect(world.lock === undefined || world.lock.power <= 3).toBe(true);
   });
 });
 
@@ -424,14 +430,14 @@ describe("explain", () => {
       [
         "Power: 8 of 8 votes, F = 2, 2 may still be taken. Epoch 0.",
         "Next:",
-        '  take permit for "restart s-r0-0-g1 s-r0-0-g1 p0", 2 power',
+        '  acquire lock for "restart s-r0-0-g1 s-r0-0-g1 p0", 2 power',
         "    RevisionOutdated: s-r0-0-g1 runs another revision than the spec's.",
         "Waits:",
         ...[1, 2, 3].flatMap((r) => [
           "  Rollout, LockAcquired",
           `    s-r${r}-0-g1 runs another revision than the spec's. One disruption at a time: "restart s-r0-0-g1 s-r0-0-g1 p0" comes first.`,
         ]),
-        "Looks again in 1 s, or when something changes.",
+        "Reconciles again in 1 s, or when something changes.",
       ].join("\n"),
     );
   });

@@ -10,8 +10,8 @@ import { noticeBlocks, planProtocol, versionInForce } from "./protocol-upgrade.t
 import type { RehearsedFork, Report, Snapshot } from "./snapshot.ts";
 
 const base = specOf([2, 2, 2, 2], 4);
-const scene: Scenario = { name: "story", specs: [base], nodes: 2, deletes: true, namespaced: false };
-const snapshot = observe(runningWorld(scene), scene);
+const scenario: Scenario = { name: "story", specs: [base], nodes: 2, deletes: true, namespaced: false };
+const snapshot = observe(runningWorld(scenario), scenario);
 const wanted: Desired = { ...base, protocolVersion: 3 };
 
 const reporting = (change: (report: Report, index: number) => Partial<Report>): Snapshot => ({

@@ -7,9 +7,9 @@ import { copyWorld, editRegion, now, type Scenario, type World } from "./model-c
 import { createWorldCache } from "./model-checker/world-cache.ts";
 
 function scenarioOf(name: string): Scenario {
-  const scene = scenariosOf(4).find((each) => each.name === name);
-  if (!scene) throw new Error(`there is no scene ${name}`);
-  return scene;
+  const scenario = scenariosOf(4).find((each) => each.name === name);
+  if (!scenario) throw new Error(`there is no scenario ${name}`);
+  return scenario;
 }
 
 /** Every world from this one until nothing is left to do. */
@@ -19,33 +19,33 @@ function traceFrom(scenario: Scenario, from: World): readonly World[] {
   return outcome.worlds;
 }
 
-const asksChain = (scene: Scenario, world: World) =>
-  planFor(world, scene).actions.some((action) => action.kind === "acquire-lock" && action.claim.transaction);
+const asksChain = (scenario: Scenario, world: World) =>
+  planFor(world, scenario).actions.some((action) => action.kind === "acquire-lock" && action.claim.transaction);
 
 /** Whether the chain is asked although it has just refused a request for this identity; "" for none. */
-function asksAfter(scene: Scenario, world: World | undefined, identity: string): boolean {
+function asksAfter(scenario: Scenario, world: World | undefined, identity: string): boolean {
   if (!world?.memory) throw new Error("the chain is never asked");
   const request = { id: "0 set-parameters", epoch: 0, identities: [identity], reason: "it is too low" };
   const refused = { ...request, at: now, generation: world.generation };
-  return asksChain(scene, { ...world, memory: { ...world.memory, refused } });
+  return asksChain(scenario, { ...world, memory: { ...world.memory, refused } });
 }
 
 test("a lost seat gets its new validator", () => {
-  const scene = scenarioOf("repair");
-  const lost = copyWorld(runningWorld(scene));
+  const scenario = scenarioOf("repair");
+  const lost = copyWorld(runningWorld(scenario));
   editRegion(lost, 0).volumes = [];
-  const world = traceFrom(scene, lost).find((each) => asksChain(scene, each));
-  expect(["", "s-r0-0-g2"].map((identity) => asksAfter(scene, world, identity))).toEqual([true, false]);
+  const world = traceFrom(scenario, lost).find((each) => asksChain(scenario, each));
+  expect(["", "s-r0-0-g2"].map((identity) => asksAfter(scenario, world, identity))).toEqual([true, false]);
 });
 
 test("a release that goes back gives up its seats", () => {
-  const scene = scenarioOf("blue-green");
+  const scenario = scenarioOf("blue-green");
   const stageOf = ({ memory }: World) => memory?.rollout?.stage;
-  const promoted = traceFrom(scene, { ...runningWorld(scene), spec: 1 }).findLast(
+  const promoted = traceFrom(scenario, { ...runningWorld(scenario), spec: 1 }).findLast(
     (each) => stageOf(each) === "Promoted",
   );
   if (!promoted) throw new Error("it is promoted");
-  const back = traceFrom(scene, { ...copyWorld(promoted), spec: 0 });
-  const world = back.find((each) => stageOf(each) === "RollingBack" && asksChain(scene, each));
-  expect(["", "s-r0-0-g1"].map((identity) => asksAfter(scene, world, identity))).toEqual([true, false]);
+  const back = traceFrom(scenario, { ...copyWorld(promoted), spec: 0 });
+  const world = back.find((each) => stageOf(each) === "RollingBack" && asksChain(scenario, each));
+  expect(["", "s-r0-0-g1"].map((identity) => asksAfter(scenario, world, identity))).toEqual([true, false]);
 });

@@ -41,9 +41,10 @@ function planPod(facts: Facts, identity: Identity): readonly Decision[] {
     ];
   if (pod)
     return pod.deleting && !isNodeReachable(pod, facts.snapshot) ? [waitForTermination(pod, facts.snapshot)] : [];
-  if (!volume || identity.loss?.why === "volume-gone" || seat?.memory === undefined) return [];
-  const made = generation < seat.memory.generation || (generation === seat.memory.generation && seat.memory.made);
-  if (!made) return [];
+  if (!volume || identity.loss?.reason === "volume-gone" || seat?.memory === undefined) return [];
+  const volumeSeen =
+    generation < seat.memory.generation || (generation === seat.memory.generation && seat.memory.volumeSeen);
+  if (!volumeSeen) return [];
   return [
     act("Repair", {
       kind: "create-pod",
@@ -100,7 +101,7 @@ export function planReplacements(facts: Facts): readonly Decision[] {
           wait(
             "Repair",
             "IdentityMissing",
-            `${name}: ${loss.why.replace("-", " ")}. It is replaced by a new identity at ${formatTime(loss.since + desired.identityTimeout)} unless it comes back.`,
+            `${name}: ${loss.reason.replace("-", " ")}. It is replaced by a new identity at ${formatTime(loss.since + desired.identityTimeout)} unless it comes back.`,
           ),
         ]
       : [],

@@ -10,8 +10,8 @@ const inZone = (zone: string, weights = [2, 2, 2, 2]) => {
   const spec = specOf(weights, 4);
   return { ...spec, regions: spec.regions.map((region, i) => ({ ...region, zones: i < 2 ? [zone] : [] })) };
 };
-const scene = { name: "zones", specs: [inZone("EU")], nodes: 2, deletes: true, namespaced: false };
-const snapshot = observe(runningWorld(scene), scene);
+const scenario = { name: "zones", specs: [inZone("EU")], nodes: 2, deletes: true, namespaced: false };
+const snapshot = observe(runningWorld(scenario), scenario);
 
 /** Plans for a chain with these zones; undefined when only its checkpoint has them. */
 function planned(spec: ReturnType<typeof inZone>, zones: readonly string[] | undefined) {

@@ -16,7 +16,7 @@ const canary = canaryOf(spec);
 if (!canary) throw new Error("it has a canary");
 const madeFrom = (now: ValidatorSwarmSpec, revision: string, record?: string) => {
   const made = specOfRevision(now, revision, record);
-  if (!made) throw new Error(`nobody knows ${revision}`);
+  if (!made) throw new Error(`unknown revision ${revision}`);
   return made;
 };
 const changed = (change: Readonly<Record<string, unknown>>) => withEdits(spec, change) as ValidatorSwarmSpec;

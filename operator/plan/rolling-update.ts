@@ -78,8 +78,8 @@ function recreateUnstartedPod(facts: Facts, identity: Identity): readonly Decisi
 function planLearnerRestart(facts: Facts, identity: Identity): readonly Decision[] {
   const { name, seat, pod, inSet, named } = identity;
   // The lock held for this very restart does not block it.
-  const { permit } = facts.snapshot;
-  const restarting = permit?.purpose === "restart" && permit.podUid === pod?.uid;
+  const { lock } = facts.snapshot;
+  const restarting = lock?.purpose === "restart" && lock.podUid === pod?.uid;
   if (!pod || inSet || (named && !restarting) || !isOutdated(facts, identity) || !isKept(facts, identity)) return [];
   const why = whyReplaced(facts, identity);
   if (!mayBeNamed(facts, identity))

@@ -6,7 +6,7 @@
 import type { Tally, Verdict } from "../analysis/verdict.ts";
 import type { Window } from "../analysis/window.ts";
 import type { FailedRollout, GreenRollout } from "./blue-green/rollout-state.ts";
-import type { Transaction } from "./transactions.ts";
+import type { PublicKeys, Transaction } from "./transactions.ts";
 
 /** A validator's statement, and whether its proof was found valid. */
 export type Claim<T> =
@@ -14,13 +14,6 @@ export type Claim<T> =
   /** A statement without a valid proof: for display only, and `value` may have any shape. */
   | { readonly kind: "unverified"; readonly value: unknown }
   | { readonly kind: "absent" };
-
-/** The public half of an identity, in lower-case hexadecimal: 48, 32 and 96 bytes. */
-export interface PublicKeys {
-  readonly blsKey: string;
-  readonly peerKey: string;
-  readonly proofOfPossession: string;
-}
 
 /** The identity that an object belongs to, read from its labels, not from its name. */
 export interface IdentityLabels {
@@ -245,7 +238,7 @@ export interface DisruptionLock extends Disruption {
   /** resourceVersion of the object that holds it. */
   readonly version: string;
   /** ms since the Unix epoch. */
-  readonly takenAt: number;
+  readonly acquiredAt: number;
   /** When its transaction was last submitted to a validator, ms since the Unix epoch; undefined when it never was. */
   readonly submittedAt: number | undefined;
 }
@@ -293,7 +286,7 @@ export interface CanaryTrial {
   /** Since when the trial is interrupted, ms since the Unix epoch; absent while it is not. */
   readonly idleSince?: number | undefined;
   /** End of the newest window counted, ms since the Unix epoch; 0 when there is none. */
-  readonly counted: number;
+  readonly countedUntil: number;
   readonly tallies: readonly Tally[];
   /** Undefined while the trial goes on. */
   readonly outcome: CanaryOutcome | undefined;
@@ -312,14 +305,14 @@ export interface SeatMemory {
   /** The highest generation handed out. Written before anything is created under it. */
   readonly generation: number;
   /** Whether its volume was seen; a volume of this name is never created again. */
-  readonly made: boolean;
+  readonly volumeSeen: boolean;
 }
 
 export interface LostIdentity {
   readonly identity: string;
   /** ms since the Unix epoch. */
   readonly since: number;
-  readonly why: LossReason;
+  readonly reason: LossReason;
 }
 
 export type LossReason =
@@ -391,7 +384,7 @@ export interface Snapshot {
   /** Undefined when nodes may not be listed, as by an operator of one namespace. */
   readonly nodes: readonly Node[] | undefined;
   readonly genesis: GenesisRecord | undefined;
-  readonly permit: DisruptionLock | undefined;
+  readonly lock: DisruptionLock | undefined;
   /** resourceVersion of the lock's object; "" when there is none. */
   readonly lockVersion: string;
   readonly reports: readonly Report[];

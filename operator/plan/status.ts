@@ -74,7 +74,7 @@ export function computeStatus(facts: Facts, decisions: readonly Decision[], now:
       budgetLeft: chain ? Math.max(0, chain.available - chain.quorum) : 0,
     },
     seats: [...here.map((seat) => seatStatus(facts, seat)), ...(chain ? externalSeats(chain, here) : [])],
-    disruption: snapshot.permit?.id ?? "",
+    disruption: snapshot.lock?.id ?? "",
     conditions: computeConditions(facts, decisions, rollouts, now),
     canary: describeCanary(facts, trial, decisions),
     rollout: describeRollout(facts, rollouts, decisions),
@@ -125,7 +125,7 @@ function nextPlannerState(facts: Facts, decisions: readonly Decision[], greens: 
   return {
     seats: [...seats.values()].toSorted((a, b) => (a.seat < b.seat ? -1 : 1)),
     lost: identities.flatMap(({ name, loss }) =>
-      loss && loss.why !== "volume-gone" ? [{ identity: name, since: loss.since, why: loss.why }] : [],
+      loss && loss.reason !== "volume-gone" ? [{ identity: name, since: loss.since, reason: loss.reason }] : [],
     ),
     epoch: Math.max(memory.epoch, chain?.epoch ?? 0),
     refused: latestRefusal(facts),
@@ -141,7 +141,7 @@ function latestRefusal(facts: Facts): PlannerState["refused"] {
   const seen = refusalOf(facts);
   const known = memory.refused;
   // Times in the status have whole seconds.
-  const submittedAt = Math.floor((snapshot.permit?.submittedAt ?? 0) / 1_000) * 1_000;
+  const submittedAt = Math.floor((snapshot.lock?.submittedAt ?? 0) / 1_000) * 1_000;
   return seen && (known?.id !== seen.id || known.epoch !== seen.epoch || known.at < submittedAt) ? seen : known;
 }
 
@@ -218,7 +218,7 @@ function progressingCondition(facts: Facts, decisions: readonly Decision[]): Con
   if (busy?.kind === "claim") return yes(busy.reason, busy.message);
   const waiting = firstWait(
     decisions,
-    "Permit",
+    "DisruptionLock",
     "Membership",
     "Repair",
     "Rollout",
@@ -259,7 +259,7 @@ function degradedCondition(facts: Facts): ConditionValue {
   if (!chain || desired.hibernate) return no("NotRunning", "No seat is expected to vote.");
   const down = seats.filter(
     ({ member, holder }) =>
-      member && (chain.voting.get(member.id) === "no" || (holder?.loss && holder.loss.why !== "replaced")),
+      member && (chain.voting.get(member.id) === "no" || (holder?.loss && holder.loss.reason !== "replaced")),
   );
   if (down.length === 0)
     return convictionCondition(facts) ?? no("AllSeatsHealthy", "Every seat votes, or is about to.");

@@ -2,7 +2,13 @@
  * Transactions that the planner requests. The executor turns each into a governance transaction and signs it as the
  * delegate.
  */
-import type { PublicKeys } from "./snapshot.ts";
+
+/** The public half of an identity, in lower-case hexadecimal: 48, 32 and 96 bytes. */
+export interface PublicKeys {
+  readonly blsKey: string;
+  readonly peerKey: string;
+  readonly proofOfPossession: string;
+}
 
 /** A member of the next set. */
 export interface MemberChange {

@@ -1,6 +1,8 @@
 /** Applies the parts of the spec that need no plan. A refusal becomes an Event and stops nothing else. */
+
+import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import { ensureSeatServices } from "../apply/exposure.ts";
-import { type EnsureResult, ensured, ensureGateways } from "../apply/gateways.ts";
+import { ensureGateways } from "../apply/gateways.ts";
 import { pruneRevisions } from "../apply/revisions.ts";
 import { updateRunningPods } from "../apply/running-pods.ts";
 import { expandVolumes } from "../apply/volumes.ts";
@@ -24,7 +26,7 @@ export async function ensureResources(
   const revisions = { swarm: object, spec, objects, writer, writes };
   const { voting, reachable } = identitiesOf(status);
   // Until reports have shown the newest epoch, seats seem to have their former holders.
-  const isCurrent = status.epoch >= (status.memory?.epoch ?? 0);
+  const isCurrent = status.epoch >= (status.operatorState?.epoch ?? 0);
   const reached = { validators: reachable, protocolVersion: versionInForce(observed.snapshot) };
   const gateways =
     isCurrent || spec.hibernate

@@ -1,7 +1,7 @@
 /** The last step of a reconcile: applies what needs no plan, and performs the plan's actions in order. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { ensured } from "../apply/ensure-result.ts";
 import { ensureNetworkPolicy } from "../apply/exposure.ts";
-import { ensured } from "../apply/gateways.ts";
 import { type PerformContext, performAction } from "../apply/perform-action.ts";
 import { applyGatewayRetainPolicy } from "../apply/volumes.ts";
 import type { RunResult } from "../kube/work-queue.ts";
@@ -51,7 +51,7 @@ export async function executePlan(
   if (observed.genesis && canAudit) await auditUserCommands(context);
   const volumes = { claims: observed.claims, spec, key: run.key, writer, writes };
   const left = deleting ? await applyGatewayRetainPolicy(volumes) : ensured;
-  if (left.kind !== "kept") {
+  if (left.kind !== "ensured") {
     refused.addResult(left, "VolumesRefused", "ApplyRetainPolicy");
     await refused.flush();
     return retryAfter(left);

@@ -16,34 +16,34 @@ afterAll(() => fixture[Symbol.asyncDispose]());
  * its ready pod cannot be queried.
  */
 function prepared(genesis: Uint8Array | undefined, error = "") {
-  const visit = {
+  const context = {
     object: swarm,
     run: { key: keyOf(swarm), objects, writer },
     writes: createExpectations(),
     onProblem: () => {},
-    statusWrites: { report: async () => ({ kind: "done", object: swarm }) },
+    statusWriter: { report: async () => ({ kind: "done", object: swarm }) },
     options: {
-      certificates: { keep: async () => ({ kind: "refused", message: "cert-manager is gone" }) },
-      validators: { trouble: () => error },
+      certificates: { ensure: async () => ({ kind: "refused", message: "cert-manager is gone" }) },
+      validators: { lastError: () => error },
     },
   } as unknown as ReconcileContext;
   const snapshot = { swarm: { deleting: false }, reports: [], pods: [{ name: "one", ready: true }] };
-  const scene = { swarm: { spec }, snapshot, genesis, planned: { actions: [] } } as unknown as ObservedState;
+  const observed = { swarm: { spec }, snapshot, genesis, planned: { actions: [] } } as unknown as ObservedState;
   const keys: OperatorKeys = { of: async () => ({ kind: "missing", reason: "no key" }), forget: () => {} };
-  return ensurePrerequisites(visit, scene, keys);
+  return ensurePrerequisites(context, observed, keys);
 }
 
 test("without a key and new certificates no swarm starts, but the pods of a running one come back", async () => {
   expect(await prepared(undefined)).toMatchObject({ kind: "again" });
-  const lacks = [
+  const missing = [
     { reason: "KeyMissing", message: "no key" },
     { reason: "CertificateMissing", message: "cert-manager is gone" },
   ];
-  expect(await prepared(new Uint8Array(1))).toMatchObject({ kind: "prepared", missing: lacks });
+  expect(await prepared(new Uint8Array(1))).toMatchObject({ kind: "prepared", missing });
 });
 
 test("reports the reason when certificates have expired and no validator responds although all pods are ready", async () => {
   const message = "No validator answers the operator, though their pods are ready. one: certificate has expired.";
-  const told = await prepared(new Uint8Array(1), "certificate has expired");
-  expect(told).toMatchObject({ missing: expect.arrayContaining([{ reason: "ValidatorsUnreachable", message }]) });
+  const reported = await prepared(new Uint8Array(1), "certificate has expired");
+  expect(reported).toMatchObject({ missing: expect.arrayContaining([{ reason: "ValidatorsUnreachable", message }]) });
 });

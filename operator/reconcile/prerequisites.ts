@@ -1,6 +1,6 @@
 /** Prerequisites of a reconcile's writes: the operator's key, certificates and the revision record. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import { type EnsureResult, ensured } from "../apply/gateways.ts";
+import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import type { KeyResult, Keys } from "../apply/keys.ts";
 import { recordRevision } from "../apply/revisions.ts";
 import type { Finding } from "../apply/status-writer.ts";
@@ -100,13 +100,13 @@ function subscribe(
   observed: ObservedState,
   { key }: Extract<KeyResult, { kind: "ok" }>,
 ): void {
-  const { permit } = observed.snapshot;
+  const { lock } = observed.snapshot;
   const { watch } = observed.planned;
   options.validators.follow(run.key, {
     targets: observed.targets,
     genesis: observed.genesis,
     key,
-    transaction: permit?.submittedAt === undefined ? undefined : permit.transaction,
+    transaction: lock?.submittedAt === undefined ? undefined : lock.transaction,
     watch: watch && sampleWatch(watch, observed.swarm.spec, object.metadata.namespace),
   });
 }

@@ -1,7 +1,7 @@
 /** Publishes the result of a reconcile: the status, the explanation, and Events. */
 import type { GovernanceStatus, ValidatorSwarmStatus } from "../api/status.ts";
 import { contains, sameJson } from "../apply/compare.ts";
-import type { EnsureResult } from "../apply/gateways.ts";
+import type { EnsureResult } from "../apply/ensure-result.ts";
 import { explanationWithRefusals, statusWithRefusals } from "../apply/refusals.ts";
 import { createStatusWriter, type Finding } from "../apply/status-writer.ts";
 import { withCheckpoints } from "../checkpoints/reconcile.ts";
@@ -19,7 +19,7 @@ import { type ReconcileContext, retryAfter } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 
 export interface StatusUpdate {
-  readonly kind: "told";
+  readonly kind: "updated";
   /** The swarm with its new status. */
   readonly object: StoredObject;
   readonly status: ValidatorSwarmStatus;
@@ -45,7 +45,7 @@ export async function updateStatus(
   if (written.kind === "failed") return retryAfter(written);
   recordGovernanceEvent(context, last, governance);
   if (!deleting) await writeExplanation(context, observed, lastRefused);
-  return { kind: "told", object: written.object, status, unrefused };
+  return { kind: "updated", object: written.object, status, unrefused };
 }
 
 /** Writes the explanation. It is only informational, so a failed write is left to the next reconcile. */

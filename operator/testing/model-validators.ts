@@ -7,8 +7,8 @@ import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import type { ObjectKey } from "../kube/objects.ts";
 import type { OperatorKey, Validators, ValidatorTarget } from "../observe/validators.ts";
-import type { PublicKeys, Report, SetMember, ValidatorSet } from "../plan/snapshot.ts";
-import type { Transaction } from "../plan/transactions.ts";
+import type { Report, SetMember, ValidatorSet } from "../plan/snapshot.ts";
+import type { PublicKeys, Transaction } from "../plan/transactions.ts";
 
 export interface ModelValidators extends Validators {
   /** The set in force in a swarm; undefined before genesis. */

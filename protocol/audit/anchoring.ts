@@ -2,8 +2,9 @@
 import { toHex } from "../codec/bytes.ts";
 import type { AnchoredHead } from "./chain-reader.ts";
 import { parseCheckpointSize } from "./checkpoint.ts";
+import type { TrailViolation } from "./reader.ts";
 import { hashLength, rootOfTiles, tilePath, tileWidth } from "./tree.ts";
-import type { TrailFiles, TrailViolation } from "./verify.ts";
+import type { TrailFiles } from "./verify.ts";
 
 export interface AnchorResult {
   /** The newest matching head; undefined when the chain has none for this trail. */

@@ -46,9 +46,9 @@ function headsOf(node: number): readonly AnchoredHead[] {
 }
 
 function verifyAgainstHeads(files: Files, heads: readonly AnchoredHead[]) {
-  const vouching = createAnchorCheck(() => ({ read: (path) => files.get(path) }));
-  for (const head of heads) vouching.addHead(head);
-  return vouching.finish();
+  const anchorCheck = createAnchorCheck(() => ({ read: (path) => files.get(path) }));
+  for (const head of heads) anchorCheck.addHead(head);
+  return anchorCheck.finish();
 }
 
 describe("the chain anchors trails", () => {
@@ -91,9 +91,9 @@ describe("the chain anchors trails", () => {
 });
 
 test("memory stays bounded for any chain length, and each final block is emitted once, in order", () => {
-  const told: number[] = [];
+  const reported: number[] = [];
   const anchor = { config: recorded.swarm.genesisConfig, verifyCertificate: () => true };
-  const shown = createChainReader(anchor, (blocks) => told.push(...blocks.map(({ header }) => header.height)));
+  const shown = createChainReader(anchor, (blocks) => reported.push(...blocks.map(({ header }) => header.height)));
   let most = 0;
   let parent: Block = testBlock(0);
   const last = 5 * maxHeaders;
@@ -107,21 +107,21 @@ test("memory stays bounded for any chain length, and each final block is emitted
     });
     // Two trails have it.
     for (const party of ["seat-0", "seat-1"])
-      shown.addRecord({ kind: "message", direction: "taken", time: header.time, party, content });
+      shown.addRecord({ kind: "message", direction: "received", time: header.time, party, content });
     most = Math.max(most, shown.held);
     parent = block;
   }
   shown.end();
   expect(most).toBe(2 * maxHeaders);
-  expect(told).toEqual(Array.from({ length: last - 1 }, (_, i) => i + 1));
+  expect(reported).toEqual(Array.from({ length: last - 1 }, (_, i) => i + 1));
 });
 
 test("the newest block is final, even if a member that is behind repeats an older finalization", () => {
-  const told: number[] = [];
+  const reported: number[] = [];
   const anchor = { config: recorded.swarm.genesisConfig, verifyCertificate: () => true };
-  const shown = createChainReader(anchor, (blocks) => told.push(...blocks.map(({ header }) => header.height)));
+  const shown = createChainReader(anchor, (blocks) => reported.push(...blocks.map(({ header }) => header.height)));
   const heed = (party: string, message: Gossip) =>
-    shown.addRecord({ kind: "message", direction: "taken", time: 1, party, content: encodeGossip(message) });
+    shown.addRecord({ kind: "message", direction: "received", time: 1, party, content: encodeGossip(message) });
   const one = testBlock(1);
   const { header, body } = testBlock(2);
   const two = sealBlock({ ...header, parent: one.hash }, body, undefined);
@@ -130,7 +130,7 @@ test("the newest block is final, even if a member that is behind repeats an olde
   heed("seat-0", { kind: "certificate", certificate: testCertificate("finalize", 2, two.hash) });
   heed("seat-1", { kind: "certificate", certificate: testCertificate("finalize", 1, one.hash) });
   shown.end();
-  expect(told).toEqual([1, 2]);
+  expect(reported).toEqual([1, 2]);
 });
 
 test("a day's counts cover all blocks below a certified one, or the first missing block is reported", () => {

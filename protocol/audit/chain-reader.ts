@@ -129,7 +129,7 @@ export function createChainReader(anchor: TrustAnchor, onFinal: (blocks: readonl
     addRecord(record) {
       if (isProposal(record)) return addProposal(record.content);
       if (isFinalization(record)) last.set(record.party, record.content.subarray(certificateAt));
-      const act = record.kind === "act" && record.party === "" ? parseAction(record) : undefined;
+      const act = record.kind === "action" && record.party === "" ? parseAction(record) : undefined;
       if (act?.act === "handover") addSet(sets, anchor, act);
     },
     end: emitFinalBlocks,

@@ -9,7 +9,7 @@ const vote = (n: number, seat: 0 | 1, isAfterGap = false): RecordWithOrigin => (
   isAfterGap,
   record: {
     kind: "message",
-    direction: seat === 0 ? "sent" : "taken",
+    direction: seat === 0 ? "sent" : "received",
     time: n,
     party: seat === 0 ? "" : "seat-0",
     content: Buffer.from(`\u0012${n}`),

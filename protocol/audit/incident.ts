@@ -77,7 +77,7 @@ export function createIncidentAnalyzer(options: IncidentOptions): IncidentAnalyz
   return {
     addRecord(seat, record) {
       const { kind, direction, party, time } = record;
-      if (kind === "act") {
+      if (kind === "action") {
         const act = parseAction(record);
         if (act && !routine.test(act.act)) acts.push({ time, seat, party, act });
         return;

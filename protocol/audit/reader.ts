@@ -1,7 +1,18 @@
 /** Reads records from a trail's entries, and tracks the trail's own metadata records. */
 import { type AuditRecord, decodeRecord, entryKind, parseAction } from "./record.ts";
 import { tileWidth } from "./tree.ts";
-import type { TrailViolation } from "./verify.ts";
+
+/** The first difference from what was written. */
+export interface TrailViolation {
+  readonly kind: "changed" | "left-out" | "reordered" | "added" | "cut";
+  /** Number of the entry; seals and parts of long records count too. */
+  readonly entry: number;
+  /** Last entry of the changed range, if the exact entry can no longer be identified. */
+  readonly last: number;
+  readonly file: string;
+  /** A sentence. */
+  readonly message: string;
+}
 
 /** Entries whose files are missing. */
 export interface Gap {
@@ -89,7 +100,7 @@ export function createReader(verifier: string): Reader {
     ({ time } = record);
     const gap = gaps.at(-1);
     if (gap?.until === 0) gaps.splice(-1, 1, { ...gap, until: time });
-    const act = record.kind === "act" && record.party === "" ? parseAction(record) : undefined;
+    const act = record.kind === "action" && record.party === "" ? parseAction(record) : undefined;
     if (act?.act === "trail-dropped") dropped = Math.max(dropped, tileWidth * Number(act["below"]));
     if (act?.["firstKey"] !== undefined) firstKeys.set(String(act["firstKey"]), start);
     if (act?.["verifier"] === undefined || act["verifier"] === verifier) return;

@@ -1,16 +1,16 @@
 /** A validator's audit records: content, sender and time. A long record spans several entries. */
 import { maxEntryLength } from "./entry-bundle.ts";
 
-export const recordKinds = ["message", "act", "batch"] as const;
+export const recordKinds = ["message", "action", "batch"] as const;
 
 export interface AuditRecord {
   /**
-   * `message`: a consensus message as sent on the network (`Broadcast` in protocol/proto/validator/v1/peer.proto). `act`: an
-   * action of an administrator, the chain or the process, in JSON. `batch`: the payments of a batch (`batch.ts`).
+   * `message`: a consensus message as sent on the network (`Broadcast` in protocol/proto/validator/v1/peer.proto). `action`: an
+   * action of an administrator, the chain or the process, in JSON. `batch`: the payments of a batch.
    */
   readonly kind: (typeof recordKinds)[number];
-  /** `taken` from the party, `sent` to all members, or `done` by this validator. */
-  readonly direction: "taken" | "sent" | "done";
+  /** `received` from the party, `sent` to all members, or `done` by this validator. */
+  readonly direction: "received" | "sent" | "done";
   /** Time by this validator's clock, ms since the Unix epoch. */
   readonly time: number;
   /** Seat or peer id of the sender, or the caller; "" for the validator itself. */
@@ -18,7 +18,7 @@ export interface AuditRecord {
   readonly content: Uint8Array;
 }
 
-const directions = ["taken", "sent", "done"] as const;
+const directions = ["received", "sent", "done"] as const;
 
 /** First byte of an entry: a whole record; the first, a middle or the last part of a long one; or a bundle's seal. */
 export const entryKind = { whole: 0, first: 1, middle: 2, last: 3, seal: 4 } as const;
@@ -82,12 +82,12 @@ export interface AuditAction {
  */
 export function describeActor(party: string, { by, source }: AuditAction): string {
   if (source === undefined) return party;
-  return `${by === "" ? "somebody" : by} (${source}), as ${party} says`;
+  return `${by === "" ? "unknown user" : by} (${source}), as ${party} says`;
 }
 
 export const createActionRecord = (time: number, party: string, act: AuditAction): AuditRecord => ({
-  kind: "act",
-  direction: party === "" ? "done" : "taken",
+  kind: "action",
+  direction: party === "" ? "done" : "received",
   time,
   party,
   content: Buffer.from(JSON.stringify(act)),

@@ -26,7 +26,7 @@ test.each([50, maxHeaders])("of %i blocks proven at once, each payment of a zone
   for (let at = 1; at <= blocks; at++) {
     const time = at * blockMs;
     const heed = (message: Gossip) =>
-      residency.addRecord({ kind: "message", direction: "taken", time, party: "", content: encodeGossip(message) });
+      residency.addRecord({ kind: "message", direction: "received", time, party: "", content: encodeGossip(message) });
     const batch = digestOf(`batch ${at}`);
     residency.addRecord(batchRecord(time, batch, uetrOf(at)));
     const { header, body } = testBlock(at, [batch]);

@@ -5,7 +5,7 @@ import { messageHeaderLength } from "../codec/payment-message.ts";
 import { type AuditAction, type AuditRecord, parseAction } from "./record.ts";
 
 export interface SearchFields {
-  /** `proposal`, `vote`, `certificate`, `heard`, `batch`, `unreadable`, or the name of an act. */
+  /** `proposal`, `vote`, `certificate`, `heard`, `batch`, `unreadable`, or the name of an action. */
   readonly what: string;
   /** `notarize`, `nullify` or `finalize`; for votes heard from others also `proposal`. */
   readonly vote?: string;
@@ -31,7 +31,7 @@ export function extractSearchFields(record: AuditRecord): SearchFields {
     }
     case "batch":
       return extractBatchFields(Buffer.from(record.content));
-    case "act": {
+    case "action": {
       const act = parseAction(record);
       return act ? { what: act.act, act } : { what: "unreadable" };
     }

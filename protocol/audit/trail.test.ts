@@ -136,7 +136,7 @@ describe("tampering is detected", () => {
     other.set("tile/1/000.p/2", roots);
     const root = rootOf(Buffer.concat([roots, open]));
     other.set("checkpoint", Buffer.from(signCheckpoint({ origin, size: 703, root }, signer)));
-    expect(verifyFiles(other, "anybody").damage).toBeUndefined();
+    expect(verifyFiles(other, "public").damage).toBeUndefined();
     expect(verifyFiles(other).damage).toMatchObject({ kind: "changed", entry: 0, last: 255 });
   });
 });

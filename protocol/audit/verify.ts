@@ -5,7 +5,7 @@
 
 import { openCheckpoint, parseVerifier, type TrailCheckpoint, type Verify } from "./checkpoint.ts";
 import { decodeEntryBundle, leafHashes } from "./entry-bundle.ts";
-import { createReader, type Gap, readAll, type TrailRecord } from "./reader.ts";
+import { createReader, type Gap, readAll, type TrailRecord, type TrailViolation } from "./reader.ts";
 import { type AuditRecord, timeOf } from "./record.ts";
 import { computeSeal, keyFingerprint, nextKey } from "./seal.ts";
 import { decodeHead, type Head } from "./trail.ts";
@@ -14,18 +14,6 @@ import { bundlePath, hashLength, rootOf, rootOfTiles, tilePath, tileWidth } from
 export interface TrailFiles {
   /** Reads a file; undefined when there is none. */
   read(path: string): Uint8Array | undefined;
-}
-
-/** The first difference from what was written. */
-export interface TrailViolation {
-  readonly kind: "changed" | "left-out" | "reordered" | "added" | "cut";
-  /** Number of the entry; seals and parts of long records count too. */
-  readonly entry: number;
-  /** Last entry of the changed range, if the exact entry can no longer be identified. */
-  readonly last: number;
-  readonly file: string;
-  /** A sentence. */
-  readonly message: string;
 }
 
 export interface TrailVerdict {

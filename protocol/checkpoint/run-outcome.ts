@@ -29,7 +29,7 @@ const outcomeSchema = z.object({
   verification: z.object({ verifiedAt: count, replayedTo: count, stateRoot: digest }).optional(),
   pruned: z.object({ manifests: count, chunks: count, held: count, kept: count }).optional(),
   /** Number of audit trails stored, and their new files and bytes. */
-  filed: z.object({ trails: count, files: count, bytes: count }).optional(),
+  archived: z.object({ trails: count, files: count, bytes: count }).optional(),
   /** The step that failed, and why. */
   failure: failure.optional(),
 });

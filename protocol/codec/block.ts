@@ -76,12 +76,12 @@ export function decodeHeader(bytes: Uint8Array): Decoded<Header> {
   const reveal = input.bytes(revealLength);
   const trail = { trail: input.u64(), size: input.u64(), root: input.digest() };
   input.zeros(headerLength - 336);
-  if (input.failed || input.remaining > 0) return refused("header: not its layout");
+  if (input.failed || input.remaining > 0) return refused("header: invalid layout");
   const [hasReveal, hasTrail] = [(flags & 2) !== 0, (flags & 4) !== 0];
   const isTrailZero = trail.trail === 0 && trail.size === 0 && trail.root === zeroDigest;
   // Every other field has only one encoding.
   if (flags > 7 || (!hasReveal && !isZero(reveal)) || (!hasTrail && !isTrailZero))
-    return refused("header: another spelling", "not-canonical");
+    return refused("header: non-canonical encoding", "not-canonical");
   return decoded({ ...fields, reveal: hasReveal ? reveal.slice() : undefined, ...(hasTrail ? { trail } : {}) });
 }
 
@@ -125,8 +125,8 @@ export function decodeBody(bytes: Uint8Array): Decoded<Body> {
     governance: readList(governance, () => readGovernance(input)),
     coverage: readList(coverage, () => readCoverage(input)),
   };
-  if (input.failed || input.remaining > 0 || body.coverage.length !== coverage) return refused("body: not its layout");
-  return bytesEqual(encodeBody(body), bytes) ? decoded(body) : refused("body: another spelling", "not-canonical");
+  if (input.failed || input.remaining > 0 || body.coverage.length !== coverage) return refused("body: invalid layout");
+  return bytesEqual(encodeBody(body), bytes) ? decoded(body) : refused("body: non-canonical encoding", "not-canonical");
 }
 
 /** Reads up to `count` entries, and stops at the first undefined one. */

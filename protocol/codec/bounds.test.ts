@@ -64,10 +64,10 @@ describe("headers", () => {
   test.each<[string, Uint8Array, string]>([
     ["another magic", patched(bytes, 0, 0x57), "malformed: header: magic or version"],
     ["version 2", patched(bytes, 4, 2), "malformed: header: magic or version"],
-    ["an unknown flag", patched(bytes, 6, 11), "not-canonical: header: another spelling"],
-    ["a reveal without its flag", patched(bytes, 6, 1), "not-canonical: header: another spelling"],
-    ["a number above 2^53 − 1", patched(bytes, 56 + 6, 0x20), "malformed: header: not its layout"],
-    ["a reserved byte set", patched(bytes, 391, 1), "malformed: header: not its layout"],
+    ["an unknown flag", patched(bytes, 6, 11), "not-canonical: header: non-canonical encoding"],
+    ["a reveal without its flag", patched(bytes, 6, 1), "not-canonical: header: non-canonical encoding"],
+    ["a number above 2^53 − 1", patched(bytes, 56 + 6, 0x20), "malformed: header: invalid layout"],
+    ["a reserved byte set", patched(bytes, 391, 1), "malformed: header: invalid layout"],
     ["no bytes", new Uint8Array(0), "malformed: header: magic or version"],
   ])("%s", (_, damaged, reason) => expect(reasonOf(decodeHeader(damaged))).toBe(reason));
 });
@@ -78,7 +78,7 @@ describe("bodies", () => {
     ["too many batches", patched(bytes, 8, 1, 4), "too-large: body: too many entries"],
     ["too many transactions", patched(bytes, 12, 65), "too-large: body: too many entries"],
     ["too many coverage changes", patched(bytes, 16, 17), "too-large: body: too many entries"],
-    ["one batch more than there is", patched(bytes, 8, 3), "malformed: body: not its layout"],
+    ["one batch more than there is", patched(bytes, 8, 3), "malformed: body: invalid layout"],
     ["too many bytes", new Uint8Array(maxBodyLength + 1), "too-large: body: too large"],
   ])("%s", (_, damaged, reason) => expect(reasonOf(decodeBody(damaged))).toBe(reason));
 
@@ -86,7 +86,9 @@ describe("bodies", () => {
     const named = (zone: string) =>
       encodeBody({ batches: [{ digest: zeroDigest, payments: 1, bytes: 1, zone }], governance: [], coverage: [] });
     const ascii = named("EU");
-    expect(reasonOf(decodeBody(patched(ascii, ascii.length - 1, 0xff)))).toBe("not-canonical: body: another spelling");
+    expect(reasonOf(decodeBody(patched(ascii, ascii.length - 1, 0xff)))).toBe(
+      "not-canonical: body: non-canonical encoding",
+    );
     expect(decodeBody(named("x".repeat(65))).kind).toBe("refused");
     expect(decodeBody(named("\u{feff}EU")).kind).toBe("refused");
   });
@@ -119,7 +121,7 @@ describe("certificates", () => {
       "a bitmap beyond any set",
       concat(patched(bytes, 49, 129, 0).subarray(0, 51), new Uint8Array(129).fill(1), bytes.subarray(53)),
     ],
-  ])("%s", (_, damaged) => expect(reasonOf(decodeCertificate(damaged))).toBe("malformed: certificate: not its layout"));
+  ])("%s", (_, damaged) => expect(reasonOf(decodeCertificate(damaged))).toBe("malformed: certificate: invalid layout"));
 });
 
 describe("payment messages", () => {
@@ -140,7 +142,7 @@ describe("payment messages", () => {
 
   const bundle = sampleBundle.bytes;
   const rewritten = (at: number) => {
-    const rows = patched(sampleBundle.records, at, 1);
+    const entries = patched(sampleBundle.records, at, 1);
     return buildBundle(
       {
         chainId: zeroDigest,
@@ -149,7 +151,7 @@ describe("payment messages", () => {
         signedAt: 0,
         privateRoot: sequentialBytes(0, 32),
       },
-      rows,
+      entries,
       () => sequentialBytes(0, 64),
     );
   };
@@ -157,11 +159,11 @@ describe("payment messages", () => {
   test.each<[string, Uint8Array, string]>([
     ["an institution", patched(bundle, 8, 0), headless],
     ["all or none", patched(bundle, 14, 1), headless],
-    ["4001 rows", patched(bundle, 88, 0xa1, 0x0f), "too-large: message: count of payments out of bounds"],
-    ["a row more than there is", patched(bundle, 88, 4), "malformed: message: length does not match the count"],
-    ["a changed row", patched(bundle, 300, 0x99), "malformed: message: recordsRoot does not match the records"],
-    ["bytes behind a row's institution", rewritten(228), "not-canonical: message: reserved bits set in an entry"],
-    ["bytes at a row's end", rewritten(383), "not-canonical: message: reserved bits set in an entry"],
+    ["4001 entries", patched(bundle, 88, 0xa1, 0x0f), "too-large: message: count of payments out of bounds"],
+    ["an entry more than there is", patched(bundle, 88, 4), "malformed: message: length does not match the count"],
+    ["a changed entry", patched(bundle, 300, 0x99), "malformed: message: recordsRoot does not match the records"],
+    ["bytes behind an entry's institution", rewritten(228), "not-canonical: message: reserved bits set in an entry"],
+    ["bytes at an entry's end", rewritten(383), "not-canonical: message: reserved bits set in an entry"],
   ])("a bundle with %s", (_, damaged, reason) => expect(reasonOf(checkMessage(damaged))).toBe(reason));
 
   test("records read back as they were written", () => {
@@ -272,7 +274,7 @@ describe("private payloads", () => {
     );
     expect(reasonOf(decodePrivatePayload(new Uint8Array(4)))).toBe("too-large: private payload: count out of bounds");
     const claims = patched(encodePrivatePayload(samplePrivate), 0, 0x40, 0x1f);
-    expect(reasonOf(decodePrivatePayload(claims))).toBe("malformed: private payload: not its layout");
+    expect(reasonOf(decodePrivatePayload(claims))).toBe("malformed: private payload: invalid layout");
   });
 });
 
@@ -300,9 +302,9 @@ describe("gossip", () => {
 
   test("a vote's fields have their sizes", () => {
     expect(decodeGossip(wireVote({})).kind).toBe("ok");
-    expect(reasonOf(decodeGossip(wireVote({ kind: 0 })))).toBe("malformed: vote: not its layout");
-    expect(reasonOf(decodeGossip(wireVote({ block: new Uint8Array(31) })))).toBe("malformed: vote: not its layout");
-    expect(reasonOf(decodeGossip(wireVote({ signature: new Uint8Array(97) })))).toBe("malformed: vote: not its layout");
+    expect(reasonOf(decodeGossip(wireVote({ kind: 0 })))).toBe("malformed: vote: invalid layout");
+    expect(reasonOf(decodeGossip(wireVote({ block: new Uint8Array(31) })))).toBe("malformed: vote: invalid layout");
+    expect(reasonOf(decodeGossip(wireVote({ signature: new Uint8Array(97) })))).toBe("malformed: vote: invalid layout");
     expect(reasonOf(decodeGossip(wireVote({ view: 2n ** 53n })))).toBe("malformed: vote: number out of bounds");
     expect(reasonOf(decodeGossip(wireVote({ kind: 2, block: sequentialBytes(1, 32) })))).toBe(
       "not-canonical: vote: a nullify names no block",
@@ -310,15 +312,15 @@ describe("gossip", () => {
   });
 
   test("an announcement stays within a batch's bounds", () => {
-    const said = (change: object) =>
+    const decodeChanged = (change: object) =>
       decodeGossip(encodeGossip({ kind: "batch", batch: { ...announcement, ...change } }));
-    expect(said({}).kind).toBe("ok");
-    expect(reasonOf(said({ payments: 8_001 }))).toBe("too-large: batch announcement: too large");
-    expect(reasonOf(said({ bytes: maxBatchBytes + 1 }))).toBe("too-large: batch announcement: too large");
-    expect(reasonOf(said({ zone: "z".repeat(65) }))).toBe("malformed: batch announcement: not its layout");
-    expect(reasonOf(said({ digest: digest("00") }))).toBe("malformed: batch announcement: not its layout");
-    expect(reasonOf(said({ holders: Array.from({ length: 1_025 }, (_, i) => seatIndex(i)) }))).toBe(
-      "malformed: batch announcement: not its layout",
+    expect(decodeChanged({}).kind).toBe("ok");
+    expect(reasonOf(decodeChanged({ payments: 8_001 }))).toBe("too-large: batch announcement: too large");
+    expect(reasonOf(decodeChanged({ bytes: maxBatchBytes + 1 }))).toBe("too-large: batch announcement: too large");
+    expect(reasonOf(decodeChanged({ zone: "z".repeat(65) }))).toBe("malformed: batch announcement: invalid layout");
+    expect(reasonOf(decodeChanged({ digest: digest("00") }))).toBe("malformed: batch announcement: invalid layout");
+    expect(reasonOf(decodeChanged({ holders: Array.from({ length: 1_025 }, (_, i) => seatIndex(i)) }))).toBe(
+      "malformed: batch announcement: invalid layout",
     );
   });
 

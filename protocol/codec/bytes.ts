@@ -114,7 +114,7 @@ class FieldReader implements Reader {
   }
 
   /** Returns where the next `count` bytes start, or -1 when fewer are left. */
-  #take(count: number): number {
+  #advance(count: number): number {
     if (this.#failed || count > this.remaining) {
       this.#failed = true;
       return -1;
@@ -125,25 +125,25 @@ class FieldReader implements Reader {
   }
 
   u8(): number {
-    const start = this.#take(1);
+    const start = this.#advance(1);
     return start < 0 ? 0 : this.#view.getUint8(start);
   }
   u16(): number {
-    const start = this.#take(2);
+    const start = this.#advance(2);
     return start < 0 ? 0 : this.#view.getUint16(start, true);
   }
   u32(): number {
-    const start = this.#take(4);
+    const start = this.#advance(4);
     return start < 0 ? 0 : this.#view.getUint32(start, true);
   }
   u64(): number {
-    const start = this.#take(8);
+    const start = this.#advance(8);
     const value = start < 0 ? 0 : readU64(this.#view, start);
     if (value === undefined) this.#failed = true;
     return value ?? 0;
   }
   bytes(count: number): Uint8Array {
-    const start = this.#take(count);
+    const start = this.#advance(count);
     return start < 0 ? new Uint8Array(0) : this.#bytes.subarray(start, start + count);
   }
   digest(): Digest {

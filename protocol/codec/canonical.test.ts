@@ -69,7 +69,7 @@ describe("round trips", () => {
     const unchecked = batches.map(
       (batch): Batch => ({
         ...batch,
-        messages: batch.messages.map(({ names: _, ...message }) => message),
+        messages: batch.messages.map(({ entryHashes: _, ...message }) => message),
       }),
     );
     roundTrips(unchecked, ({ bytes }) => bytes, parseBatch);

@@ -130,11 +130,11 @@ export function writeCertificate(out: Writer, certificate: Certificate | RegionC
 export function decodeCertificate(bytes: Uint8Array): Decoded<Certificate> {
   const input = createReader(bytes);
   const certificate = readCertificate(input);
-  if (!certificate || input.remaining > 0) return refused("certificate: not its layout");
+  if (!certificate || input.remaining > 0) return refused("certificate: invalid layout");
   // Encoding it again excludes other encodings, such as trailing zeros in the bitmap.
   return bytesEqual(encodeCertificate(certificate), bytes)
     ? decoded(certificate)
-    : refused("certificate: another spelling", "not-canonical");
+    : refused("certificate: non-canonical encoding", "not-canonical");
 }
 
 /** Returns whether the ballot is canonical: a nullify vote must name the zero block. */

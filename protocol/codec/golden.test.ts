@@ -72,9 +72,9 @@ const vectors: Readonly<Record<string, unknown>> = {
   },
   "bundle.json": {
     header: sampleBundle.header,
-    rows: [0, 1, 2].map((i) => readEntry(sampleBundle.records, i)),
+    entries: [0, 1, 2].map((i) => readEntry(sampleBundle.records, i)),
     bytes: sampleBundle.bytes,
-    rowNames: [0, 1, 2].map((i) => hashEntry(entryAt(i))),
+    entryHashes: [0, 1, 2].map((i) => hashEntry(entryAt(i))),
     messageHash: messageHash(sampleBundle.bytes),
   },
   "batch.json": {
@@ -141,13 +141,13 @@ test("hashes and signed bytes match docs/reference/formats.md, computed with an 
   const chain = Buffer.from(sampleChain, "hex");
   for (const kind of voteKinds) {
     const block = Buffer.from(sampleBallot(kind).block, "hex");
-    const said = sha256(ascii(`validator-swarm/v1/${kind}`), chain, numbers, block);
-    expect(ballotBytes(sampleChain, sampleBallot(kind)), kind).toEqual(said);
+    const expected = sha256(ascii(`validator-swarm/v1/${kind}`), chain, numbers, block);
+    expect(ballotBytes(sampleChain, sampleBallot(kind)), kind).toEqual(expected);
   }
   for (const kind of regionKinds) {
     const region = Buffer.from(sampleRegionBallot(kind).region, "hex");
-    const said = sha256(ascii(`validator-swarm/v1/${kind}`), chain, numbers, region);
-    expect(ballotBytes(sampleChain, sampleRegionBallot(kind)), kind).toEqual(said);
+    const expected = sha256(ascii(`validator-swarm/v1/${kind}`), chain, numbers, region);
+    expect(ballotBytes(sampleChain, sampleRegionBallot(kind)), kind).toEqual(expected);
   }
   const reveal = sha256(ascii("validator-swarm/v1/reveal"), chain, numbers, new Uint8Array(32));
   expect(revealBytes(sampleChain, sampleBallot("notarize"))).toEqual(reveal);

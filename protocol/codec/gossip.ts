@@ -168,7 +168,7 @@ function decodeProposal(wire: WireProposal): Decoded<Proposal> {
 function decodeAnnouncement(wire: WireAnnouncement): Decoded<BatchAnnouncement> {
   const { digest: name, holders, payments, bytes, zone } = wire;
   if (name.length !== 32 || holders.length > maxHolders || zone.length > maxNameBytes)
-    return refused("batch announcement: not its layout");
+    return refused("batch announcement: invalid layout");
   if (payments > maxBatchPayments || bytes > maxBatchBytes)
     return refused("batch announcement: too large", "too-large");
   return decoded({ digest: digest(toHex(name)), payments, bytes, zone, holders: holders.map(seatIndex) });
@@ -176,10 +176,10 @@ function decodeAnnouncement(wire: WireAnnouncement): Decoded<BatchAnnouncement> 
 
 function decodeVote(wire: WireVote): Decoded<Gossip> {
   const kind = voteKindOf(wire.kind);
-  if (!hasValidSignatureLength(kind ?? "suspect", wire.signature)) return refused("vote: not its layout");
+  if (!hasValidSignatureLength(kind ?? "suspect", wire.signature)) return refused("vote: invalid layout");
   if (kind) return map(decodeSignedBallot(wire, kind), (vote) => ({ kind: "vote", vote }));
   const onRegion = regionKindOf(wire.kind);
-  if (!onRegion) return refused("vote: not its layout");
+  if (!onRegion) return refused("vote: invalid layout");
   return map(decodeSignedBallot(wire, onRegion), ({ signer, signature, ...ballot }) => ({
     kind: "region-vote",
     vote: { kind: onRegion, ...fromViewLayout(ballot), signer, signature },
@@ -188,7 +188,7 @@ function decodeVote(wire: WireVote): Decoded<Gossip> {
 
 function decodeStatement(wire: WireVote): Decoded<Statement> {
   const kind = statementKindOf(wire.kind);
-  if (!kind || !hasValidSignatureLength(kind, wire.signature)) return refused("relayed statement: not its layout");
+  if (!kind || !hasValidSignatureLength(kind, wire.signature)) return refused("relayed statement: invalid layout");
   return decodeSignedBallot(wire, kind);
 }
 
@@ -196,7 +196,7 @@ function decodeSignedBallot<Kind extends string>(
   wire: WireVote,
   kind: Kind,
 ): Decoded<Omit<Vote, "kind"> & { kind: Kind }> {
-  if (wire.block.length !== 32) return refused("vote: not its layout");
+  if (wire.block.length !== 32) return refused("vote: invalid layout");
   if (wire.epoch > maxNumber || wire.view > maxNumber) return refused("vote: number out of bounds");
   const block = digest(toHex(wire.block));
   if (!isCanonicalBallot({ kind, block })) return refused("vote: a nullify names no block", "not-canonical");

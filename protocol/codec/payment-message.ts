@@ -56,7 +56,7 @@ export interface PaymentMessage {
   /** The records, 64 bytes each, or a bundle's entries, 128 bytes each, as a view into the message. */
   readonly records: Uint8Array;
   /** Hashes of a bundle's entries, 32 bytes each, if checking the message has computed them (`entryHashesOf`). */
-  readonly names?: Uint8Array;
+  readonly entryHashes?: Uint8Array;
 }
 
 /**
@@ -75,8 +75,8 @@ export function recordLeaves(kind: number, records: Uint8Array): Uint8Array {
 }
 
 /** Returns the hashes of a bundle's entries, 32 bytes each. */
-export const entryHashesOf = ({ names, records }: Pick<PaymentMessage, "names" | "records">): Uint8Array =>
-  names ?? recordLeaves(creditBundle, records);
+export const entryHashesOf = ({ entryHashes, records }: Pick<PaymentMessage, "entryHashes" | "records">): Uint8Array =>
+  entryHashes ?? recordLeaves(creditBundle, records);
 
 /** One payment as a value, for gateways, tools and tests. Execution reads the bytes in place. */
 export interface PaymentRecord {
@@ -207,13 +207,13 @@ export function checkMessage(bytes: Uint8Array): Decoded<PaymentMessage> {
   const parsed = parseMessage(bytes);
   if (parsed.kind === "refused") return parsed;
   const { header, records } = parsed.value;
-  const names = header.kind === creditBundle ? recordLeaves(creditBundle, records) : undefined;
-  const root = names ? merkleRoot(names) : chunksRoot(records);
+  const entryHashes = header.kind === creditBundle ? recordLeaves(creditBundle, records) : undefined;
+  const root = entryHashes ? merkleRoot(entryHashes) : chunksRoot(records);
   if (!bytesEqual(root, header.recordsRoot)) return refused("message: recordsRoot does not match the records");
-  if (!names) return parsed;
+  if (!entryHashes) return parsed;
   return hasReservedBits(records)
     ? refused("message: reserved bits set in an entry", "not-canonical")
-    : decoded({ ...parsed.value, names });
+    : decoded({ ...parsed.value, entryHashes });
 }
 
 /** Returns whether any reserved byte of an entry is set: 100 to 103, and from 112 on. */

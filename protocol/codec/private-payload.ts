@@ -66,7 +66,7 @@ export function decodePrivatePayload(bytes: Uint8Array): Decoded<readonly Privat
     if (length > maxPrivateContentBytes) return refused("private payload: an item is too large", "too-large");
     items.push({ salt, content: input.bytes(length) });
   }
-  return input.failed || input.remaining > 0 ? refused("private payload: not its layout") : decoded(items);
+  return input.failed || input.remaining > 0 ? refused("private payload: invalid layout") : decoded(items);
 }
 
 /** Returns whether the message has a private payload. */

@@ -52,12 +52,12 @@ test("batches of a notarized block are waited for after its view", () => {
 });
 
 test("a full index evicts from the member with the most batches", () => {
-  const [liar, honest] = others.map((seat) => config.members[seat]?.id ?? "") as [string, string];
-  const pile = Array.from({ length: maxIndexedBatches }, (_, i) => entry(`${i}`, i < 10 ? honest : liar));
+  const [byzantine, honest] = others.map((seat) => config.members[seat]?.id ?? "") as [string, string];
+  const pile = Array.from({ length: maxIndexedBatches }, (_, i) => entry(`${i}`, i < 10 ? honest : byzantine));
   const payload = new Map(pile.map((each) => [each.batch.digest, each]));
   const one = startMember(config, self, { ...startMember().state(), payload });
   expect(one.ignored(held("one more", others[0]))).toBe("payload-index-full");
-  expect(one.observed(held("a payment", others[1]))).toContainEqual({ kind: "batch-dropped", maker: liar });
+  expect(one.observed(held("a payment", others[1]))).toContainEqual({ kind: "batch-dropped", maker: byzantine });
   expect(one.state().payload.has(batch("a payment").digest)).toBe(true);
   expect(one.state().payload.size).toBe(maxIndexedBatches);
 });

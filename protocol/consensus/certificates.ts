@@ -23,13 +23,13 @@ import {
 } from "./coverage.ts";
 import { dropGovernance } from "./governance.ts";
 import { observeView } from "./pacemaker.ts";
+import { lateViews } from "./parameters.ts";
 import { emptyRound } from "./round.ts";
 import {
   type Draft,
   earlyViews,
   executedAt,
   ignoreInput,
-  lateViews,
   newestExecuted,
   roundOf,
   type State,

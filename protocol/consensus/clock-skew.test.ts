@@ -20,19 +20,19 @@ function proposals(
   time: (at: number) => number,
   { first = 1, on = {} }: { readonly first?: number; readonly on?: Partial<Header> } = {},
 ): readonly string[] {
-  const said: string[] = [];
+  const castVotes: string[] = [];
   for (let at = first; at < first + 12; at++) {
     if (electLeader(config, view(at)) !== self)
-      said.push(...casts(one.feed(propose(block(at, { ...on, time: time(at) })))));
+      castVotes.push(...casts(one.feed(propose(block(at, { ...on, time: time(at) })))));
     nullify(one, at);
   }
-  return said.map((cast) => cast.split(" ")[0] as string);
+  return castVotes.map((cast) => cast.split(" ")[0] as string);
 }
 
 test("a member with a slow clock follows the others once two of them have reported their time", () => {
-  const said = proposals(startMember(), () => wall + maxClockDrift + 2_000);
-  expect(new Set(said.slice(0, 2))).toContain("nullify");
-  expect(new Set(said.slice(-5))).toEqual(new Set(["notarize"]));
+  const castVotes = proposals(startMember(), () => wall + maxClockDrift + 2_000);
+  expect(new Set(castVotes.slice(0, 2))).toContain("nullify");
+  expect(new Set(castVotes.slice(-5))).toEqual(new Set(["notarize"]));
 });
 
 test("peers take chain time far ahead only if it already was: a wrong clock and a Byzantine member may agree", () => {
@@ -42,8 +42,8 @@ test("peers take chain time far ahead only if it already was: a wrong clock and 
   const first = block(13, { time: far });
   one.feed({ kind: "blocks", blocks: [first], finalization: asVerified(certificate("finalize", 13, first)) });
   const on = { height: height(2), parentView: view(13), parent: first.hash };
-  const said = proposals(one, (at) => far + at * 1_000, { first: 14, on });
-  expect(new Set(said.slice(-5))).toEqual(new Set(["notarize"]));
+  const castVotes = proposals(one, (at) => far + at * 1_000, { first: 14, on });
+  expect(new Set(castVotes.slice(-5))).toEqual(new Set(["notarize"]));
 });
 
 test("a member whose clock is more than a minute behind finalizes what the others notarize", () => {
@@ -62,12 +62,12 @@ test("a member whose clock is more than a minute behind finalizes what the other
 });
 
 test("a single member cannot move another's time ahead", () => {
-  const liar = electLeader(config, view(1));
-  const isLiar = (at: number) => electLeader(config, view(at)) === liar;
+  const byzantine = electLeader(config, view(1));
+  const isByzantine = (at: number) => electLeader(config, view(at)) === byzantine;
   const one = startMember();
-  const said = proposals(one, (at) => wall + (isLiar(at) ? maxClockDrift + 2_000 : 0));
+  const castVotes = proposals(one, (at) => wall + (isByzantine(at) ? maxClockDrift + 2_000 : 0));
   const views = Array.from({ length: 12 }, (_, i) => i + 1).filter((at) => electLeader(config, view(at)) !== self);
-  expect(said).toEqual(views.map((at) => (isLiar(at) ? "nullify" : "notarize")));
+  expect(castVotes).toEqual(views.map((at) => (isByzantine(at) ? "nullify" : "notarize")));
 });
 
 test("when chain time is ahead of every clock, a block advances it only by the minimum", () => {
@@ -99,8 +99,8 @@ test("after all clocks were set back, a Byzantine member cannot keep chain time 
 
 test("a fast leader's sample expires after a minute, so a Byzantine member alone cannot sustain its time", () => {
   const one = startMember();
-  const said = proposals(one, () => wall + 20_000);
-  expect(said.at(-1)).toBe("notarize");
+  const castVotes = proposals(one, () => wall + 20_000);
+  expect(castVotes.at(-1)).toBe("notarize");
   one.wait(60_000);
   expect(proposals(one, () => wall + 80_000, { first: 13 })[0]).toBe("nullify");
 });
@@ -149,12 +149,16 @@ test("blocks of past views that are resent after an outage set no leader back", 
 
 /** Feeds so many blocks with this time of each other member, and only then the certificates that end their views. */
 function feedTimesFromAll(one: ReturnType<typeof startMember>, time: number, times: number): void {
-  const told = new Map(others.map((seat) => [seat, 0]));
+  const sampleCounts = new Map(others.map((seat) => [seat, 0]));
   let last = 0;
-  while (Math.min(...told.values()) < times || electLeader(config, view(last + 1)) !== self || (last + 1) % 16 === 0) {
+  while (
+    Math.min(...sampleCounts.values()) < times ||
+    electLeader(config, view(last + 1)) !== self ||
+    (last + 1) % 16 === 0
+  ) {
     const seat = electLeader(config, view(++last));
-    if ((told.get(seat) ?? times) >= times) continue;
-    told.set(seat, told.get(seat)! + 1);
+    if ((sampleCounts.get(seat) ?? times) >= times) continue;
+    sampleCounts.set(seat, sampleCounts.get(seat)! + 1);
     one.feed(propose(block(last, { time })));
   }
   for (let at = 1; at <= last; at++) nullify(one, at);

@@ -4,7 +4,7 @@
  * it would reject every block, or propose blocks that all others reject.
  */
 
-import type { Draft, State } from "./state.ts";
+import type { ClockSample, Draft, State } from "./state.ts";
 import type { Header, SeatIndex, Time } from "./types.ts";
 import { highestCorroborated } from "./voting-power.ts";
 
@@ -32,19 +32,6 @@ export function recordClockSample(
     ? { ahead: Math.max(last, Math.min(known?.last ?? 0, 0)), last, offset, at: time.monotonic }
     : known && { ...known, ahead: Math.min(maxAhead, known.ahead), offset };
   if (reading) state.clocks = new Map(state.clocks).set(proposer, reading);
-}
-
-/**
- * A leader's clock as its blocks show it: by how many ms it was ahead of this member's, whose wall clock was then ahead
- * of the monotonic one by `offset`.
- */
-export interface ClockSample {
-  readonly ahead: number;
-  /** The skew according to the last block alone, ms ahead. */
-  readonly last: number;
-  readonly offset: number;
-  /** Monotonic time of the sample, ms. */
-  readonly at: number;
 }
 
 /** How long a clock counts as ahead after its sample. */

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { lateViews, type State } from "./state.ts";
+import { lateViews } from "./parameters.ts";
+import type { State } from "./state.ts";
 import { assertAgreement, type Cluster, createCluster, createRandom, hashOf } from "./testing/cluster.ts";
 import { type Broadcast, height, type SeatIndex } from "./types.ts";
 

@@ -4,7 +4,7 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
-import { lateViews } from "./state.ts";
+import { lateViews } from "./parameters.ts";
 import type {
   Block,
   CoverageState,

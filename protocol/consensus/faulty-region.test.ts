@@ -5,9 +5,9 @@ import { type Cluster, createCluster } from "./testing/cluster.ts";
 import type { Broadcast, Certificate, Vote } from "./types.ts";
 import { seatIndex } from "./types.ts";
 
-const [a, b, c, liar] = [seatIndex(0), seatIndex(1), seatIndex(2), seatIndex(3)];
+const [a, b, c, byzantine] = [seatIndex(0), seatIndex(1), seatIndex(2), seatIndex(3)];
 const honest = [a, b, c];
-const isDegraded = (cluster: Cluster) => cluster.nodes[a]?.coverage.degraded.includes(`region-${liar}`) === true;
+const isDegraded = (cluster: Cluster) => cluster.nodes[a]?.coverage.degraded.includes(`region-${byzantine}`) === true;
 
 /** Creates four members. The last one's finalize votes go only where `shows` says; `kept` has the newest of them. */
 function withByzantineMember(shows: (cluster: Cluster, view: number) => boolean, seed = 1) {
@@ -24,7 +24,7 @@ function withByzantineMember(shows: (cluster: Cluster, view: number) => boolean,
     powers: [1, 1, 1, 1],
     seed,
     intercept(from, _, message): Broadcast | undefined {
-      if (from !== liar) return message;
+      if (from !== byzantine) return message;
       if (message.kind === "region-vote") return undefined;
       if (message.kind === "certificate") return { ...message, certificate: censored(message.certificate) };
       if (message.kind === "vote" && message.vote.kind === "finalize" && !isShown(message.vote.view)) {
@@ -58,23 +58,23 @@ test("a region that signs only while it is not required holds up settlement ever
 
 test("a region that accuses itself and signs for one member only does not delay the others' blocks", () => {
   const { cluster, kept } = withByzantineMember(() => false);
-  const region = regionDigest(`region-${liar}`);
+  const region = regionDigest(`region-${byzantine}`);
   let [newest, seen, longest] = [0, 0, 0];
   for (let step = 0; step < 2_000; step++) {
     if (step % 5 === 0) cluster.batch(step % 3);
     cluster.runFor(10);
     // So often that this member never misses the region.
-    if (step % 50 === 0 && kept.vote) cluster.input(a, { kind: "vote", from: liar, vote: kept.vote });
+    if (step % 50 === 0 && kept.vote) cluster.input(a, { kind: "vote", from: byzantine, vote: kept.vote });
     const { epoch } = cluster.config;
     const suspicion = {
       kind: "suspect",
       epoch,
       modeSeq: 0,
       region,
-      signer: liar,
+      signer: byzantine,
       signature: new Uint8Array(0),
     } as const;
-    for (const seat of [b, c]) cluster.input(seat, { kind: "region-vote", from: liar, vote: suspicion });
+    for (const seat of [b, c]) cluster.input(seat, { kind: "region-vote", from: byzantine, vote: suspicion });
     if (cluster.height(a) > newest) [newest, seen] = [cluster.height(a), cluster.now()];
     longest = Math.max(longest, cluster.now() - seen);
   }

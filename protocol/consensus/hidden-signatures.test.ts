@@ -33,8 +33,8 @@ const attacks: Readonly<Record<string, Attack>> = {
   "show such finalizations to one member each": {
     later: { to: (who) => honest.slice(who - one, who - one + 1), as: "certificate" },
   },
-  "tell one member each, late": { later: { to: (who) => honest.slice(who - one, who - one + 1), as: "vote" } },
-  "tell the same member, late": { later: { to: () => honest.slice(0, 1), as: "vote" } },
+  "send to one member each, late": { later: { to: (who) => honest.slice(who - one, who - one + 1), as: "vote" } },
+  "send to the same member, late": { later: { to: () => honest.slice(0, 1), as: "vote" } },
 };
 
 test.each(Object.entries(attacks))("two faulty members %s", (_, { signs, later }) => {

@@ -163,9 +163,9 @@ test("a leader's block has a large batch once a quorum holds it, and payments wi
   const holds = (seat: number) =>
     ({ kind: "batch-hinted", digest: file.batch.digest, holders: [seatIndex((leaderOfFirst + seat) % 4)] }) as const;
   const leading = () => startMember(config, leaderOfFirst);
-  const told = leading();
-  expect(proposals(told.feed(file))).toBe(0);
-  expect(proposals(told.feed(holds(2)))).toBe(1);
+  const notified = leading();
+  expect(proposals(notified.feed(file))).toBe(0);
+  expect(proposals(notified.feed(holds(2)))).toBe(1);
   const paid = leading();
   paid.feed(file);
   const [proposed] = paid.feed(held("a payment", 300)).filter((effect) => effect.kind === "propose");

@@ -147,3 +147,9 @@ export const defaultParameters: Parameters = {
   revealInterval: 32,
   minReveals: 4,
 };
+
+/**
+ * Number of views below the finalized one whose finalize votes are still accepted: signatures of slow regions arrive
+ * late.
+ */
+export const lateViews = 64;

@@ -172,7 +172,7 @@ describe("suspicions", () => {
     const last = finalize(one, first, 20, [a, b, c]);
     const finalization = asVerified(certificate("finalize", last.header.view, last));
     const executed = [{ height: height(0), root: config.anchor.root, coverage, sequence: 0 }];
-    const record = { votes: [], proposals: [], said: [], blocks: [], certificates: [], unsettled: [], executed };
+    const record = { votes: [], proposals: [], statements: [], blocks: [], certificates: [], unsettled: [], executed };
     const settled = height(0);
     const again = startMember(
       undefined,

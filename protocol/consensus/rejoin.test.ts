@@ -78,12 +78,12 @@ test("timeouts that grew during a member's absence reset when it returns, but no
 
 test.each([
   ["cut off", false],
-  ["that hears nobody", true],
+  ["that receives nothing", true],
 ])("a member %s while a faulty one nullifies every view is back in the quorum within 5 s", (_, isHeard) => {
   const cluster = createCluster({ powers: [1, 1, 1, 1], seed: 4 });
   cluster.runFor(3_000);
-  const liar = seatIndex(3);
-  cluster.crash(liar);
+  const byzantine = seatIndex(3);
+  cluster.crash(byzantine);
   const links = (up: boolean) => {
     for (const other of [0, 1]) {
       cluster.link(other, 2, up);
@@ -95,8 +95,8 @@ test.each([
   const before = viewOf(0);
   while (viewOf(0) < before + 60) {
     const ballot = { kind: "nullify", epoch: config.epoch, view: viewOf(0), block: zeroDigest } as const;
-    const said = { ...ballot, signer: liar, signature: new Uint8Array(0) };
-    for (const seat of [0, 1]) cluster.input(seat, { kind: "vote", from: liar, vote: said });
+    const said = { ...ballot, signer: byzantine, signature: new Uint8Array(0) };
+    for (const seat of [0, 1]) cluster.input(seat, { kind: "vote", from: byzantine, vote: said });
     cluster.runFor(500);
   }
   const height = cluster.height(0);
@@ -110,7 +110,7 @@ test("a member continues from a block that a later one made final, and signs fin
   const finalization = asVerified(certificate("finalize", 3, third));
   const record = {
     votes: [],
-    said: [],
+    statements: [],
     proposals: [],
     blocks: [],
     certificates: [],
@@ -133,7 +133,7 @@ test("a member restarts at once, however many final blocks wait for a signature"
     return { ...first, header: { ...first.header, height: height(i + 1) } };
   });
   const finalized = { block: first, finalization: asVerified(certificate("finalize", 1, first)) };
-  const record = { votes: [], said: [], proposals: [], blocks: [], certificates: [], settled: height(0) };
+  const record = { votes: [], statements: [], proposals: [], blocks: [], certificates: [], settled: height(0) };
   const { executed } = startMember().state();
   const { coverage } = recover(config, self, { ...record, executed, finalized, unsettled });
   expect(coverage.unsettled.length).toBe(unsettled.length);

@@ -1,5 +1,4 @@
 /** The core's state of one epoch, and the draft that a step works on. */
-import type { ClockSample } from "./clock-skew.ts";
 import type { CoverageTracker } from "./coverage.ts";
 import type { PendingTransaction } from "./governance-pool.ts";
 import type { ImmutableBoundedMap } from "./immutable-bounded-map.ts";
@@ -22,11 +21,6 @@ import type {
 } from "./types.ts";
 import type { PowerThresholds } from "./voting-power.ts";
 
-/**
- * Number of views below the finalized one whose finalize votes are still accepted: signatures of slow regions arrive
- * late.
- */
-export const lateViews = 64;
 /**
  * Number of views above the current one whose votes and proposals are kept. Anything further ahead needs a certificate
  * first.
@@ -74,6 +68,19 @@ export interface MemberActivity {
   readonly view: View;
   /** When it last signed for a view that was current here. */
   readonly currentAt: number;
+}
+
+/**
+ * A leader's clock as its blocks show it: by how many ms it was ahead of this member's, whose wall clock was then ahead
+ * of the monotonic one by `offset`.
+ */
+export interface ClockSample {
+  readonly ahead: number;
+  /** The skew according to the last block alone, ms ahead. */
+  readonly last: number;
+  readonly offset: number;
+  /** Monotonic time of the sample, ms. */
+  readonly at: number;
 }
 
 export interface State {

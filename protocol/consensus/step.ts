@@ -22,6 +22,7 @@ import { initialCoverage, pruneOtherModes } from "./coverage.ts";
 import { dropGovernance, poolGovernance } from "./governance.ts";
 import { ImmutableBoundedMap } from "./immutable-bounded-map.ts";
 import { initialPacemaker, observeRoundTrip } from "./pacemaker.ts";
+import { lateViews } from "./parameters.ts";
 import { proposeCurrent } from "./propose.ts";
 import { castRegionBallots, handleRegionInput } from "./region-vote.ts";
 import type { Round } from "./round.ts";
@@ -29,7 +30,6 @@ import {
   type Draft,
   earlyViews,
   ignoreInput,
-  lateViews,
   maxIndexedBatches,
   newestExecuted,
   roundOf,
@@ -229,7 +229,7 @@ function start(draft: Draft): void {
   state.finalAt = now;
   // Every member starts as active, so it counts as silent only for what it omits from now on.
   state.activity = new Map(
-    state.config.members.map((_, seat) => [seat as SeatIndex, { at: now, view: state.view, hereAt: now }]),
+    state.config.members.map((_, seat) => [seat as SeatIndex, { at: now, view: state.view, currentAt: now }]),
   );
   // Votes signed before a restart may not have been sent. They are sent again, byte for byte.
   rebroadcastRecent(draft);

@@ -10,6 +10,6 @@ import { runTranscript } from "./testing/transcript.ts";
 const folder = join(import.meta.dirname, "transcripts");
 
 test.each(readdirSync(folder))("%s", async (name) => {
-  const story = join(folder, name);
-  await expect(runTranscript(readFileSync(story, "utf8"))).toMatchFileSnapshot(story);
+  const path = join(folder, name);
+  await expect(runTranscript(readFileSync(path, "utf8"))).toMatchFileSnapshot(path);
 });

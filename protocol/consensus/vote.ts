@@ -4,8 +4,9 @@ import { arePaymentsHeld, fetchMissingBatches, isPayloadHeld, withoutRepeated } 
 import { ancestry, validateProposal } from "./block-tree.ts";
 import { assembleIfQuorum, extendWithHeldVotes, fetchBlock, fetchViews } from "./certificates.ts";
 import { addsCoverage } from "./coverage.ts";
+import { lateViews } from "./parameters.ts";
 import { allowedByOwnVotes, findConflictingVote, type Round, withOwnVote } from "./round.ts";
-import { type Draft, earlyViews, ignoreInput, lateViews, maySign, roundOf, type State, updateRound } from "./state.ts";
+import { type Draft, earlyViews, ignoreInput, maySign, roundOf, type State, updateRound } from "./state.ts";
 import type { Ballot, Block, NullifyReason, SeatIndex, Verified, View, Vote, VoteKind } from "./types.ts";
 import { view as toView, zeroDigest } from "./types.ts";
 import { measureLateness } from "./vote-grace-period.ts";

@@ -38,7 +38,7 @@ const governed = (chain: TestChain, action: ActionDocument) =>
   buildTransaction(chain.chainId, chain.ledger.state.governance.sequence, action, [as(0, governor)]);
 
 describe("an operator", () => {
-  const ask = (
+  const executeAsOperator = (
     chain: TestChain,
     action: ActionDocument,
     epoch: number = chain.ledger.state.set.epoch,
@@ -57,9 +57,11 @@ describe("an operator", () => {
 
   test("may change validators, once per epoch, but never money or the governance set", () => {
     const chain = chainOf();
-    expect(ask(chain, slower)).toBe("");
-    expect(ask(chain, slower, 0)).toBe("it is for epoch 0, the chain is in 1");
-    expect(ask(chain, slower, chain.ledger.state.set.epoch, stranger)).toBe("not a good signature of an operator");
+    expect(executeAsOperator(chain, slower)).toBe("");
+    expect(executeAsOperator(chain, slower, 0)).toBe("it is for epoch 0, the chain is in 1");
+    expect(executeAsOperator(chain, slower, chain.ledger.state.set.epoch, stranger)).toBe(
+      "not a good signature of an operator",
+    );
     const money: readonly ActionDocument[] = [
       { kind: "fund", institution: bic, currency: "EUR", amount: 1 },
       { kind: "withdraw", institution: bic, currency: "EUR", amount: 1 },
@@ -74,11 +76,11 @@ describe("an operator", () => {
       { kind: "set-governance", threshold: 1, keys: [keyOf(operator)] },
     ];
     const { state } = chain.ledger;
-    expect(money.map((action) => ask(chain, action))).toEqual(
-      money.map(({ kind }) => `${kind} is the governance set's to ask for`),
+    expect(money.map((action) => executeAsOperator(chain, action))).toEqual(
+      money.map(({ kind }) => `${kind} is the governance set's to executeAsOperator for`),
     );
     expect(chain.ledger.state.issued).toEqual(state.issued);
-    // A new action has to be added to one of these lists, which decides who may ask for it.
+    // A new action has to be added to one of these lists, which decides who may executeAsOperator for it.
     const validators = ["set-members", "rotate-seat", "delegate-seat", "change-learners", "set-learners"];
     const others = [...validators, "set-parameters", "activate-protocol"];
     const kinds = actionSchema.options.map(({ shape }) => shape.kind.value);
@@ -94,29 +96,33 @@ describe("an operator", () => {
       members: [...changed, ...rest],
     });
     const power = { power: 2 };
-    expect(ask(chain, set({ ...foreign!, ...power }, own!))).toBe(`${foreign!.id} is another's seat`);
-    expect(ask(chain, set({ ...foreign!, owner: keyOf(operator) }, own!))).toBe(`${foreign!.id} is another's seat`);
-    expect(ask(chain, set(own!))).toBe(`${foreign!.id} is another's seat`);
-    expect(ask(chain, set(foreign!, { ...own!, region: "ap-south" }))).not.toContain("another's seat");
+    expect(executeAsOperator(chain, set({ ...foreign!, ...power }, own!))).toBe(`${foreign!.id} is another's seat`);
+    expect(executeAsOperator(chain, set({ ...foreign!, owner: keyOf(operator) }, own!))).toBe(
+      `${foreign!.id} is another's seat`,
+    );
+    expect(executeAsOperator(chain, set(own!))).toBe(`${foreign!.id} is another's seat`);
+    expect(executeAsOperator(chain, set(foreign!, { ...own!, region: "ap-south" }))).not.toContain("another's seat");
   });
 
   test("is named by the governance set, and stays until that says otherwise", () => {
     const chain = chainOf({ governance: { threshold: 1, keys: [keyOf(governor)] } });
-    expect(ask(chain, slower)).toBe("not a good signature of an operator");
+    expect(executeAsOperator(chain, slower)).toBe("not a good signature of an operator");
     const name = (more: Partial<Extract<Action, { kind: "set-governance" }>>) =>
       answer(chain, governed(chain, { kind: "set-governance", threshold: 1, keys: [keyOf(governor)], ...more }));
     expect(name({ operators: [keyOf(operator)] })).toBe("");
     expect(name({ keys: [keyOf(governor), keyOf(stranger)] })).toBe("");
-    expect(ask(chain, slower)).toBe("");
+    expect(executeAsOperator(chain, slower)).toBe("");
     expect(name({ operators: [] })).toBe("");
-    expect(ask(chain, { ...slower, parameters: { minTimeout: 500 } })).toBe("not a good signature of an operator");
+    expect(executeAsOperator(chain, { ...slower, parameters: { minTimeout: 500 } })).toBe(
+      "not a good signature of an operator",
+    );
   });
 
   test("governs a chain that has no governance keys for money", () => {
     const chain = chainOf({ governance: { threshold: 1, keys: [], operators: [keyOf(operator)] } });
     const fund: ActionDocument = { kind: "fund", institution: bic, currency: "EUR", amount: 1 };
     expect(answer(chain, governed(chain, fund))).toBe("too few good signatures of the governance set");
-    expect(ask(chain, slower)).toBe("");
+    expect(executeAsOperator(chain, slower)).toBe("");
   });
 });
 
@@ -162,7 +168,7 @@ describe("an institution's key", () => {
   test("authorizes actions for that institution only", () => {
     const chain = chainOf();
     const fund: ActionDocument = { kind: "fund", institution: bic, currency: "EUR", amount: 1 };
-    expect(byBank(chain, fund, 11)).toBe("fund is the governance set's to ask for");
+    expect(byBank(chain, fund, 11)).toBe("fund is the governance set's to executeAsOperator for");
     expect(closesEpoch(next(11, 12))).toBe(false);
   });
 });

@@ -25,27 +25,29 @@ const dollars = { debtor: 1, creditor: 3, currency: 840 } as const;
 
 test("payments of many institutions settle under one signature, and outcomes name their institutions", () => {
   const chain = testChain(delegating());
-  const rows = [
+  const entries = [
     { message: "a", id: 1, amount: 250 },
     { message: "a", id: 1, institution: 1, debtor: 2, creditor: 4 },
     { message: "b", id: 2, amount: 0 },
   ];
-  const made = bundle(chain, rows);
+  const made = bundle(chain, entries);
   const executed = chain.execute([batchOf(made)]);
   const [outcome] = executed.messages;
   expect(outcome).toMatchObject({ institution: 0xffff_ffff, payments: 3, settled: 2, creditors: [1, 2] });
   expect([0, 2, 4].map((account) => chain.ledger.accounts.balance[account])).toEqual([
     99_999_750, 100_000_150, 100_000_100,
   ]);
-  const told = Buffer.from(outcome?.rows ?? []);
-  expect([0, 1, 2].map((i) => [told.readUInt32LE(72 * i), told.readUInt32LE(72 * i + 4)])).toEqual([
+  const entryOutcomes = Buffer.from(outcome?.entries ?? []);
+  expect([0, 1, 2].map((i) => [entryOutcomes.readUInt32LE(72 * i), entryOutcomes.readUInt32LE(72 * i + 4)])).toEqual([
     [0, 1],
     [1, 2],
     [0, 0xffff_ffff],
   ]);
   for (const i of [0, 1, 2]) {
-    const row = made.records.subarray(128 * i, 128 * i + 128);
-    expect(told.toString("hex", 72 * i + 8, 72 * i + 72)).toBe(toHex(row.subarray(64, 96)) + toHex(hashEntry(row)));
+    const entry = made.records.subarray(128 * i, 128 * i + 128);
+    expect(entryOutcomes.toString("hex", 72 * i + 8, 72 * i + 72)).toBe(
+      toHex(entry.subarray(64, 96)) + toHex(hashEntry(entry)),
+    );
   }
   const { height, root, receiptsRoot, messages } = executed;
   const kept = { height, root, receiptsRoot, messages, granted: [] };
@@ -54,8 +56,8 @@ test("payments of many institutions settle under one signature, and outcomes nam
 
 test("a large bundle executes in steps of 256 entries, yielding to votes in between", () => {
   const [chain, other] = [testChain(delegating()), testChain(delegating())];
-  const rows = Array.from({ length: 600 }, (_, id) => ({ message: `m${id}`, id, amount: 1 }));
-  const batch = batchOf(bundle(chain, rows));
+  const entries = Array.from({ length: 600 }, (_, id) => ({ message: `m${id}`, id, amount: 1 }));
+  const batch = batchOf(bundle(chain, entries));
   other.execute([batch]);
   const { ledger } = chain;
   const paid = () => 100_000_000 - ledger.accounts.balance[0]!;
@@ -103,20 +105,20 @@ describe("a bad entry is rejected without affecting the others", () => {
 
   test("a forged bundle, one of another chain or zone, and any before protocol version 4 pay nothing", () => {
     const chain = testChain(delegating());
-    const row = [{ message: "m", id: 1 }];
+    const entry = [{ message: "m", id: 1 }];
     const run = (of: ReturnType<typeof bundle>, on = chain, authentic = true) => {
       const [outcome] = on.execute([batchOf(of)], {}, { authentic }).messages;
       // Any sender can submit such an entry, so it does not decide the message that it stands for.
       if (outcome) expect(outcomesOf(outcome)).toHaveLength(outcome.settled);
       return names(outcome?.codes);
     };
-    expect(run(bundle(chain, row), chain, false)).toEqual(["bad-signature"]);
-    expect(run(bundle(chain, row, { chainId: chain.ledger.executed.root }))).toEqual(["bad-signature"]);
-    expect(run(bundle(chain, row, { delegate: "ab".repeat(32) }))).toEqual(["bad-signature"]);
-    expect(run(bundle(chain, row, { zone: 2 }))).toEqual(["unknown-institution"]);
+    expect(run(bundle(chain, entry), chain, false)).toEqual(["bad-signature"]);
+    expect(run(bundle(chain, entry, { chainId: chain.ledger.executed.root }))).toEqual(["bad-signature"]);
+    expect(run(bundle(chain, entry, { delegate: "ab".repeat(32) }))).toEqual(["bad-signature"]);
+    expect(run(bundle(chain, entry, { zone: 2 }))).toEqual(["unknown-institution"]);
     const third = testChain({ protocolVersion: 3 });
-    expect(run(bundle(third, row), third)).toEqual(["unknown-institution"]);
-    expect(run(bundle(chain, row))).toEqual(["settled"]);
+    expect(run(bundle(third, entry), third)).toEqual(["unknown-institution"]);
+    expect(run(bundle(chain, entry))).toEqual(["settled"]);
   });
 });
 
@@ -130,19 +132,19 @@ describe("a delegate", () => {
         { key: 0, sign: () => new Uint8Array(64) },
       ]),
     );
-    const row = { message: "m", id: 1 };
+    const entry = { message: "m", id: 1 };
     chain.execute([], { governance: order });
     const { time } = chain.blocks.at(-1)!.header;
     const codes = [time - 1, time].map((signedAt) =>
-      names(chain.execute([batchOf(bundle(chain, [row], { signedAt }))]).messages[0]?.codes),
+      names(chain.execute([batchOf(bundle(chain, [entry], { signedAt }))]).messages[0]?.codes),
     );
     expect(codes).toEqual([["bad-signature"], ["settled"]]);
   });
 
   test("pays up to its limit of a day, which the institution's own payments do not use up", () => {
     const chain = testChain(delegating(1_000, 1_500));
-    const row = (id: number, amount: number) => ({ message: `m${id}`, id, amount });
-    expect(paying(chain, row(1, 1_000), row(2, 501), row(3, 500), row(4, 1))).toEqual([
+    const entry = (id: number, amount: number) => ({ message: `m${id}`, id, amount });
+    expect(paying(chain, entry(1, 1_000), entry(2, 501), entry(3, 500), entry(4, 1))).toEqual([
       "settled",
       "delegate-limit",
       "settled",
@@ -152,15 +154,15 @@ describe("a delegate", () => {
     const expiry = chain.genesis.time + 26 * 3_600_000;
     // The institution's own first payment of a day also resets the delegate's daily total.
     chain.execute([batchOf(message(chain, "next", [{ id: 6 }], { expiry }))], {}, { minutes: 24 * 60 });
-    expect(paying(chain, { ...row(7, 1_000), expiry })).toEqual(["settled"]);
+    expect(paying(chain, { ...entry(7, 1_000), expiry })).toEqual(["settled"]);
   });
 });
 
 describe("an entry has the same outcome as the message that it stands for", () => {
   test("once: in another bundle, as its institution's own message, or before one", () => {
     const chain = testChain(delegating());
-    const row = { message: "m", id: 1 };
-    expect(paying(chain, row, { message: "poor", id: 2, amount: 900_000_000 })).toEqual([
+    const entry = { message: "m", id: 1 };
+    expect(paying(chain, entry, { message: "poor", id: 2, amount: 900_000_000 })).toEqual([
       "settled",
       "insufficient-funds",
     ]);
@@ -168,7 +170,7 @@ describe("an entry has the same outcome as the message that it stands for", () =
     chain.execute([batchOf(message(chain, "own", [{ id: 3 }]))]);
     const gift = { message: "gift", id: 4, institution: 1, debtor: 2, creditor: 0, amount: 90_000_000 };
     // A rejected entry stays rejected, even if money has arrived since.
-    const again = [row, { message: "poor", id: 2, amount: 900_000_000 }, { message: "own", id: 9 }];
+    const again = [entry, { message: "poor", id: 2, amount: 900_000_000 }, { message: "own", id: 9 }];
     expect(paying(chain, gift, ...again)).toEqual(["settled", ...again.map(() => "repeated-message")]);
     const { root } = chain.ledger.executed;
     expect(chain.execute([batchOf(bundle(chain, again))]).messages).toEqual([]);
@@ -191,9 +193,9 @@ describe("an entry has the same outcome as the message that it stands for", () =
         fc.array(fc.array(payment, { minLength: 1, maxLength: 8 }), { minLength: 1, maxLength: 5 }),
         (blocks) => {
           const [together, alone] = [testChain(delegating(2 ** 53 - 1)), testChain(delegating())];
-          for (const rows of blocks) {
-            const codes = paying(together, ...rows).filter((name) => name !== "repeated-message");
-            const messages = rows.map(({ message: id, institution, expiry, ...fields }) =>
+          for (const entries of blocks) {
+            const codes = paying(together, ...entries).filter((name) => name !== "repeated-message");
+            const messages = entries.map(({ message: id, institution, expiry, ...fields }) =>
               message(alone, id, [fields], { institution, expiry }),
             );
             const outcomes = alone.execute([batchOf(...messages)]).messages;

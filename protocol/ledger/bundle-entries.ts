@@ -241,26 +241,26 @@ export const isInconclusiveCode = (code: number): boolean => consumesNoKey(code)
  * Returns whether a block leaves a message other than a bundle undecided: any member could have included a copy with a
  * bad signature, and the institution's own may follow.
  */
-export const isUndecided = ({ rows, codes }: Pick<MessageOutcome, "rows" | "codes">): boolean =>
-  !rows && consumesNoKey(codes[0] as number);
+export const isUndecided = ({ entries, codes }: Pick<MessageOutcome, "entries" | "codes">): boolean =>
+  !entries && consumesNoKey(codes[0] as number);
 
 /** Returns the outcomes of the messages that a block's message decides: itself, or those that its entries stand for. */
 export function outcomesOf(message: MessageOutcome): readonly MessageOutcome[] {
-  const { rows, codes } = message;
-  if (!rows) return isUndecided(message) ? [] : [message];
+  const { entries, codes } = message;
+  if (!entries) return isUndecided(message) ? [] : [message];
   const outcomes: MessageOutcome[] = [];
   for (let i = 0; i < codes.length; i++)
-    if (!isInconclusiveCode(codes[i] as number)) outcomes.push(readEntryOutcome(rows, codes, i));
+    if (!isInconclusiveCode(codes[i] as number)) outcomes.push(readEntryOutcome(entries, codes, i));
   return outcomes;
 }
 
 /** Returns the index of the entry with this hash (`name`), or else this message key; −1 if none decides its outcome. */
 export function findEntryOutcome(
-  { rows, codes }: Pick<MessageOutcome, "rows" | "codes">,
+  { entries, codes }: Pick<MessageOutcome, "entries" | "codes">,
   sought: { readonly institution?: number; readonly messageKey?: Uint8Array; readonly name?: Uint8Array },
 ): number {
-  if (!rows) return -1;
-  const view = viewOf(rows);
+  if (!entries) return -1;
+  const view = viewOf(entries);
   const { institution, messageKey, name } = sought;
   const at = name ? outcomeOffset.name : outcomeOffset.messageKey;
   const bytes = name ?? messageKey;
@@ -270,7 +270,7 @@ export function findEntryOutcome(
     const start = i * entryOutcomeLength;
     if (view.getUint32(start + at, true) !== first || isInconclusiveCode(codes[i] as number)) continue;
     if (institution !== undefined && view.getUint32(start, true) !== institution) continue;
-    if (bytesEqual(rows.subarray(start + at, start + at + 32), bytes)) return i;
+    if (bytesEqual(entries.subarray(start + at, start + at + 32), bytes)) return i;
   }
   return -1;
 }

@@ -146,7 +146,7 @@ function parse(bytes: Uint8Array): Decoded<EquivocationProof> {
     return { kind, block, signature: padded.slice(0, isShort ? peerSignatureLength : signatureBytes) };
   };
   const [first, second] = [read(), read()];
-  if (input.failed || input.remaining > 0 || !first || !second) return refused("evidence: not its layout");
+  if (input.failed || input.remaining > 0 || !first || !second) return refused("evidence: invalid layout");
   const proof: EquivocationProof = {
     chainId,
     epoch: epoch(epochNumber),

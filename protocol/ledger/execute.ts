@@ -5,16 +5,14 @@ import { epoch, height as toHeight, zeroDigest } from "../consensus/types.ts";
 import { type AccountFields, type Accounts, createAccounts } from "./accounts.ts";
 import { type ChainState, changeCoverage, initialChainState } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
-import type { EvidenceCrypto } from "./evidence.ts";
 import type { Genesis } from "./genesis.ts";
 import { anchorHash } from "./genesis-anchor.ts";
 import { limitsOf } from "./governance-actions.ts";
 import { createGovernanceAdmission, type GovernanceAdmission } from "./governance-admission.ts";
-import { executeGovernance } from "./governance-execution.ts";
+import { executeGovernance, type LedgerCrypto } from "./governance-execution.ts";
 import { createHistory, eraBlocks, type History, historyLeaf } from "./history.ts";
 import { checkCounts, checkInvariants } from "./invariants.ts";
 import { receiptsRootKind } from "./key-kinds.ts";
-import type { ProvesPossession } from "./membership.ts";
 import { openPayments, type Payments } from "./payments.ts";
 import type { StateProof } from "./proof-codec.ts";
 import type { CertifiedComponents } from "./proof-report.ts";
@@ -25,13 +23,6 @@ import { type RuleBook, type Rules, ruleBook } from "./rules.ts";
 import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
 import { rootOf, stateTree } from "./state-root.ts";
 import type { ExecutedBlock, ExecutedKeys, Ledger } from "./types.ts";
-
-/** Signature checks from `crypto/`. The ledger is pure and decides only what the results mean. */
-export interface LedgerCrypto {
-  readonly verifyEd25519: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
-  readonly verifyBls: EvidenceCrypto["verifyBls"];
-  readonly provesPossession: ProvesPossession;
-}
 
 /** The ledger's interface to drivers, services and proofs, in addition to executing. */
 export interface SettlementLedger extends Ledger, GovernanceAdmission {

@@ -255,7 +255,7 @@ export const genesisSchema = z
     }
     const { keys, threshold, operators = [] } = genesis.governance;
     if (keys.length > 0 && threshold > keys.length) issue(["governance", "threshold"], "is above the number of keys");
-    if (keys.length + operators.length === 0) issue(["governance"], "names nobody");
+    if (keys.length + operators.length === 0) issue(["governance"], "needs a key or an operator");
     const { restored } = genesis;
     if (restored && restored.statement.chainName !== genesis.chainName)
       issue(["restored", "statement", "chainName"], `allows another chain than ${genesis.chainName}`);

@@ -5,12 +5,20 @@ import type { Digest, GovernanceTransaction, Header } from "../consensus/types.t
 import type { Accounts } from "./accounts.ts";
 import { checkAuthorization, epochOf } from "./authorization.ts";
 import type { ChainState, ValidatorSet } from "./chain-state.ts";
+import type { EvidenceCrypto } from "./evidence.ts";
 import { checkEvidence, parseEvidence } from "./evidence.ts";
-import type { LedgerCrypto } from "./execute.ts";
 import { closesEpoch, parseTransaction } from "./governance-transaction.ts";
+import type { ProvesPossession } from "./membership.ts";
 import { findAccountableMember } from "./membership.ts";
 import type { GovernanceReceipt } from "./receipt-tree.ts";
 import type { Rules } from "./rules.ts";
+
+/** Signature checks from `crypto/`. The ledger is pure and decides only what the results mean. */
+export interface LedgerCrypto {
+  readonly verifyEd25519: (key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
+  readonly verifyBls: EvidenceCrypto["verifyBls"];
+  readonly provesPossession: ProvesPossession;
+}
 
 export interface GovernanceContext {
   readonly chainId: Digest;

@@ -311,7 +311,7 @@ function parse(bytes: Uint8Array): Decoded<ParsedTransaction> {
   const count = input.u16();
   if (count > maxSignatures) return refused("governance: too many signatures", "too-large");
   const signatures = Array.from({ length: count }, () => ({ key: input.u16(), signature: input.bytes(64) }));
-  if (input.failed || input.remaining > 0) return refused("governance: not its layout");
+  if (input.failed || input.remaining > 0) return refused("governance: invalid layout");
   if (signatures.some(({ key }, i) => i > 0 && key <= (signatures[i - 1]?.key ?? 0)))
     return refused("governance: signatures not ascending", "not-canonical");
   const action = parseAction(body);

@@ -35,10 +35,16 @@ function runSampleChain() {
   chain.execute([]);
   const other = message(chain, "a", [{ id: 1, debtor: 2, creditor: 0 }], { institution: 1 });
   chain.execute([batchOf(message(chain, "poor", [{ id: 4, amount }])), batchOf(other)]);
-  const rows = [{ id: 5 }, { id: 5 }, { id: 6, amount }, { id: 7, institution: 1, debtor: 2, creditor: 0 }, { id: 8 }];
+  const entries = [
+    { id: 5 },
+    { id: 5 },
+    { id: 6, amount },
+    { id: 7, institution: 1, debtor: 2, creditor: 0 },
+    { id: 8 },
+  ];
   const five = bundle(
     chain,
-    rows.map((row, i) => ({ message: `row ${i}`, ...row })),
+    entries.map((entry, i) => ({ message: `entry ${i}`, ...entry })),
   );
   chain.execute([batchOf(message(chain, "before", [{ id: 9 }]), five, message(chain, "behind", [{ id: 10 }]))]);
   for (let i = 0; i < 20; i++) {

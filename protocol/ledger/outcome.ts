@@ -56,8 +56,8 @@ export function encodeOutcome(outcome: BlockOutcome): Uint8Array {
   return out.finish();
 }
 
-const messageLength = ({ codes, rows, creditors }: MessageOutcome): number =>
-  81 + (isZero(codes) ? 0 : codes.length) + (rows?.length ?? 0) + 4 * creditors.length;
+const messageLength = ({ codes, entries, creditors }: MessageOutcome): number =>
+  81 + (isZero(codes) ? 0 : codes.length) + (entries?.length ?? 0) + 4 * creditors.length;
 
 function writeMessage(out: Writer, message: MessageOutcome): void {
   out.u32(message.institution);
@@ -66,9 +66,9 @@ function writeMessage(out: Writer, message: MessageOutcome): void {
   out.u32(message.payments);
   out.u32(message.settled);
   const plain = isZero(message.codes);
-  out.u8((plain ? 0 : hasCodes) | (message.rows ? hasEntries : 0));
+  out.u8((plain ? 0 : hasCodes) | (message.entries ? hasEntries : 0));
   if (!plain) out.bytes(message.codes);
-  if (message.rows) out.bytes(message.rows);
+  if (message.entries) out.bytes(message.entries);
   out.u32(message.creditors.length);
   for (const creditor of message.creditors) out.u32(creditor);
 }
@@ -85,7 +85,7 @@ export function decodeOutcome(bytes: Uint8Array): Decoded<BlockOutcome> {
   const count = input.u32();
   const messages: MessageOutcome[] = [];
   for (let i = 0; i < count && !input.failed; i++) messages.push(readMessage(input));
-  if (input.failed || input.remaining > 0) return refused("outcome: not its layout");
+  if (input.failed || input.remaining > 0) return refused("outcome: invalid layout");
   return decoded({ height, root, receiptsRoot, messages, granted });
 }
 
@@ -99,11 +99,11 @@ function readMessage(input: Reader): MessageOutcome {
   const plain = (has & hasCodes) === 0;
   // If the bytes cannot hold this many codes, the read below fails before anything of that size is allocated.
   const codes = plain ? new Uint8Array(input.failed || payments > maxPayments ? 0 : payments) : input.bytes(payments);
-  const rows = has & hasEntries ? input.bytes(entryOutcomeLength * payments) : undefined;
+  const entries = has & hasEntries ? input.bytes(entryOutcomeLength * payments) : undefined;
   const creditors: number[] = [];
   const count = input.u32();
   for (let i = 0; i < count && !input.failed; i++) creditors.push(input.u32());
-  return { institution, messageKey, messageHash, payments, settled, codes, creditors, ...(rows && { rows }) };
+  return { institution, messageKey, messageHash, payments, settled, codes, creditors, ...(entries && { entries }) };
 }
 
 const maxPayments = 8_000;

@@ -103,21 +103,21 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
   function* executeBundle(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean) {
     const codes = new Uint8Array(message.header.count);
     const credited = new Uint8Array(institutions.length);
-    const names = entryHashesOf(message);
+    const hashes = entryHashesOf(message);
     if (!rules.transferEntries || message.header.zone > zones.length) codes.fill(receiptCode("unknown-institution"));
     else if (!authentic() || !bytesEqual(message.header.chainId, chainId)) codes.fill(receiptCode("bad-signature"));
     else
       yield* rules.transferEntries(
         { ...common, credited, expiryFirst: rules.expiryFirst },
         message,
-        names,
+        hashes,
         nextPosition,
         codes,
       );
     // A bundle with only repeated entries gets no second receipts, like any message that was executed before.
     if (codes.every((code) => code === receiptCode("repeated-message"))) return;
     const institutionOf = (account: number) => accounts.institution[account] as number;
-    recordOutcome(message, messageHash, codes, credited, encodeEntryOutcomes(message, names, codes, institutionOf));
+    recordOutcome(message, messageHash, codes, credited, encodeEntryOutcomes(message, hashes, codes, institutionOf));
   }
 
   function recordOutcome(
@@ -125,7 +125,7 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
     messageHash: Uint8Array,
     codes: Uint8Array,
     credited: Uint8Array,
-    rows?: Uint8Array,
+    entries?: Uint8Array,
   ): void {
     const { institution, count } = message.header;
     let settled = 0;
@@ -143,7 +143,7 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
       codes,
       creditors,
     };
-    outcomes.push(rows ? { ...outcome, rows } : outcome);
+    outcomes.push(entries ? { ...outcome, entries } : outcome);
   }
 
   return {

@@ -152,12 +152,14 @@ export function decodeProof(bytes: Uint8Array): Decoded<Proof> {
   const handovers: Handover[] = [];
   for (let i = 0; i < Math.min(count, maxHandovers) && !input.failed; i++) {
     const handover = readHandover(input);
-    if (!handover) return refused("proof: a handover is not its layout");
+    if (!handover) return refused("proof: a handover is invalid layout");
     handovers.push(handover);
   }
-  if (input.failed || input.remaining > 0 || !coverage || !own) return refused("proof: not its layout");
+  if (input.failed || input.remaining > 0 || !coverage || !own) return refused("proof: invalid layout");
   const proof: Proof = { ...receipt, history, historyPath, ...coverage, coveragePath, ...own, handovers };
-  return bytesEqual(encodeProof(proof), bytes) ? decoded(proof) : refused("proof: another spelling", "not-canonical");
+  return bytesEqual(encodeProof(proof), bytes)
+    ? decoded(proof)
+    : refused("proof: non-canonical encoding", "not-canonical");
 }
 
 /**

@@ -67,7 +67,7 @@ export function verifyFinality(document: unknown, anchor: TrustAnchor): Finality
   let config = anchor.config;
   for (const bytes of handovers) {
     const handover = decodeHandover(bytes);
-    if (!handover) return refuse("a handover is not its layout");
+    if (!handover) return refuse("a handover is invalid layout");
     const trusted = verifyHandover(anchor, config, handover);
     if (trusted.kind === "refused") return trusted;
     ({ config } = trusted);

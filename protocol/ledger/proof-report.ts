@@ -69,7 +69,7 @@ export type TrustUpdate =
 /** Passes trust to the set of a handover. Refused, with the reason, if it does not follow from the trusted one. */
 export function advanceTrust({ config }: TrustedSet, bytes: Uint8Array, crypto: ReportCrypto): TrustUpdate {
   const handover = decodeHandover(bytes);
-  if (!handover || !bytesEqual(encodeHandover(handover), bytes)) return refuse("the handover is not its layout");
+  if (!handover || !bytesEqual(encodeHandover(handover), bytes)) return refuse("the handover is invalid layout");
   if (handover.header.epoch <= config.epoch) return { kind: "passed" };
   const result = verifyHandover({ ...crypto, config }, config, handover);
   if (result.kind === "refused") return result;

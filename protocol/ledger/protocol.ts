@@ -3,7 +3,6 @@
  * only governance changes.
  */
 import { z } from "zod";
-import type { Governance } from "./governance-transaction.ts";
 
 export interface Protocol {
   /** The version in force. */
@@ -12,6 +11,11 @@ export interface Protocol {
   readonly peerVotesFrom?: number | undefined;
   /** The next version, already granted, with its first height. */
   readonly next?: { readonly version: number; readonly height: number } | undefined;
+}
+
+/** The part of the governance state that holds the protocol. */
+interface ProtocolState {
+  readonly protocol?: Protocol | undefined;
 }
 
 const number = z.int().min(1);
@@ -24,10 +28,10 @@ export const protocolSchema = z.strictObject({
 /** Protocol of a chain whose governance never changed it. The state does not contain it then. */
 const first: Protocol = { version: 1 };
 
-export const protocolOf = ({ protocol = first }: Pick<Governance, "protocol">): Protocol => protocol;
+export const protocolOf = ({ protocol = first }: ProtocolState): Protocol => protocol;
 
 /** Returns the protocol version for the block at this height. */
-export function versionAt(governance: Pick<Governance, "protocol">, height: number): number {
+export function versionAt(governance: ProtocolState, height: number): number {
   const { version, next } = protocolOf(governance);
   return next && height >= next.height ? next.version : version;
 }

@@ -60,7 +60,7 @@ export function decodeSnapshot(parts: readonly Uint8Array[]): Decoded<SnapshotCo
   const small = snapshotSchema.safeParse(parseCanonicalJson(input.bytes(smallLength))).data;
   const history = decodeHistory(input.bytes(historyLength));
   if (input.failed || !history || accountCount > maxAccounts || input.remaining !== accountLength * accountCount)
-    return refused("snapshot: not its layout");
+    return refused("snapshot: invalid layout");
   if (!small) return refused("snapshot: chain state is not canonical", "not-canonical");
   if (small.anchor.height === small.height && small.anchor.root !== zeroDigest)
     return refused("snapshot: its anchor names a root too early", "not-canonical");

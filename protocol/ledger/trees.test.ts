@@ -194,11 +194,11 @@ test("a block may have more messages than a call may have arguments", () => {
 });
 
 test("the keys that a bundle consumed have the same digest as those of its entries' own messages", () => {
-  const row = fc.record({
+  const entry = fc.record({
     bytes: bytesOf(entryLength),
     code: fc.constantFrom(...receiptTable.map(({ code }) => code)),
   });
-  const property = fc.property(fc.array(row, { minLength: 1, maxLength: 20 }), (rows) => {
+  const property = fc.property(fc.array(entry, { minLength: 1, maxLength: 20 }), (entries) => {
     const none = new Uint8Array(32);
     const bundle = {
       kind: creditBundle,
@@ -207,10 +207,10 @@ test("the keys that a bundle consumed have the same digest as those of its entri
       messageKey: none,
       messageHash: none,
       recordsRoot: none,
-      records: concat(...rows.map(({ bytes }) => bytes)),
-      codes: Uint8Array.from(rows, ({ code }) => code),
+      records: concat(...entries.map(({ bytes }) => bytes)),
+      codes: Uint8Array.from(entries, ({ code }) => code),
     };
-    const messages = rows.map(({ bytes, code }) => ({
+    const messages = entries.map(({ bytes, code }) => ({
       ...bundle,
       kind: creditTransfer,
       institution: readEntry(bytes, 0).institution,

@@ -5,7 +5,7 @@ import type { GovernanceReceipt } from "./receipt-tree.ts";
 
 /** Outcome of one payment message of a block. */
 export interface MessageOutcome {
-  /** 0xffffffff for a bundle, whose messageKey is its messageHash. `rows` has its payments' institutions and keys. */
+  /** 0xffffffff for a bundle, whose messageKey is its messageHash. `entries` has its payments' institutions and keys. */
   readonly institution: number;
   readonly messageKey: Uint8Array;
   readonly messageHash: Uint8Array;
@@ -16,7 +16,7 @@ export interface MessageOutcome {
   /** Institutions credited by settled payments, ascending. */
   readonly creditors: readonly number[];
   /** 72 bytes for each payment of a bundle (`bundle-entries.ts`); absent for other messages. */
-  readonly rows?: Uint8Array | undefined;
+  readonly entries?: Uint8Array | undefined;
 }
 
 export interface ExecutedBlock extends ExecutedState {

@@ -208,7 +208,7 @@ function renderRbacTemplate(): string {
 }
 
 const renderAttributionTemplate = () =>
-  `{{- /* Made by npm run generate from operator/cluster/attribution-policy.ts. */}}\n{{- define "validator-swarm.orders" -}}\n${stringify(attributionPolicySpec, { lineWidth: 0 })}{{- end }}\n`;
+  `{{- /* Made by npm run generate from operator/cluster/attribution-policy.ts. */}}\n{{- define "validator-swarm.attribution" -}}\n${stringify(attributionPolicySpec, { lineWidth: 0 })}{{- end }}\n`;
 
 function renderAllowlistTemplate(): string {
   const definitions = Object.entries({ variables: allowlistVariables, validations: allowlistValidations }).map(

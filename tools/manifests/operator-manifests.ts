@@ -21,7 +21,7 @@ const generatedNotice = "Made by `npm run generate` from operator/cluster/.";
 const ownNamespace = "validator-swarm-system";
 /** Example namespace of the single-namespace manifest, for users to edit. */
 const swarmNamespace = "payments";
-const attributionPolicyName = `orders.${validatorSwarms.group}`;
+const attributionPolicyName = `attribution.${validatorSwarms.group}`;
 const labels = { "app.kubernetes.io/name": name };
 
 export function generateOperatorFiles(): readonly { readonly path: string; readonly content: string }[] {

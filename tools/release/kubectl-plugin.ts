@@ -66,7 +66,7 @@ const kubeConfig: Plugin = {
 };
 
 /** The program starts itself again to use keys in devices. */
-const start = `if (process.argv[2] === "${deviceSubcommand}") import("./keys/main.ts"); else import("./cli/main.ts");`;
+const start = `if (process.argv[2] === "${deviceSubcommand}") import("./lib/keys/main.ts"); else import("./cli/main.ts");`;
 
 export interface PluginFiles {
   /** Archive for krew, and for manual installation. */

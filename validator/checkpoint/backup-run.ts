@@ -5,7 +5,7 @@ import { sleep } from "../../lib/async/sleep.ts";
 import { createTransferDeadline } from "../../lib/async/transfer-deadline.ts";
 import { type Failure, failed, StoreError } from "../../protocol/checkpoint/errors.ts";
 import type { RunOutcome } from "../../protocol/checkpoint/run-outcome.ts";
-import { StorageFaultError } from "../storage/types.ts";
+import { StorageFaultError } from "../storage/fault.ts";
 import type { CheckpointConfig } from "./config.ts";
 import type { ObjectStore } from "./object-store.ts";
 import { rehearseRestore, withOpenVolume } from "./restore-rehearsal.ts";
@@ -101,10 +101,10 @@ async function writeFromAny(options: RunOptions): Promise<WrittenCheckpoint | Fa
 }
 
 /** Stores the parts of the validators' audit trails that the store lacks. */
-export async function runTrailArchival(options: RunOptions): Promise<Pick<RunOutcome, "filed">> {
+export async function runTrailArchival(options: RunOptions): Promise<Pick<RunOutcome, "archived">> {
   // The next run resumes where this one ends.
   return {
-    filed: await archiveTrails({ ...options, chainId: options.config.chainId, signal: createRunDeadline(options) }),
+    archived: await archiveTrails({ ...options, chainId: options.config.chainId, signal: createRunDeadline(options) }),
   };
 }
 
@@ -129,10 +129,10 @@ export async function runVerification(
   return { verification: await recordVerification(store, opened.manifest, opened.digest, rehearsed, now()) };
 }
 
-export const pruneOptions = ({ chainId, retention, spare, drop }: CheckpointConfig, now: number) => ({
+export const pruneOptions = ({ chainId, retention, onDemand, drop }: CheckpointConfig, now: number) => ({
   chainId,
   keep: retention === 0 ? Number.POSITIVE_INFINITY : retention,
-  spare,
+  onDemand,
   drop,
   now,
 });

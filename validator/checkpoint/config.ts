@@ -52,7 +52,7 @@ const schema = z.strictObject({
   /** Number of newest checkpoints that are kept when others are removed; 0: none is removed. */
   retention: z.int().min(0).max(10_001).default(0),
   /** Keys of on-demand checkpoints' manifests: kept whatever their age, and not counted towards `retention`. */
-  spare: z.array(z.string().min(1).max(1_024)).max(10_000).default([]),
+  onDemand: z.array(z.string().min(1).max(1_024)).max(10_000).default([]),
   /** Keys of manifests to remove, whatever their age. */
   drop: z.array(z.string().min(1).max(1_024)).max(10_000).default([]),
   /** Key of the manifest to verify or to restore from. */

@@ -107,7 +107,12 @@ const { values, positionals } = parseArgs({
 function openClients(config: CheckpointConfig, signal: AbortSignal) {
   try {
     const validators = config.validators.map(({ identity, url }) => createValidatorSource(identity, url, config.tls));
-    return { store: openDestination(config, signal), sources: validators, members: validators, witnesses: validators };
+    return {
+      store: openDestination(config, signal),
+      sources: validators,
+      members: validators,
+      trailSources: validators,
+    };
   } catch (error) {
     return `a file that the configuration names: ${error instanceof Error ? error.message : String(error)}`;
   }

@@ -127,7 +127,7 @@ test("keeps an on-demand checkpoint and does not count it towards the retention"
   const asked = await add(8, ["a"], true);
   await add(16, ["b"], true);
   const newest = await add(24, ["c"], true);
-  expect(await pruneCheckpoints(store, { ...options(1), spare: [asked] })).toMatchObject({ manifests: 1, kept: 2 });
+  expect(await pruneCheckpoints(store, { ...options(1), onDemand: [asked] })).toMatchObject({ manifests: 1, kept: 2 });
   expect(await keys(store, "manifests/")).toEqual([asked, newest]);
 });
 
@@ -170,8 +170,8 @@ test("each manifest is read once, because a lock may hold thousands", async () =
 test("ignores unknown fields in a manifest or an outcome", () => {
   const manifest = { ...manifestAt(8, ["a"]), seconds: 4 };
   expect(decodeManifest(encodeManifest(manifest))).toMatchObject({ kind: "manifest", manifest: { height: 8 } });
-  const filed = { trails: 1, files: 2, bytes: 3 };
-  expect(decodeOutcome(JSON.stringify({ filed: { ...filed, seconds: 4 }, copies: 2 }))).toEqual({ filed });
+  const archived = { trails: 1, files: 2, bytes: 3 };
+  expect(decodeOutcome(JSON.stringify({ archived: { ...archived, seconds: 4 }, copies: 2 }))).toEqual({ archived });
 });
 
 test("counts and keeps locked objects", async () => {

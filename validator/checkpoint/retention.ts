@@ -82,7 +82,7 @@ export interface PruneOptions {
   /** Number of newest checkpoints to keep. */
   readonly keep: number;
   /** Manifest keys of on-demand checkpoints: kept, and not counted towards `keep`. */
-  readonly spare?: readonly string[];
+  readonly onDemand?: readonly string[];
   /** Keys of manifests to remove, whatever their age: their objects were deleted. */
   readonly drop: readonly string[];
   /** ms since the Unix epoch. */
@@ -104,12 +104,12 @@ export interface PruneResult {
  * Removes nothing if a manifest is unreadable, since it may reference any chunk.
  */
 export async function pruneCheckpoints(store: ObjectStore, options: PruneOptions): Promise<PruneResult | Failure> {
-  const { chainId, spare = [] } = options;
+  const { chainId, onDemand = [] } = options;
   const references = await readReferences(store);
   if (references.kind === "failed") return references;
   const own = references.manifests.filter(({ key }) => key.startsWith(chainManifestPrefix(chainId)));
   const lastVerified = await findLastVerified(store, chainId, own);
-  const counted = own.filter(({ key }) => !spare.includes(key));
+  const counted = own.filter(({ key }) => !onDemand.includes(key));
   const old = counted.slice(0, Math.max(0, counted.length - options.keep)).map(({ key }) => key);
   const toRemove = new Set([...old, ...options.drop]);
   const retained = new Set(references.manifests);

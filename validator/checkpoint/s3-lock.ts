@@ -52,7 +52,7 @@ export function createLocks({ objectLock }: Pick<S3Options, "objectLock">, { at,
     });
 
   return {
-    wanted: desiredLock,
+    desiredLock,
     retentionOf,
     /** Locks a version. False if the lock that the store then reports is weaker: some accept a lock and ignore it. */
     async lock(key: string, version: string | undefined): Promise<boolean> {

@@ -22,12 +22,12 @@ export interface FetchedObject {
   readonly lockedUntil: number;
 }
 
-export function createObjects({ prefix, signal }: S3Options, { at, call, now }: Bucket, { wanted }: Locks) {
+export function createObjects({ prefix, signal }: S3Options, { at, call, now }: Bucket, { desiredLock }: Locks) {
   return {
     /** Writes a version with the configured lock and returns its id. */
     put: (key: string, bytes: Uint8Array): Promise<string | undefined> =>
       call("s3:PutObject", async (client, sendOptions) => {
-        const lock = wanted();
+        const lock = desiredLock();
         const content = { ...at(key), Body: bytes, ContentLength: bytes.length, ChecksumAlgorithm: "SHA256" as const };
         const locked = lock && { ObjectLockMode: lock.Mode, ObjectLockRetainUntilDate: lock.RetainUntilDate };
         try {

@@ -85,8 +85,8 @@ test.each<[string, NonNullable<BucketOptions["intercept"]>]>([
   ],
 ])("a store that does not implement %s is reported as not locking", async (_, intercept) => {
   const store = (await startBucket({ intercept })).open({ objectLock });
-  const filed = store.ensure(key, bytes).then(() => store.retain(key, digest, bytes.length));
-  await expect(filed).rejects.toMatchObject({ reason: "NotLocked" });
+  const archived = store.ensure(key, bytes).then(() => store.retain(key, digest, bytes.length));
+  await expect(archived).rejects.toMatchObject({ reason: "NotLocked" });
 });
 
 test("a clock that is set wrong during a run stops it before another lock gets a wrong end", async () => {

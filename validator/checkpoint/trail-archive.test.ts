@@ -53,7 +53,7 @@ async function grow(store: Store, count: number): Promise<void> {
 
 const problems: Failure[] = [];
 /** The `signedUntil` values sent to validators. */
-const told: number[] = [];
+const signedUntils: number[] = [];
 const runArchival = (store: ObjectStore, source: TrailSource) =>
   archiveTrails({
     store,
@@ -65,7 +65,7 @@ const runArchival = (store: ObjectStore, source: TrailSource) =>
 const trailSourceOf = (store: Store): TrailSource => ({
   name: "seat-0",
   async *readTrail(known) {
-    told.push(known.signedUntil);
+    signedUntils.push(known.signedUntil);
     for await (const { bytes: content, ...each } of store.trail!.read(known)) yield { ...each, content };
   },
 });
@@ -155,7 +155,7 @@ test("records that a volume deleted before they were stored are a gap, and all o
 test("an interrupted transfer of a long trail resumes instead of restarting", async () => {
   const archive = openDirectoryStore(join(root, "long"));
   const begun: number[] = [];
-  const witness: TrailSource = {
+  const trailSource: TrailSource = {
     name: "seat-0",
     async *readTrail({ from }) {
       begun.push(from);
@@ -165,7 +165,8 @@ test("an interrupted transfer of a long trail resumes instead of restarting", as
       throw new ConnectError("gone", Code.Unavailable);
     },
   };
-  for (let run = 0; run < 2; run++) expect(await runArchival(archive, witness)).toMatchObject({ trails: 0, files: 6 });
+  for (let run = 0; run < 2; run++)
+    expect(await runArchival(archive, trailSource)).toMatchObject({ trails: 0, files: 6 });
   expect(begun).toEqual([0, 1_024]);
 });
 
@@ -208,13 +209,13 @@ test("rejects a validator that sends files with foreign paths", async () => {
   for (const path of ["../../../etc/passwd", "tile/../../x", "head"]) {
     problems.length = 0;
     const content = new Uint8Array(1);
-    const witness: TrailSource = {
+    const trailSource: TrailSource = {
       name: "seat-0",
       async *readTrail() {
         yield { trail: "000001", path, content, next: 0 };
       },
     };
-    expect(await runArchival(archive, witness)).toEqual({ trails: 0, files: 0, bytes: 0 });
+    expect(await runArchival(archive, trailSource)).toEqual({ trails: 0, files: 0, bytes: 0 });
     expect(problems).toHaveLength(1);
   }
   expect(await Array.fromAsync(archive.list("audit/"))).toEqual([]);
@@ -225,10 +226,10 @@ test("validators learn up to when an auditor has signed the stored days", async 
   const volume = await open("days-volume");
   await grow(volume, 1);
   await runArchival(archive, trailSourceOf(volume));
-  expect(told.at(-1)).toBe(0);
+  expect(signedUntils.at(-1)).toBe(0);
   for (const day of ["2026-12-20", "2026-12-19"])
     await writeAndVerify(archive, dayKey({ chainId, day, height: 7, hasEnded: true }), Buffer.from(day));
   await runArchival(archive, trailSourceOf(volume));
-  expect(new Date(told.at(-1)!).toISOString()).toBe("2026-12-21T00:00:00.000Z");
+  expect(new Date(signedUntils.at(-1)!).toISOString()).toBe("2026-12-21T00:00:00.000Z");
   await volume.close();
 });

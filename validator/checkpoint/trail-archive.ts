@@ -64,9 +64,9 @@ async function archiveTrail(
 ): Promise<ArchiveCounts> {
   const archived = { trails: 0, files: 0, bytes: 0 };
   const folder = `audit/${chainId}/${source.name}`;
-  const before = await firstLacking(store, folder, await readCursor(store, `${folder}/filed`));
+  const before = await firstLacking(store, folder, await readCursor(store, `${folder}/archived`));
   const saveCursor = (reached: z.infer<typeof cursorSchema>) =>
-    store.put(`${folder}/filed`, new TextEncoder().encode(JSON.stringify(reached)));
+    store.put(`${folder}/archived`, new TextEncoder().encode(JSON.stringify(reached)));
   let refused: { readonly trail: string; readonly key: string } | undefined;
   /** Received files that are not stored yet, in the order of their bundles. */
   let waiting: SourceFile[] = [];
@@ -131,7 +131,7 @@ async function archiveFile(store: ObjectStore, key: string, { path, content }: S
 
 /**
  * Returns where the transfer begins. Earlier releases left out the hashes above records that a validator had deleted:
- * they are asked for, because nobody can verify the other records without them.
+ * they are asked for, because the other records cannot be verified without them.
  */
 async function firstLacking(
   store: ObjectStore,

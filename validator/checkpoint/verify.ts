@@ -110,8 +110,8 @@ async function findVersionByDigest(
   return newest;
 }
 
-export interface VerifiedCheckpoint extends Omit<Extract<CheckpointCheck, { kind: "believed" }>, "kind"> {
-  readonly kind: "believed";
+export interface VerifiedCheckpoint extends Omit<Extract<CheckpointCheck, { kind: "verified" }>, "kind"> {
+  readonly kind: "verified";
   readonly chain: Chain;
   readonly tail: Tail;
 }
@@ -175,7 +175,7 @@ export async function verifyStoredCheckpoint(
     },
   );
   if (broken) return broken;
-  if (checked.kind !== "believed") return toCheckpointFailure(checked);
+  if (checked.kind !== "verified") return toCheckpointFailure(checked);
 
   const blocks: Block[] = [];
   for (const above of manifest.replay.blocks) {
@@ -203,7 +203,7 @@ export function parseChain(bytes: Uint8Array): Chain | undefined {
 export const genesisKeys = (chain: Chain) => memberKeys(ledgerFromGenesis(chain, createMemoryKeys()).epochConfig);
 
 /** Translates the result of the validators' own check into a failure of this program. */
-export function toCheckpointFailure(checked: Exclude<CheckpointCheck, { kind: "believed" }>): Failure {
+export function toCheckpointFailure(checked: Exclude<CheckpointCheck, { kind: "verified" }>): Failure {
   if (checked.kind === "none") return failed("Forged", `the checkpoint: ${checked.reason}`);
   return failed(checked.fault === "malformed" ? "Corrupted" : "Forged", checked.reason);
 }

@@ -174,7 +174,7 @@ async function runOf(store: ObjectStore, settings: object) {
     config: read.config,
     store,
     sources: [recordedSource(recorded.parts)],
-    witnesses: [],
+    trailSources: [],
     members: [],
     now: Date.now,
     onProgress: () => {},
@@ -213,13 +213,13 @@ test("lowering the retention frees space for a checkpoint on a full volume", asy
 test("a killed run leaves its partial outcome, so that a good checkpoint counts", async () => {
   const left: RunOutcome[] = [];
   const run = await runOf(openDirectoryStore(folder()), { replay: 1, retention: 1 });
-  const { written, verification, filed } = await runBackup({ ...run, onStep: (outcome) => left.push(outcome) });
+  const { written, verification, archived } = await runBackup({ ...run, onStep: (outcome) => left.push(outcome) });
   const killed = (work: string) => ({ reason: "RunFailed", message: `The run was killed while it ${work}.` });
   expect(verification).toBeDefined();
   expect(left).toEqual([
     { written, failure: killed("restored the checkpoint") },
     { written, verification, failure: killed("stored the audit trails") },
-    { written, verification, filed, failure: killed("removed old checkpoints") },
+    { written, verification, archived, failure: killed("removed old checkpoints") },
   ]);
 });
 
@@ -272,11 +272,11 @@ test("a brief store outage does not abort a restore", async () => {
       return run.store.get(key, most);
     },
   };
-  const standing = async () => {
+  const getPhase = async () => {
     asked += 1;
     return "waits-for-state" as const;
   };
-  const members = [{ name: "seat-0", standing, provide: async () => {} }];
+  const members = [{ name: "seat-0", getPhase, provideState: async () => {} }];
   expect(await restoreChain({ ...run, store, members })).toMatchObject({ written: { height, stateRoot } });
   expect(asked).toBe(2);
 });

@@ -93,7 +93,7 @@ export async function writeCheckpoint(options: WriteOptions): Promise<WrittenChe
       },
     );
     if (content.broken()) return content.broken()!;
-    if (checked.kind !== "believed") return toCheckpointFailure(checked);
+    if (checked.kind !== "verified") return toCheckpointFailure(checked);
     const tail = { blocks: above.blocks, certificate: head.lastFinalization, to: toHeight(head.replayTo) };
     const checkedTail = checkTail(checked.keys, checked.checkpoint.height, tail);
     if (checkedTail.kind === "forged") return failed("Forged", checkedTail.reason);

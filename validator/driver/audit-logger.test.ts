@@ -22,7 +22,7 @@ const emptyCertificate: Certificate = {
 };
 
 function createTestLogger(notes: AuditRecord[], state = {}) {
-  const trail = { note: (record: AuditRecord) => notes.push(record) };
+  const trail = { logRecord: (record: AuditRecord) => notes.push(record) };
   const clock = { now: () => ({ monotonic: 0, wall: 0 }) };
   const membership = () => ({ seatOf: () => undefined });
   return createAuditLogger({
@@ -35,9 +35,9 @@ function createTestLogger(notes: AuditRecord[], state = {}) {
 
 test("a batch's audit record has the UETR of every payment, including those in bundles", () => {
   const notes: AuditRecord[] = [];
-  const noting = createTestLogger(notes);
+  const auditLogger = createTestLogger(notes);
   const messages = [sampleBundle, samplePayments];
-  noting.logBatch(buildBatch(1, messages));
+  auditLogger.logBatch(buildBatch(1, messages));
   const uetrs = messages.flatMap(({ header, records }) =>
     Array.from({ length: header.count }, (_, i) => {
       const at = i * strideOf(header.kind);
@@ -49,24 +49,27 @@ test("a batch's audit record has the UETR of every payment, including those in b
 
 test("in a flood of certificates only the first and the genuine ones are logged", () => {
   const notes: AuditRecord[] = [];
-  const noting = createTestLogger(notes, { config: { epoch: 0 }, finalized: { view: 0 }, view: 1 });
+  const auditLogger = createTestLogger(notes, { config: { epoch: 0 }, finalized: { view: 0 }, view: 1 });
   const flood = Array.from({ length: 1_000 }, () => ({ ...emptyCertificate }));
   for (const [i, certificate] of flood.entries())
-    expect(noting.logReceived("learner", { kind: "certificate", certificate }, Buffer.of(i % 256))).toBeUndefined();
+    expect(
+      auditLogger.logReceived("learner", { kind: "certificate", certificate }, Buffer.of(i % 256)),
+    ).toBeUndefined();
   const first = notes.length;
   expect(first).toBeLessThan(20);
-  for (const genuine of [flood[0]!, flood[200]!, flood[200]!, { ...emptyCertificate }]) noting.logCertificate(genuine);
+  for (const genuine of [flood[0]!, flood[200]!, flood[200]!, { ...emptyCertificate }])
+    auditLogger.logCertificate(genuine);
   expect(notes.slice(first).map(({ content }) => content[0])).toEqual([200]);
 });
 
 test("large messages are logged only once the core accepts them", () => {
   const notes: AuditRecord[] = [];
-  const noting = createTestLogger(notes, { config: { epoch: 0 }, finalized: { view: 0 }, view: 1 });
+  const auditLogger = createTestLogger(notes, { config: { epoch: 0 }, finalized: { view: 0 }, view: 1 });
   const large = Array.from({ length: 14 }, () => ({ ...emptyCertificate }));
   for (const certificate of large)
-    noting.logReceived("learner", { kind: "certificate", certificate }, new Uint8Array(10 * 1024));
+    auditLogger.logReceived("learner", { kind: "certificate", certificate }, new Uint8Array(10 * 1024));
   expect(notes.length).toBe(1);
-  noting.logCertificate(large[9]!);
+  auditLogger.logCertificate(large[9]!);
   expect(notes.length).toBe(2);
 });
 
@@ -103,7 +106,7 @@ test("a leader that repeats its vote before it proposes hides no proposal, and t
     const { what, block, vote } = extractSearchFields(record);
     if (what === "proposal") known.add(block);
     if (vote === "notarize" && record.direction === "sent") votes.add(block);
-    const act = record.kind === "act" ? parseAction(record) : undefined;
+    const act = record.kind === "action" ? parseAction(record) : undefined;
     if (act?.act === "more-messages") more += Number(act["count"]);
   });
   expect(votes.size).toBeGreaterThan(50);

@@ -10,7 +10,8 @@ import type { Batch } from "../../protocol/codec/batch.ts";
 import { copyWords, toHex, viewOf } from "../../protocol/codec/bytes.ts";
 import { encodeGossip, type Gossip } from "../../protocol/codec/gossip.ts";
 import { messageHeaderLength, strideOf } from "../../protocol/codec/payment-message.ts";
-import { earlyViews, lateViews, type State } from "../../protocol/consensus/state.ts";
+import { lateViews } from "../../protocol/consensus/parameters.ts";
+import { earlyViews, type State } from "../../protocol/consensus/state.ts";
 import type { Block, Certificate } from "../../protocol/consensus/types.ts";
 import type { ExecutedBlock } from "../../protocol/ledger/types.ts";
 import type { SigningGuard } from "../signing/signing-guard.ts";
@@ -29,7 +30,7 @@ export interface AuditLogger {
   /** Logs a certificate that the core uses, if it was received and is not logged yet. */
   logCertificate(certificate: Certificate): void;
   /** At startup, logs what the process sent before it crashed, because those records may be missing. */
-  logRecovered(state: State, gate: Pick<SigningGuard, "votes">): void;
+  logRecovered(state: State, signingGuard: Pick<SigningGuard, "votes">): void;
   /** Logs a batch built here from clients' messages. */
   logBatch(batch: Batch): void;
   logGovernance(block: Block, result: Pick<ExecutedBlock, "governance">): void;
@@ -82,18 +83,19 @@ export function createAuditLogger({ clock, store: { trail }, membership, state }
 
   function appendReceived(tally: Tally, content: Uint8Array): void {
     tally.logged += 1;
-    append({ kind: "message", direction: "taken", party: tally.party, content });
+    append({ kind: "message", direction: "received", party: tally.party, content });
   }
 
   const logSent = (content: Uint8Array) => append({ kind: "message", direction: "sent", party: "", content });
 
   return {
     logSent,
-    logRecovered({ config, self, rounds }, gate) {
+    logRecovered({ config, self, rounds }, signingGuard) {
       const ownMessages: Gossip[] = [...rounds.values()].flatMap(({ own, proposal }) =>
         own.proposed && proposal ? [{ kind: "proposal", proposal }] : [],
       );
-      if (self !== undefined) for (const vote of gate.votes(config, self)) ownMessages.push({ kind: "vote", vote });
+      if (self !== undefined)
+        for (const vote of signingGuard.votes(config, self)) ownMessages.push({ kind: "vote", vote });
       for (const message of ownMessages) logSent(encodeGossip(message));
     },
     logReceived(from, message, bytes) {

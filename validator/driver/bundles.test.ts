@@ -32,7 +32,7 @@ const submit = (swarm: Swarm, at: number, made: ReturnType<Swarm["bundle"]>): Pr
   awaitResult(swarm, swarm.driver(at).services.submit(made.message, made.private, ""));
 
 /** Three payments of three institutions. The second one lacks the funds. */
-const rows: readonly MessageOptions[] = [
+const entries: readonly MessageOptions[] = [
   { id: "a", private: "for one" },
   { id: "b", private: "for two", institution: 1, amount: 2_000_000_000 },
   { id: "c", private: "for three", institution: 2 },
@@ -59,7 +59,7 @@ test.each([
 
 test("a payment is found by its receiver alone, for any sender and kind of message", async () => {
   const swarm = await startSwarm();
-  await submit(swarm, 0, swarm.bundle(rows));
+  await submit(swarm, 0, swarm.bundle(entries));
   swarm.submit(3, swarm.message({ id: "alone", institution: 3 }));
   await swarm.until(() => everyone.every((i) => swarm.settled(i) === 3), 20_000);
   const find = (receiver: number, id: string, sender: number, signal = new AbortController().signal) =>
@@ -76,33 +76,33 @@ test("a payment is found by its receiver alone, for any sender and kind of messa
 describe("a bundle", () => {
   test("settles payments of many institutions, each of which can be queried as if submitted alone", async () => {
     const swarm = await startSwarm();
-    const made = swarm.bundle(rows);
+    const made = swarm.bundle(entries);
     expect(await submit(swarm, 0, made)).toEqual({ kind: "accepted", messageHash: messageHash(made.message) });
     await swarm.until(() => everyone.every((i) => swarm.settled(i) === 2), 20_000);
     const { services } = swarm.driver(2);
     const signed = checkMessage(made.message);
     if (signed.kind === "refused") throw new Error(signed.error.reason);
 
-    for (const [i, { id, institution = 0 }] of rows.entries()) {
+    for (const [i, { id, institution = 0 }] of entries.entries()) {
       const settled = i === 1 ? 0 : 1;
-      const row = signed.value.records.slice(128 * i, 128 * i + 128);
-      const name = hashEntry(row);
+      const entry = signed.value.records.slice(128 * i, 128 * i + 128);
+      const name = hashEntry(entry);
       const creditors = settled === 1 ? [institution + 1] : [];
       const state = await awaitResult(swarm, services.message(institution, messageKey(id)));
       const outcome = { institution, messageHash: name, payments: 1, settled, creditors };
       expect(state).toMatchObject({ kind: "settled", outcome });
-      const payment = await awaitResult(swarm, services.payment(institution, readRecord(row, 0).uetr));
+      const payment = await awaitResult(swarm, services.payment(institution, readRecord(entry, 0).uetr));
       expect(payment).toMatchObject({
         kind: "settled",
         code: receiptCode(settled === 1 ? "settled" : "insufficient-funds"),
-        record: row.subarray(0, 64),
+        record: entry.subarray(0, 64),
       });
       const vault = await awaitResult(swarm, services.privatePayload(name));
       if (vault.kind !== "found") throw new Error(vault.reason);
-      expect(vault).toMatchObject({ signed: row, institution, creditors });
+      expect(vault).toMatchObject({ signed: entry, institution, creditors });
       const items = decodePrivatePayload(vault.content);
-      expect(items).toMatchObject({ value: [{ content: new TextEncoder().encode(`${rows[i]?.private} 0`) }] });
-      expect(readEntry(row, 0).messageKey).toEqual(messageKey(id));
+      expect(items).toMatchObject({ value: [{ content: new TextEncoder().encode(`${entries[i]?.private} 0`) }] });
+      expect(readEntry(entry, 0).messageKey).toEqual(messageKey(id));
     }
     // A client that may read one entry may not read the whole bundle.
     expect(await awaitResult(swarm, services.privatePayload(messageHash(made.message)))).toMatchObject({
@@ -112,11 +112,11 @@ describe("a bundle", () => {
 
   test("resubmitted, or with its payments in another one, changes nothing and waits for nothing", async () => {
     const swarm = await startSwarm();
-    const made = swarm.bundle(rows);
+    const made = swarm.bundle(entries);
     await submit(swarm, 0, made);
     await swarm.until(() => everyone.every((i) => swarm.settled(i) === 2), 20_000);
     expect(await submit(swarm, 1, made)).toMatchObject({ kind: "accepted", height: expect.any(Number) });
-    const other = swarm.bundle(rows.toReversed());
+    const other = swarm.bundle(entries.toReversed());
     expect(await submit(swarm, 1, other)).toMatchObject({ kind: "accepted" });
     await swarm.until(() => swarm.driver(1).services.status().queuedPayments === 0, 20_000);
     expect(swarm.settled(1)).toBe(2);
@@ -127,7 +127,7 @@ describe("a bundle", () => {
 
   test("whose entries all settled is evicted first, and displaces no rejected message", async () => {
     const swarm = await startSwarm({ limits: { rememberedMessages: 2, rememberedBundles: 1 } });
-    const bundles = [rows, [{ id: "d" }], [{ id: "e" }]].map((some) => swarm.bundle(some));
+    const bundles = [entries, [{ id: "d" }], [{ id: "e" }]].map((some) => swarm.bundle(some));
     for (const [i, made] of bundles.entries()) {
       await submit(swarm, 0, made);
       await swarm.until(() => swarm.settled(0) === 2 + i, 20_000);
@@ -145,10 +145,10 @@ describe("a bundle", () => {
 
   test("is refused at admission when no institution in it delegated to its signer, and when it was altered", async () => {
     const swarm = await startSwarm();
-    const forged = swarm.bundle(rows);
+    const forged = swarm.bundle(entries);
     forged.message[170]! ^= 1;
     expect(await submit(swarm, 0, forged)).toMatchObject({ kind: "refused", code: "DS17" });
-    const strangers = rows.map((row) => ({ ...row, private: "x" }));
+    const strangers = entries.map((entry) => ({ ...entry, private: "x" }));
     const revoke = everyone.map((i) =>
       swarm.governance(i, { kind: "delegate-institution", bic: swarm.chain.genesis.institutions[i]!.bic }),
     );
@@ -157,12 +157,12 @@ describe("a bundle", () => {
     await swarm.until(() => everyone.every((i) => swarm.driver(i).services.status().executedHeight > 5), 60_000);
     expect(await submit(swarm, 0, swarm.bundle(strangers))).toMatchObject({ kind: "refused", code: "DS0H" });
     const third = await startSwarm({ protocolVersion: 3 });
-    expect(await submit(third, 0, third.bundle(rows))).toMatchObject({ kind: "refused", code: "FF01" });
+    expect(await submit(third, 0, third.bundle(entries))).toMatchObject({ kind: "refused", code: "FF01" });
   });
 
   test("survives a crash of all members right after it was accepted", async () => {
     const swarm = await startSwarm();
-    const made = swarm.bundle(rows);
+    const made = swarm.bundle(entries);
     await submit(swarm, 0, made);
     for (const i of everyone) swarm.crash(i);
     await swarm.startAll();

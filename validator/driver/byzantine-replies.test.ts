@@ -11,25 +11,25 @@ import type { Store } from "../storage/types.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
 import { allMembers, expectSameRoots, submitUntilAccepted, tamperWithReplies } from "./testing/swarm-helpers.ts";
 
-const liar = 3;
+const byzantine = 3;
 
 /** Changes one member's answers about blocks. */
-const tamperWithBlocks = (change: (truth: FetchBlocksReply) => Partial<FetchBlocksReply>, who = liar) =>
+const tamperWithBlocks = (change: (truth: FetchBlocksReply) => Partial<FetchBlocksReply>, who = byzantine) =>
   tamperWithReplies((index, protocol, bytes) => {
     const truth = index === who && protocol === "fetch-blocks" ? decodeBlocks(bytes) : undefined;
     if (truth?.kind !== "ok") return bytes;
     const { blocks, ...reply } = { ...truth.value, ...change(truth.value) };
     return encodeBlocks({ ...reply, blocks: blocks.map(encodeBlock) });
   });
-const nobodys = height(1e12);
-const boasting = tamperWithBlocks(() => ({ finalizedHeight: nobodys }));
+const falseHeight = height(1e12);
+const boasting = tamperWithBlocks(() => ({ finalizedHeight: falseHeight }));
 
 const statusOf = (swarm: Swarm, index: number) => swarm.driver(index).services.status();
 const byzantinePenalties = (swarm: Swarm) =>
   new Set(
     swarm.nodes.flatMap(({ events }) =>
       events.flatMap((event) =>
-        event.kind === "peer-penalized" && event.peer === swarm.nodes[liar]!.name ? [event.reason] : [],
+        event.kind === "peer-penalized" && event.peer === swarm.nodes[byzantine]!.name ? [event.reason] : [],
       ),
     ),
   );
@@ -43,7 +43,7 @@ test("a height that only one member claims makes no validator unready, and is pe
   await swarm.until(() => statusOf(swarm, 2).executedHeight >= statusOf(swarm, 0).executedHeight, 5_000);
   await swarm.world.runFor(1_000);
   expect([0, 1, 2].map((i) => statusOf(swarm, i).notReady)).toEqual(["", "", ""]);
-  expect([...byzantinePenalties(swarm)]).toEqual([`it says that block ${nobodys} is final, and has none`]);
+  expect([...byzantinePenalties(swarm)]).toEqual([`it says that block ${falseHeight} is final, and has none`]);
 });
 
 test("a missed block is fetched, whatever height another member claims", async () => {
@@ -67,15 +67,15 @@ test("a missed block is fetched, whatever height another member claims", async (
     seed: 62,
     port: (index, port) => boasting(index, index === 2 ? deaf(port) : port),
     observe(index, event) {
-      if (index === liar && event.kind === "vote-cast" && event.vote === "notarize" && event.view === last)
-        swarm.world.schedule(1, () => swarm.crash(liar));
+      if (index === byzantine && event.kind === "vote-cast" && event.vote === "notarize" && event.view === last)
+        swarm.world.schedule(1, () => swarm.crash(byzantine));
     },
   });
   await swarm.startAll();
   await submitUntilAccepted(swarm, 0, "a");
   await swarm.world.runFor(1_000);
   last = statusOf(swarm, 0).view + 2;
-  await swarm.until(() => swarm.nodes[liar]!.driver === undefined, 10_000);
+  await swarm.until(() => swarm.nodes[byzantine]!.driver === undefined, 10_000);
   const { finalizedHeight } = statusOf(swarm, 0);
   await swarm.until(() => [0, 1, 2].every((i) => statusOf(swarm, i).finalizedHeight > finalizedHeight + 2), 10_000);
 });

@@ -1,11 +1,12 @@
 /** This validator's position on the chain: the executed ledger and the current epoch. All components read it. */
-import { type Block, digest } from "../../protocol/consensus/types.ts";
+import { type Block, digest, type Parameters } from "../../protocol/consensus/types.ts";
 import { type MemberKeys, memberKeys } from "../../protocol/crypto/bls.ts";
 import type { SettlementLedger } from "../../protocol/ledger/execute.ts";
+import type { Store } from "../storage/types.ts";
 import { type ChainView, createChainView } from "./chain-view.ts";
-import { ledgerFromCheckpoint, ledgerFromGenesis } from "./execution/open-ledger.ts";
+import { type Chain, ledgerFromCheckpoint, ledgerFromGenesis } from "./execution/open-ledger.ts";
 import { createMembership, type Membership } from "./membership.ts";
-import type { DriverOptions } from "./options.ts";
+import type { PeerName } from "./ports.ts";
 
 interface Epoch {
   readonly keys: MemberKeys;
@@ -26,11 +27,15 @@ export interface ChainPosition {
   jump(ledger: SettlementLedger, time: number): void;
 }
 
+interface ChainPositionOptions {
+  readonly chain: Chain;
+  readonly store: Store;
+  readonly peerName: (peerKey: string) => PeerName;
+  readonly parameters?: Partial<Parameters>;
+}
+
 /** Opens the position at the newest checkpoint on the volume, else at genesis. `ownKey`: peer key, hexadecimal. */
-export function openChainPosition(
-  options: Pick<DriverOptions, "chain" | "store" | "peerName" | "parameters">,
-  ownKey: string,
-): ChainPosition {
+export function openChainPosition(options: ChainPositionOptions, ownKey: string): ChainPosition {
   const { chain, store, peerName, parameters } = options;
   const kept = store.recovered.checkpoint;
   const statement = chain.genesis.restored?.statement;

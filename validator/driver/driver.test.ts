@@ -116,7 +116,7 @@ test("a settled payment's proof is verified offline from genesis; one that was r
   await submitUntilAccepted(swarm, 0, "a", 7);
   await submitUntilAccepted(swarm, 1, "poor", 1, 2_000_000_000);
   await swarm.world.runFor(3_000);
-  const ask = async (uetr: Uint8Array): Promise<ProofResult> => {
+  const query = async (uetr: Uint8Array): Promise<ProofResult> => {
     const results: ProofResult[] = [];
     void swarm
       .driver(2)
@@ -125,14 +125,14 @@ test("a settled payment's proof is verified offline from genesis; one that was r
     await swarm.until(() => results.length > 0, 1_000);
     return results[0]!;
   };
-  const result = await ask(swarm.uetr("a", 4));
+  const result = await query(swarm.uetr("a", 4));
   expect(result.kind).toBe("proof");
   if (result.kind !== "proof") return;
   const keys = memberKeys(swarm.genesisConfig);
   const verifyCertificate = (certificate: Certificate) => verify(keys, certificate) !== undefined;
   const anchor = { config: swarm.genesisConfig, verifyCertificate };
   expect(verifyProof(result.bytes, anchor)).toMatchObject({ kind: "settled", institution: 0, payment: { amount: 1 } });
-  const poor = await ask(swarm.uetr("poor", 0));
+  const poor = await query(swarm.uetr("poor", 0));
   expect(poor.kind).toBe("none");
   const status: PaymentState[] = [];
   void swarm
@@ -157,7 +157,7 @@ test("a payment is proven across epochs, from genesis and from a later epoch's s
   const kept = [...swarm.nodes[2]!.store!.handovers.entries()];
   expect(kept.map(([epoch]) => epoch)).toEqual(kept.map((_, i) => i + 1));
   expect(kept.length).toBeGreaterThanOrEqual(3);
-  const ask = async (from: number): Promise<ProofResult> => {
+  const query = async (from: number): Promise<ProofResult> => {
     const results: ProofResult[] = [];
     void swarm
       .driver(2)
@@ -170,13 +170,13 @@ test("a payment is proven across epochs, from genesis and from a later epoch's s
   const { members } = parseHandoverSet(second)!;
   const configs = [swarm.genesisConfig, { ...swarm.genesisConfig, epoch: second.header.epoch, members }];
   for (const config of configs) {
-    const result = await ask(config.epoch);
+    const result = await query(config.epoch);
     expect(result).toMatchObject({ kind: "proof" });
     if (result.kind !== "proof") return;
     const anchor = { ...anchorOf(swarm), config };
     expect(verifyProof(result.bytes, anchor)).toMatchObject({ kind: "settled", payment: { amount: 1 } });
   }
-  expect(await ask(1_000)).toEqual({ kind: "none", reason: "epoch 1000 has not begun" });
+  expect(await query(1_000)).toEqual({ kind: "none", reason: "epoch 1000 has not begun" });
 });
 
 describe("crashes", () => {
@@ -223,9 +223,9 @@ describe("crashes", () => {
     const message = checkMessage(bytes);
     if (message.kind === "refused") throw new Error(message.error.reason);
     const push = encodeBatchPush({ batch: buildBatch(0, [message.value]).bytes, privates: [] });
-    const [to, liar] = swarm.nodes;
+    const [to, byzantine] = swarm.nodes;
     const replies: Reply[] = [];
-    void liar?.port.request(to?.name ?? "", "batch", push, 1_000).then((reply) => replies.push(reply));
+    void byzantine?.port.request(to?.name ?? "", "batch", push, 1_000).then((reply) => replies.push(reply));
     await swarm.until(() => replies.length > 0, 2_000);
     expect(replies).toMatchObject([{ kind: "ok" }]);
     swarm.crash(0);
@@ -303,7 +303,7 @@ describe("checkpoints", () => {
 
 test("a peer that leaves executed keys out of its checkpoint is refused with the reason, and another is asked", async () => {
   // The peer that is asked first lies, the others do not.
-  let liar: number | undefined;
+  let byzantine: number | undefined;
   const swarm = createSwarm({
     seed: 21,
     parameters: { checkpointInterval: 5, idleInterval: 50, suspectAfter: 200 },
@@ -314,8 +314,8 @@ test("a peer that leaves executed keys out of its checkpoint is refused with the
         return encodeBlocks({ ...reply.value, blocks: [], finalization: undefined, lowestHeight: height(16) });
       const part = protocol === "fetch-checkpoint" ? decodeCheckpointPart(truth) : undefined;
       if (part?.kind !== "ok" || part.value.content[0] !== keysPart) return truth;
-      liar ??= index;
-      if (index !== liar) return truth;
+      byzantine ??= index;
+      if (index !== byzantine) return truth;
       const content = Uint8Array.of(keysPart, ...part.value.content.subarray(1 + exportedKeyBytes));
       return encodeCheckpointPart({ ...part.value, content });
     }),
@@ -332,7 +332,7 @@ test("a peer that leaves executed keys out of its checkpoint is refused with the
     events.some((event) => event.kind === "peer-penalized" && event.reason.startsWith("wrong-keys: "));
   await swarm.until(refused, 20_000);
   await swarm.until(() => events.some((event) => event.kind === "catch-up" && event.source === "checkpoint"), 30_000);
-  expect(liar).toBeDefined();
+  expect(byzantine).toBeDefined();
   await expectSameRoots(swarm);
   await submitUntilSettled(swarm, 3, "c");
 });
@@ -382,7 +382,7 @@ test("a seed determines the run: the same events in the same order", async () =>
     await swarm.startAll();
     for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, i % 4, `m${i}`);
     await swarm.world.runFor(2_000);
-    return { events: swarm.world.events(), now: swarm.world.now(), told: swarm.nodes.map(({ events }) => events) };
+    return { events: swarm.world.events(), now: swarm.world.now(), observed: swarm.nodes.map(({ events }) => events) };
   };
   expect(await run()).toEqual(await run());
 });

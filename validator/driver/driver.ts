@@ -36,7 +36,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
   let stopped = false;
   const core = createCoreLoop(options);
   const context = createDriverContext(options, core, () => stopped);
-  const { network, store, gate, noting, ledger, keys, membership, feed } = context;
+  const { network, store, signingGuard, auditLogger, ledger, keys, membership, feed } = context;
 
   const signing = createSigning({
     ...context,
@@ -46,10 +46,10 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
       answers.status.voting(allowed);
     },
     onEnd: () => execution.executor.stop(),
-    announced: (by, digest, holders) => mempool.fetching.announced(by, digest, holders),
+    announced: (by, digest, holders) => mempool.batchFetcher.announced(by, digest, holders),
     ahead(seat) {
       catchUp.blocks.probePeer(seat);
-      catchUp.successors.onLaterEpoch(seat);
+      catchUp.memberDiscovery.onLaterEpoch(seat);
     },
   });
   const mempool: Mempool = createMempool({ ...context, ...signing, answers: () => answers, catchUp: () => catchUp });
@@ -57,29 +57,36 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
     ...context,
     ...signing,
     ...mempool,
-    turnEpoch: (closing, executed) => beginNextEpoch({ ...components, peers }, closing, executed),
+    advanceEpoch: (closing, executed) => beginNextEpoch({ ...components, peers }, closing, executed),
     onExecuted: () => answers.status.changed(),
   });
   signing.voting.checkProtocolSupport(ledger());
   const { replayed, settlement } = execution;
-  const recovered = await recoverCore(store, keys(), membership().self, gate, replayed.executed, settlement.height);
+  const recovered = await recoverCore(
+    store,
+    keys(),
+    membership().self,
+    signingGuard,
+    replayed.executed,
+    settlement.height,
+  );
   core.replace(withHeldBatches(recovered, recovered.blocks, mempool.batches));
-  noting.logRecovered(core.state, gate);
+  auditLogger.logRecovered(core.state, signingGuard);
   const target = () => catchUp.blocks.target;
   const answers: QueryLayer = createQueryLayer({ ...context, ...signing, ...mempool, ...execution, target });
   const components = { ...context, ...signing, ...mempool, ...execution, ...answers };
   const commits = createCommits(components);
   const catchUp: CatchUp = createCatchUp({ ...components, commit: commits.commit, peers: () => peers });
   const perform = createEffectDispatcher({ ...components, ...catchUp, commits, timers: core.timers });
-  core.start(perform, (error) => signing.comparing.relayBeforeExit(error, context.onFatal));
+  core.start(perform, (error) => signing.equivocationDetector.relayBeforeExit(error, context.onFatal));
 
   const peers: Peers = createPeers({
     ...components,
     learners: () => ledger().state.set.learners,
-    newest: catchUp.successors.membership,
-    ownKey: toHex(gate.keys.peer),
+    newest: catchUp.memberDiscovery.membership,
+    ownKey: toHex(signingGuard.keys.peer),
     connected(seat) {
-      signing.witnesses.connected(seat);
+      signing.staleStateCheck.connected(seat);
       mempool.dissemination.connected(seat);
       catchUp.blocks.probePeer(seat);
     },
@@ -88,18 +95,25 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
   network.onRequest(answers.serve);
   peers.dial();
   if (!signing.voting.allowed) feed({ kind: "disk", healthy: false });
-  mempool.fetching.begin();
+  mempool.batchFetcher.begin();
   feed({ kind: "start" });
   for (const block of replayed.rest) execution.executor.enqueue(block);
   await signing.governance.reloadEvidence();
-  await mempool.offerAgain();
-  catchUp.fillBack();
+  await mempool.reofferBatches();
+  catchUp.startBackfill();
 
   return {
     services: answers.services,
     async stop() {
       stopped = true;
-      for (const part of [core, signing, mempool.fetching, execution.executor, execution.settlement, answers.status])
+      for (const part of [
+        core,
+        signing,
+        mempool.batchFetcher,
+        execution.executor,
+        execution.settlement,
+        answers.status,
+      ])
         part.stop();
       await catchUp.stop();
     },
@@ -113,11 +127,11 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
 const verificationSliceMs = 2;
 
 function createDriverContext(options: DriverOptions, core: CoreLoop, hasStopped: () => boolean): DriverContext {
-  const { signers, createGate: open = createSigningGuard, ...rest } = options;
+  const { signers, createSigningGuard: open = createSigningGuard, ...rest } = options;
   const { clock, network, store, observe } = rest;
   // From here on only the signing guard has the keys.
-  const gate = open(signers, store.recovered);
-  const position = openChainPosition(options, toHex(gate.keys.peer));
+  const signingGuard = open(signers, store.recovered);
+  const position = openChainPosition(options, toHex(signingGuard.keys.peer));
   const { membership } = position;
   const state = () => core.state;
   const penalizePeer = (peer: PeerName, reason: string) => {
@@ -128,9 +142,9 @@ function createDriverContext(options: DriverOptions, core: CoreLoop, hasStopped:
     ...rest,
     ...position,
     limits: { ...defaultLimits, ...options.limits },
-    gate,
-    noting: createAuditLogger({ clock, store, membership, state }),
-    inTurns: createCooperativeScheduler(clock, verificationSliceMs),
+    signingGuard,
+    auditLogger: createAuditLogger({ clock, store, membership, state }),
+    runCooperatively: createCooperativeScheduler(clock, verificationSliceMs),
     state,
     feed: core.feed,
     replaceCore: core.replace,

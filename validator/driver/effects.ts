@@ -10,9 +10,9 @@ import type { QueryLayer } from "./queries/query-layer.ts";
 import type { Signing } from "./signing/signing.ts";
 
 export interface EffectsOptions
-  extends Pick<DriverContext, "observe" | "onFatal" | "noting">,
-    Pick<Signing, "outbox" | "verify" | "accusing" | "comparing" | "witnesses">,
-    Pick<Mempool, "fetching">,
+  extends Pick<DriverContext, "observe" | "onFatal" | "auditLogger">,
+    Pick<Signing, "outbox" | "verify" | "evidenceReporter" | "equivocationDetector" | "staleStateCheck">,
+    Pick<Mempool, "batchFetcher">,
     Pick<Execution, "settlement">,
     Pick<QueryLayer, "status">,
     Pick<CatchUp, "blocks" | "fetchViews">,
@@ -21,8 +21,19 @@ export interface EffectsOptions
 }
 
 export function createEffectDispatcher(options: EffectsOptions): (effect: Effect) => void {
-  const { observe, onFatal, timers, outbox, comparing, witnesses, fetching, blocks, commits, settlement, status } =
-    options;
+  const {
+    observe,
+    onFatal,
+    timers,
+    outbox,
+    equivocationDetector,
+    staleStateCheck,
+    batchFetcher,
+    blocks,
+    commits,
+    settlement,
+    status,
+  } = options;
   return (effect) => {
     switch (effect.kind) {
       case "cast":
@@ -38,9 +49,9 @@ export function createEffectDispatcher(options: EffectsOptions): (effect: Effect
       case "verify-vote":
         return options.verify(effect);
       case "keep-certificate":
-        options.noting.logCertificate(effect.certificate);
-        comparing.certified(effect.certificate);
-        witnesses.certified(effect.certificate);
+        options.auditLogger.logCertificate(effect.certificate);
+        equivocationDetector.certified(effect.certificate);
+        staleStateCheck.certified(effect.certificate);
         return commits.storeCertificate(effect.certificate);
       case "broadcast":
         return outbox.send(effect.message);
@@ -49,7 +60,7 @@ export function createEffectDispatcher(options: EffectsOptions): (effect: Effect
       case "clear-timer":
         return timers.clear(effect.timer);
       case "fetch-batches":
-        return fetching.fetch(effect.batches, effect.from);
+        return batchFetcher.fetch(effect.batches, effect.from);
       case "fetch-blocks":
         return blocks.fetch(effect);
       case "fetch-views":
@@ -60,7 +71,7 @@ export function createEffectDispatcher(options: EffectsOptions): (effect: Effect
         settlement.settle(effect.height, effect.finalization);
         return status.changed();
       case "report-evidence":
-        return options.accusing.reportFromCore(effect);
+        return options.evidenceReporter.reportFromCore(effect);
       case "quarantine":
         observe({ kind: "quarantined", height: effect.height, own: effect.own, certified: effect.certified });
         observe({ kind: "voting", allowed: false, reason: "quarantined: a quorum certified another state root" });

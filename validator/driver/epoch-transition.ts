@@ -13,7 +13,7 @@ import type { Signing } from "./signing/signing.ts";
 export interface NextEpochOptions
   extends DriverContext,
     Pick<Signing, "governance" | "inbound">,
-    Pick<Mempool, "batches" | "dissemination" | "fetching">,
+    Pick<Mempool, "batches" | "dissemination" | "batchFetcher">,
     Pick<Execution, "settlement">,
     Pick<QueryLayer, "status"> {
   readonly peers: Peers;
@@ -24,12 +24,12 @@ export async function beginNextEpoch(
   closing: Block,
   executed: ExecutedState,
 ): Promise<void> {
-  const { store, gate, state, feed, observe, governance, peers } = options;
+  const { store, signingGuard, state, feed, observe, governance, peers } = options;
   const next = options.epochAfter(closing);
   const { self, others } = next.membership;
   const { config } = next.keys;
   const recovered = hasRecord(store.recovered, config.epoch)
-    ? await recoverCore(store, next.keys, self, gate, [executed], options.settlement.height)
+    ? await recoverCore(store, next.keys, self, signingGuard, [executed], options.settlement.height)
     : undefined;
   const before = state();
   // Clients see this epoch's last block as soon as it is final, so the next one's transactions may be here.
@@ -42,7 +42,7 @@ export async function beginNextEpoch(
   const powers = config.members.map((seat) => seat.power);
   observe({ kind: "epoch", epoch: config.epoch, powers, others: others.map(({ member }) => member.id) });
   peers.reportUnreachable();
-  options.fetching.begin();
+  options.batchFetcher.begin();
   feed({ kind: "start" });
   options.dissemination.epochChanged();
   governance.epochChanged();

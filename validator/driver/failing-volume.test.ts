@@ -4,7 +4,7 @@ import { expectSameRoots } from "./testing/swarm-helpers.ts";
 
 const victim = 3;
 /** Failures for each kind of file: more than the writes that it takes to replace one. */
-const mostFailures = 8;
+const maxFailures = 8;
 
 /**
  * Makes the victim's disk fail for a moment at the first write to each kind of file, then at the second write after
@@ -17,7 +17,7 @@ function failStepByStep({ nodes, world }: Swarm, failure: "no-space" | "input-ou
   node.disk.beforeWrite = (path) => {
     const kind = path.replaceAll(/\d+|\.tmp$/g, "");
     const [failed, good] = [failures.get(kind) ?? 0, passed.get(kind) ?? 0];
-    if (!node.driver || node.disk.failing || failed === mostFailures) return;
+    if (!node.driver || node.disk.failing || failed === maxFailures) return;
     passed.set(kind, good < failed ? good + 1 : 0);
     if (good < failed) return;
     failures.set(kind, failed + 1);

@@ -21,7 +21,7 @@ import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Network } from "./ports.ts";
 import { createSwarm } from "./testing/swarm.ts";
 
-const [a, b, behind, liar] = [0, 1, 2, 3] as const;
+const [a, b, behind, byzantine] = [0, 1, 2, 3] as const;
 
 test("a member that installs a checkpoint does not finalize a view that it nullified: there is one block at each height", async () => {
   const finals = [a, b, behind].map(() => new Map<number, Digest>());
@@ -39,9 +39,9 @@ test("a member that installs a checkpoint does not finalize a view that it nulli
   const swarm = createSwarm({
     seed: 1,
     parameters: { checkpointInterval: 6, maxTimeout: 1_000 },
-    port: (node, port) => (node === liar ? lies(port) : port),
+    port: (node, port) => (node === byzantine ? lies(port) : port),
     observe(node, event) {
-      if (event.kind === "block-final" && node !== liar) finals[node]?.set(event.height, event.block);
+      if (event.kind === "block-final" && node !== byzantine) finals[node]?.set(event.height, event.block);
       if (node !== behind) return;
       if (event.kind === "vote-cast" && event.view === attack?.block.header.view) signedByBehind.push(event.vote);
       if (event.kind !== "catch-up" || event.source !== "checkpoint") return;
@@ -59,8 +59,8 @@ test("a member that installs a checkpoint does not finalize a view that it nulli
   const nameOf = ({ kind, view, block }: Ballot) => `${kind} ${view} ${block}`;
   const votes = ({ kind, epoch, view, block }: Ballot): Vote => {
     const ballot = { kind, epoch, view, block };
-    const signature = swarm.signersOf(liar).bls.signBallot(swarm.genesisConfig, ballot);
-    return { ...ballot, signer: seatIndex(liar), signature };
+    const signature = swarm.signersOf(byzantine).bls.signBallot(swarm.genesisConfig, ballot);
+    return { ...ballot, signer: seatIndex(byzantine), signature };
   };
 
   /** Returns a certificate of the Byzantine member's vote and those received from these seats, once. */
@@ -113,8 +113,8 @@ test("a member that installs a checkpoint does not finalize a view that it nulli
   function begin({ block: { header, body }, finalization }: Proposal): void {
     const { bodyHash: _, reveal, ...rest } = header;
     const block = sealBlock(rest, body, reveal);
-    attack = signProposal(swarm.signersOf(liar).peer, swarm.genesisConfig, { block, finalization });
-    swarm.nodes[liar]?.store?.keep({ kind: "block", block });
+    attack = signProposal(swarm.signersOf(byzantine).peer, swarm.genesisConfig, { block, finalization });
+    swarm.nodes[byzantine]?.store?.keep({ kind: "block", block });
     for (const [x, y] of [
       [a, b],
       [a, behind],

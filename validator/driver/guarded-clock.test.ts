@@ -50,11 +50,11 @@ const behind = (swarm: Swarm) => swarm.nodes[0]!.clock.now().wall - swarm.driver
 
 describe("a swarm", () => {
   test.each([
-    { back: 30_000, most: 1_000 },
-    { back: 67_000, most: 4_000 },
+    { back: 30_000, maxWaitMs: 1_000 },
+    { back: 67_000, maxWaitMs: 4_000 },
   ])(
-    "blocks wait $most ms at most for a needed member whose clock was set back by $back ms",
-    async ({ back, most }) => {
+    "blocks wait $maxWaitMs ms at most for a needed member whose clock was set back by $back ms",
+    async ({ back, maxWaitMs }) => {
       const swarm = createSwarm({ seed: 1 });
       await swarm.startAll();
       await swarm.world.runFor(10_000);
@@ -64,7 +64,7 @@ describe("a swarm", () => {
       for (const end = swarm.world.now() + 30_000; swarm.world.now() < end; ) {
         const before = height();
         swarm.submit(0, swarm.message({ id: `after ${before}` }));
-        await swarm.until(() => height() > before, most);
+        await swarm.until(() => height() > before, maxWaitMs);
         await swarm.world.runFor(500);
       }
     },

@@ -4,7 +4,8 @@ import type { State } from "../../protocol/consensus/state.ts";
 import type { Parameters, SeatIndex } from "../../protocol/consensus/types.ts";
 import type { Signers } from "../../protocol/crypto/certificates.ts";
 import type { createSigningGuard, SigningGuard } from "../signing/signing-guard.ts";
-import type { StorageFault, Store } from "../storage/types.ts";
+import type { StorageFault } from "../storage/fault.ts";
+import type { Store } from "../storage/types.ts";
 import type { AuditLogger } from "./audit-logger.ts";
 import type { ChainPosition } from "./chain-position.ts";
 import type { CoreLoop } from "./core-loop.ts";
@@ -23,7 +24,7 @@ export interface DriverOptions {
    * Creates the double-sign protection that every signature must pass (docs/internals/double-sign-protection.md);
    * absent: the real one.
    */
-  readonly createGate?: typeof createSigningGuard;
+  readonly createSigningGuard?: typeof createSigningGuard;
   /** The network's name of an ed25519 public key (hexadecimal). */
   readonly peerName: (peerKey: string) => PeerName;
   /** Returns the addresses to dial for the seat or learner of this name; empty if that one dials this process. */
@@ -45,12 +46,12 @@ export interface DriverOptions {
   readonly onRetired: (fault: StorageFault) => void;
 }
 
-export interface DriverContext extends Omit<DriverOptions, "signers" | "createGate" | "limits">, ChainPosition {
+export interface DriverContext extends Omit<DriverOptions, "signers" | "createSigningGuard" | "limits">, ChainPosition {
   readonly limits: Limits;
   /** Only the signing guard has the keys. */
-  readonly gate: SigningGuard;
-  readonly noting: AuditLogger;
-  readonly inTurns: CooperativeScheduler;
+  readonly signingGuard: SigningGuard;
+  readonly auditLogger: AuditLogger;
+  readonly runCooperatively: CooperativeScheduler;
   /** Returns the core's state. Throws before the core runs. */
   readonly state: () => State;
   readonly feed: CoreLoop["feed"];

@@ -23,11 +23,11 @@ const epochOf = (swarm: Swarm, index: number) => swarm.driver(index).services.st
 
 /** Changes a node's requests to other nodes. */
 const asking =
-  (ask: (index: number, to: string, protocol: StreamProtocol, bytes: Uint8Array) => Uint8Array) =>
+  (rewrite: (index: number, to: string, protocol: StreamProtocol, bytes: Uint8Array) => Uint8Array) =>
   (index: number, port: SimNetworkPort): Network => ({
     ...port,
     request: (peer, protocol, bytes, timeoutMs) =>
-      port.request(peer, protocol, ask(index, peer, protocol, bytes), timeoutMs),
+      port.request(peer, protocol, rewrite(index, peer, protocol, bytes), timeoutMs),
   });
 
 test("a member that was offline while its zone changed pushes to the former zone, and is not penalized", async () => {
@@ -111,7 +111,7 @@ test("a retried push carries no private data to a member that has left the zone 
     seed: 42,
     zones: before,
     port(index, port) {
-      const told = asking((_index, to, protocol, bytes) => {
+      const intercepted = asking((_index, to, protocol, bytes) => {
         const push = decodeBatchPush(bytes);
         if (protocol === "batch" && push.kind === "ok")
           carried.push({ epoch: epochOf(swarm, 0), to, isPrivate: push.value.privates.length > 0 });
@@ -120,9 +120,9 @@ test("a retried push carries no private data to a member that has left the zone 
       // No peer accepts or serves the batch, so it stays in flight.
       const refusing = (protocol: StreamProtocol) => protocol === "batch" || protocol === "fetch-batches";
       return {
-        ...told,
+        ...intercepted,
         onRequest: (handler) =>
-          told.onRequest((from, protocol, bytes) =>
+          intercepted.onRequest((from, protocol, bytes) =>
             refusing(protocol) ? Promise.reject(new Error("later")) : handler(from, protocol, bytes),
           ),
       };

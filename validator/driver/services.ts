@@ -21,7 +21,6 @@ import type { ShadowState } from "./execution/divergence-detector.ts";
 import type { RehearsalResult } from "./execution/protocol-rehearsal.ts";
 import type { Overloaded, SubmitResult } from "./mempool/submit-result.ts";
 import type { PeerName } from "./ports.ts";
-import type { GovernanceResult } from "./signing/governance-pool.ts";
 
 export type { Overloaded, SubmitResult };
 
@@ -37,6 +36,13 @@ export interface SettledBlock {
   readonly receiptsRoot: Uint8Array;
   readonly messages: readonly MessageOutcome[];
 }
+
+export type GovernanceResult =
+  /** `hash`: sha256 of the transaction's bytes. It waits for a block and is gossiped to the leaders. */
+  | { readonly kind: "accepted"; readonly hash: Uint8Array }
+  | { readonly kind: "refused"; readonly reason: string }
+  /** Too many others wait for a block, and nothing was kept. Try again after the given time. */
+  | { readonly kind: "overloaded"; readonly retryAfterMs: number };
 
 export type MessageState =
   | { readonly kind: "unknown" }

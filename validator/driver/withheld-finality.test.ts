@@ -10,17 +10,17 @@ import { type VoteKind, view, zeroDigest } from "../../protocol/consensus/types.
 import { createHarness } from "../simulator/mutants/harness.ts";
 import { createScriptedMember } from "../simulator/mutants/scripted-member.ts";
 
-const [away, liar] = [2, 3];
+const [away, byzantine] = [2, 3];
 const others = [0, 1];
 const views = 60;
 
 test.each([
   ["is not final, and whose views it gave up", false, 100_000],
   ["became final at once", true, 100_000],
-  ["became final at once and ended the epoch, so that nobody repeats the finalization", true, 24],
+  ["became final at once and ended the epoch, so that no member repeats the finalization", true, 24],
 ])("a member votes again after it missed a long chain that %s", async (_, finalizes, epochBlocks) => {
   const limits = { replyBlocks: 4 };
-  const arena = createHarness({ seed: 1, faulty: [liar], parameters: { maxTimeout: 200, epochBlocks }, limits });
+  const arena = createHarness({ seed: 1, faulty: [byzantine], parameters: { maxTimeout: 200, epochBlocks }, limits });
   const { swarm } = arena;
   for (const i of arena.correct) await swarm.start(i);
   const status = (member: number) => swarm.driver(member).services.status();
@@ -34,7 +34,7 @@ test.each([
 
   let isSilent = false;
   const ends = new Map<number, Gossip>();
-  const puppet = createScriptedMember(arena, liar, (message) => {
+  const puppet = createScriptedMember(arena, byzantine, (message) => {
     if (isSilent) return;
     if (message.kind === "certificate" && message.certificate.kind !== "finalize")
       ends.set(message.certificate.view, message);

@@ -86,7 +86,7 @@ test("a frame that comes before its key waits for it; the key is asked for once;
   const first = frames.map((frame) => bob.open("ann", frame));
   expect(first.filter(({ kind }) => kind === "parked")).toHaveLength(64);
   expect(first.filter(({ kind }) => kind === "dropped")).toHaveLength(6);
-  expect(first.filter((opened) => "ask" in opened && opened.ask)).toHaveLength(1);
+  expect(first.filter((opened) => "needsKeyRequest" in opened && opened.needsKeyRequest)).toHaveLength(1);
   const waited = bob.addSenderKey("ann", ann.ownKey) ?? [];
   expect(waited.map((frame) => plaintextOf(bob.open("ann", frame)))).toEqual(
     Array.from({ length: 64 }, (_, i) => `${i}`),

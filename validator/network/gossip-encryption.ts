@@ -21,10 +21,10 @@ export type OpenResult =
   | { readonly kind: "ok"; readonly bytes: Uint8Array }
   /** The message was seen before, or is older than the replay window. */
   | { readonly kind: "replayed" }
-  /** The key is not known yet, and the frame waits for it. `ask`: request it from the sender, once for each key. */
-  | { readonly kind: "parked"; readonly ask: boolean }
+  /** The key is not known yet, and the frame waits for it. `needsKeyRequest`: request it from the sender, once for each key. */
+  | { readonly kind: "parked"; readonly needsKeyRequest: boolean }
   /** Like `parked`, but there was no room for the frame. */
-  | { readonly kind: "dropped"; readonly ask: boolean }
+  | { readonly kind: "dropped"; readonly needsKeyRequest: boolean }
   /** The sender signed bytes that were not sealed with its own key. */
   | { readonly kind: "forged" };
 
@@ -77,13 +77,13 @@ export function createGossipCipher(scope: string, self: PeerName): GossipCipher 
   }
 
   function park(sender: Sender, id: string, frame: Uint8Array): OpenResult {
-    const ask = sender.asked !== id;
+    const needsKeyRequest = sender.asked !== id;
     sender.asked = id;
     if (sender.parked.length >= maxParkedFrames || sender.parkedBytes + frame.length > maxParkedBytes)
-      return { kind: "dropped", ask };
+      return { kind: "dropped", needsKeyRequest };
     sender.parked.push(frame);
     sender.parkedBytes += frame.length;
-    return { kind: "parked", ask };
+    return { kind: "parked", needsKeyRequest };
   }
 
   return {

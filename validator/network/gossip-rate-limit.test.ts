@@ -5,16 +5,16 @@ import { createGossipRateLimiter } from "./gossip-rate-limit.ts";
 import { peerName } from "./peer-name.ts";
 
 const nameOf = (byte: string) => peerName(byte.repeat(32));
-const [alice, liar, stranger] = [nameOf("aa"), nameOf("bb"), nameOf("cc")];
+const [alice, mallory, stranger] = [nameOf("aa"), nameOf("bb"), nameOf("cc")];
 const idOf = (name: string) => peerIdFromString(name).toMultihash().bytes;
 
 /** A member that allows Alice and the Byzantine member, and has their keys. */
 function start() {
   const clock = { now: 0 };
   const sealing = createGossipCipher("chain", "bob");
-  const allowed = new Map([alice, liar].map((name) => [name, undefined]));
+  const allowed = new Map([alice, mallory].map((name) => [name, undefined]));
   const authors = createGossipRateLimiter(sealing, { allowed }, () => clock.now);
-  const sealings = new Map([alice, liar, stranger].map((name) => [name, createGossipCipher("chain", name)]));
+  const sealings = new Map([alice, mallory, stranger].map((name) => [name, createGossipCipher("chain", name)]));
   for (const [name, { ownKey }] of sealings) if (allowed.has(name)) sealing.addSenderKey(name, ownKey);
   const seal = (name: string, count: number) =>
     Array.from({ length: count }, () => sealings.get(name)!.seal(Buffer.from("vote")));
@@ -32,7 +32,7 @@ test("a flooding member gets 500 signature checks a second, and the others are u
   const { clock, seal, send } = start();
   for (let second = 0; second < 3; second++) {
     clock.now = second * 1_000;
-    const checked = send(liar, seal(liar, 4_000));
+    const checked = send(mallory, seal(mallory, 4_000));
     expect(checked).toBeGreaterThan(500);
     expect(checked).toBeLessThanOrEqual(512);
     expect(send(alice, seal(alice, 100))).toBe(100);

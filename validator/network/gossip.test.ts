@@ -7,7 +7,7 @@ import { defaultNetworkLimits as limits } from "./limits.ts";
 test("a message sealed with a wrong key penalizes its author, not the relay", () => {
   const topicValidators = new Map<string, (relay: unknown, message: unknown) => TopicValidatorResult>();
   const penalized: string[] = [];
-  const [liar, sealing] = [createGossipCipher("chain", "liar"), createGossipCipher("chain", "bob")];
+  const [mallory, sealing] = [createGossipCipher("chain", "mallory"), createGossipCipher("chain", "bob")];
   createGossip({
     service: { topicValidators } as unknown as GossipSub,
     chainId: "chain",
@@ -19,10 +19,10 @@ test("a message sealed with a wrong key penalizes its author, not the relay", ()
     penalize: (peer) => void penalized.push(peer),
     requestKey() {},
   });
-  sealing.addSenderKey("liar", liar.ownKey);
-  const data = liar.seal(Buffer.from("vote"));
+  sealing.addSenderKey("mallory", mallory.ownKey);
+  const data = mallory.seal(Buffer.from("vote"));
   data[data.length - 1] = (data[data.length - 1] ?? 0) ^ 1;
   const receive = topicValidators.get(consensusTopic("chain"));
-  expect(receive?.("honest", { type: "signed", from: "liar", data })).toBe(TopicValidatorResult.Ignore);
-  expect(penalized).toEqual(["liar"]);
+  expect(receive?.("honest", { type: "signed", from: "mallory", data })).toBe(TopicValidatorResult.Ignore);
+  expect(penalized).toEqual(["mallory"]);
 });

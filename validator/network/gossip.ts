@@ -213,7 +213,7 @@ export function createGossip(options: GossipOptions): Gossip {
       case "dropped":
         if (opened.kind === "parked") counters.parked += 1;
         else counters.unsealedDropped += 1;
-        if (opened.ask) options.requestKey(from);
+        if (opened.needsKeyRequest) options.requestKey(from);
         // Other members may have the key, so the frame is relayed.
         return TopicValidatorResult.Accept;
       case "forged":

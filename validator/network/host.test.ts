@@ -141,14 +141,14 @@ describe("members", () => {
       back.push(outcome(await b.request(from, "fetch-batches", bytes, 1_000)));
       return bytesOf(`${from === a.self} ${protocol} ${bytes}`);
     });
-    const ask = (to: Host) => a.requestAt(to.addresses[0]!, "fetch-checkpoint", bytesOf("who?"), 5_000);
-    expect(outcome(await ask(b))).toBe("true fetch-checkpoint who?");
-    expect(outcome(await ask(b))).toBe("true fetch-checkpoint who?");
+    const sendRequest = (to: Host) => a.requestAt(to.addresses[0]!, "fetch-checkpoint", bytesOf("who?"), 5_000);
+    expect(outcome(await sendRequest(b))).toBe("true fetch-checkpoint who?");
+    expect(outcome(await sendRequest(b))).toBe("true fetch-checkpoint who?");
     expect(back).toEqual(["unreachable", "unreachable"]);
     expect(a.stats().connections).toBe(0);
     // A peer that does not allow this host does not reply.
     b.setPeers([]);
-    expect(outcome(await ask(b))).toBe("unreachable");
+    expect(outcome(await sendRequest(b))).toBe("unreachable");
   });
 
   test("round trips are measured", async () => {
@@ -251,9 +251,9 @@ test("a peer whose own address is dead is admitted when it dials, whatever its i
 test("a DNS lookup that outlasts a dial is made once, and then reaches its member", async () => {
   const [a, b] = [await startHost({ limits: { dialTimeoutMs: 500 } }), await startHost()];
   const { promise: answered, resolve: answer } = Promise.withResolvers<void>();
-  const ask = (_name: string, _options: object, done: (error: null, found: object[]) => void) =>
+  const fakeLookup = (_name: string, _options: object, done: (error: null, found: object[]) => void) =>
     void answered.then(() => done(null, [{ address: "127.0.0.1", family: 4 }]));
-  const asked = vi.spyOn(dns, "lookup").mockImplementation(ask as never);
+  const asked = vi.spyOn(dns, "lookup").mockImplementation(fakeLookup as never);
   const connected = peerEvent(a, b.self, "connected");
   b.setPeers([{ peer: a.self, addresses: [] }]);
   const addresses = b.addresses.map((address) => address.replace("/ip4/127.0.0.1/", "/dns4/slow.example/"));

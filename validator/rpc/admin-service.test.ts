@@ -53,16 +53,16 @@ describe("a watcher that asked for significant changes", () => {
     const leave = new AbortController();
     const wanted = { intervalMs: 60_000, closestMs: 20, heightStep: 3 };
     const watch = admin.watchStatus(wanted, { signal: leave.signal })[Symbol.asyncIterator]();
-    const tell = (change: Partial<typeof status>) => {
+    const updateStatus = (change: Partial<typeof status>) => {
       script.status = { ...script.status, ...change };
       script.changed();
     };
     expect((await watch.next()).value).toMatchObject({ finalizedHeight: 5n, heard: ["one"] });
     await expect.poll(script.watching).toBe(1);
-    for (const finalizedHeight of [6, 7]) tell({ finalizedHeight, view: finalizedHeight + 2 });
-    tell({ heard: [] });
+    for (const finalizedHeight of [6, 7]) updateStatus({ finalizedHeight, view: finalizedHeight + 2 });
+    updateStatus({ heard: [] });
     expect((await watch.next()).value).toMatchObject({ finalizedHeight: 7n, heard: [] });
-    for (const finalizedHeight of [8, 9, 10]) tell({ finalizedHeight });
+    for (const finalizedHeight of [8, 9, 10]) updateStatus({ finalizedHeight });
     expect((await watch.next()).value).toMatchObject({ finalizedHeight: 10n });
     leave.abort();
     await expect.poll(script.watching).toBe(0);

@@ -40,5 +40,9 @@ export function auditCall(record: RecordAction, context: HandlerContext, request
   const facts = auditedMethods[context.method.name]?.(request);
   if (!facts) return;
   const caller = context.values.get(callerKey);
-  record(caller.kind === "local" ? "local" : caller.subject || "nobody", { act: context.method.name, ...facts, code });
+  record(caller.kind === "local" ? "local" : caller.subject || "anonymous", {
+    act: context.method.name,
+    ...facts,
+    code,
+  });
 }

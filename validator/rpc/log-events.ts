@@ -135,7 +135,7 @@ export const logEvents = {
   },
   "signing-refused": {
     level: "error",
-    fields: ["asked", "against"],
+    fields: ["requested", "conflict"],
     help: "The validator was about to sign something that contradicts its earlier signatures or a final block. It did not sign, and continues. This is a bug: keep the logs and report it, and go back to the former release if there is one.",
   },
   "vote-received": {

@@ -91,10 +91,10 @@ export const metricTable = {
   },
   consensus_member_views_total: {
     type: "counter",
-    labels: { peer: "open", outcome: ["voted", "gave-up", "missed"] },
+    labels: { peer: "open", outcome: ["voted", "nullified", "missed"] },
     unit: "events",
     owner: "consensus",
-    help: "Views by the member's vote in them. voted: for a block; gave-up: for ending the view without a block; missed: neither vote arrived within 16 views.",
+    help: "Views by the member's vote in them. voted: for a block; nullified: for ending the view without a block; missed: neither vote arrived within 16 views.",
   },
   consensus_equivocations_total: {
     type: "counter",

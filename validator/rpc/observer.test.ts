@@ -177,8 +177,8 @@ describe("counters", () => {
     expect(await value("signing_refused_total")).toBe(1);
     expect(lines[0]).toMatchObject({
       event: "signing-refused",
-      asked: `finalize of ${block} in view 7 of epoch 2`,
-      against: "nullify in view 7 of epoch 2",
+      requested: `finalize of ${block} in view 7 of epoch 2`,
+      conflict: "nullify in view 7 of epoch 2",
     });
   });
 });

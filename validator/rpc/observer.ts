@@ -133,8 +133,8 @@ export function createObservation(options: ObservationOptions): Observation {
       case "signing-refused":
         metrics.count("signing_refused_total", {});
         return log("signing-refused", {
-          asked: describeStatement(event.asked),
-          against: describeStatement(event.against),
+          requested: describeStatement(event.asked),
+          conflict: describeStatement(event.against),
         });
       case "equivocation":
         metrics.count("consensus_equivocations_total", { evidence: event.evidence });

@@ -346,7 +346,7 @@ describe("malformed requests", () => {
     ["truncated protobuf", { ":path": submit, "content-type": "application/proto" }, Uint8Array.of(0x0a, 0xff), 500],
     ["an unknown content type", { ":path": submit, "content-type": "text/html" }, new Uint8Array(0), 415],
     [
-      "compressed, which nobody offered",
+      "compressed, which the server did not offer",
       { ":path": submit, "content-type": "application/proto", "content-encoding": "gzip" },
       Uint8Array.of(1),
       501,

@@ -14,15 +14,15 @@ import { settledBlockMessage } from "./settled-block-encoding.ts";
 import { scriptedHost, scriptedServices, startTestServer } from "./testing/servers.ts";
 
 const institution = fc.oneof(fc.nat(3), fc.nat(0xff_ffff));
-const row = fc.record({
+const entry = fc.record({
   institution,
   creditor: institution,
   code: fc.constantFrom(...receiptTable.map(({ code }) => code)),
   names: bytesOf(entryOutcomeLength),
 });
-const bundle = fc.array(row, { minLength: 1, maxLength: 8 }).map((rows) => {
-  const outcomes = new Uint8Array(entryOutcomeLength * rows.length);
-  for (const [i, { names, ...each }] of rows.entries()) {
+const bundle = fc.array(entry, { minLength: 1, maxLength: 8 }).map((entries) => {
+  const outcomes = new Uint8Array(entryOutcomeLength * entries.length);
+  for (const [i, { names, ...each }] of entries.entries()) {
     outcomes.set(names, entryOutcomeLength * i);
     viewOf(outcomes).setUint32(entryOutcomeLength * i, each.institution, true);
     viewOf(outcomes).setUint32(
@@ -31,9 +31,16 @@ const bundle = fc.array(row, { minLength: 1, maxLength: 8 }).map((rows) => {
       true,
     );
   }
-  const codes = Uint8Array.from(rows, ({ code }) => code);
+  const codes = Uint8Array.from(entries, ({ code }) => code);
   const settled = codes.filter((code) => code === 0).length;
-  return { institution: multipleInstitutions, payments: codes.length, settled, codes, creditors: [], rows: outcomes };
+  return {
+    institution: multipleInstitutions,
+    payments: codes.length,
+    settled,
+    codes,
+    creditors: [],
+    entries: outcomes,
+  };
 });
 const codes = fc.constantFrom(Uint8Array.of(0, 4), new Uint8Array(2).fill(receiptCode("bad-signature")));
 const single = fc

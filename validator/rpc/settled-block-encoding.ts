@@ -36,14 +36,14 @@ export function settledBlockMessage(
   };
   const isWanted = ({ institution, creditors }: MessageOutcome) =>
     wanted === undefined || institution === wanted || creditors.includes(wanted);
-  if (!block.messages.some(({ rows }) => rows))
+  if (!block.messages.some(({ entries }) => entries))
     return { ...head, messages: block.messages.flatMap(outcomesOf).filter(isWanted).map(outcomeMessage) };
   const encoded = create(SettledBlockSchema, head);
   // The library writes a field that it does not know as a tag and its data, which may go on with further fields.
   encoded.$unknown = block.messages.flatMap((message) => {
-    const { rows, codes } = message;
-    if (!rows && (isUndecided(message) || !isWanted(message))) return [];
-    const data = rows ? encodeEntries(rows, codes, wanted).subarray(1) : encodeMessage(message);
+    const { entries, codes } = message;
+    if (!entries && (isUndecided(message) || !isWanted(message))) return [];
+    const data = entries ? encodeEntries(entries, codes, wanted).subarray(1) : encodeMessage(message);
     return data.length > 0 ? [{ no: messagesField, wireType: WireType.LengthDelimited, data }] : [];
   });
   return encoded;

@@ -90,8 +90,9 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
   const bundleFor = async (context: HandlerContext, hash: Uint8Array): Promise<MessageState> => {
     const state = await requireServices().message(multipleInstitutions, hash);
     if (actsForAll(context)) return state;
-    const { rows, codes } = (state.kind === "settled" && state.outcome) || {};
-    const isOwn = rows && codes?.every((_, i) => actsFor(context, [readEntryOutcome(rows, codes, i).institution]));
+    const { entries, codes } = (state.kind === "settled" && state.outcome) || {};
+    const isOwn =
+      entries && codes?.every((_, i) => actsFor(context, [readEntryOutcome(entries, codes, i).institution]));
     return isOwn ? state : { kind: "unknown" };
   };
 

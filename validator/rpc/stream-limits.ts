@@ -39,7 +39,7 @@ export function createWatchers(limit: number): Watchers {
     async *read(caller, blocks) {
       const subject = caller.kind === "certificate" ? caller.subject : "";
       for await (const block of blocks) {
-        const messages = block.messages.reduce((sum, { rows, payments }) => sum + (rows ? payments : 1), 0);
+        const messages = block.messages.reduce((sum, { entries, payments }) => sum + (entries ? payments : 1), 0);
         const before = unread.get(subject) ?? 0;
         if (before + messages > maxUnreadMessages)
           throw retryLater(Code.ResourceExhausted, "your watchers have not read the blocks that they got", 1_000);

@@ -5,8 +5,8 @@
  */
 import type { DriverEvent } from "../driver/services.ts";
 
-/** `voted`: for a block. `gave-up`: to end the view without one. `missed`: no such vote reached this validator. */
-export type ViewOutcome = "voted" | "gave-up" | "missed";
+/** `voted`: for a block. `nullified`: to end the view without one. `missed`: no such vote reached this validator. */
+export type ViewOutcome = "voted" | "nullified" | "missed";
 
 export interface MemberView {
   readonly member: string;
@@ -44,7 +44,7 @@ export function createParticipationTracker(expected: readonly string[]): (event:
         if (view > newest && view <= newest + evaluationDelayViews && !views.has(view)) views.set(view, new Map());
         const votes = views.get(view);
         // A member that votes for a block and then gives up the view counts as voting: it had the block in time.
-        if (votes && votes.get(seat) !== "voted") votes.set(seat, vote === "nullify" ? "gave-up" : "voted");
+        if (votes && votes.get(seat) !== "voted") votes.set(seat, vote === "nullify" ? "nullified" : "voted");
         return [];
       }
       case "consensus":

@@ -16,7 +16,7 @@ const pushMs = 1_000;
 export function createByzantineNetwork(port: SimNetworkPort, strategy: Strategy, body: StrategyEnvironment): Network {
   const { names } = body;
   const encoded = (message: Gossip | Uint8Array) => (message instanceof Uint8Array ? message : encodeGossip(message));
-  const { speak, hear, ask, refuse, answer } = strategy.misbehave({
+  const { onSend, onReceive, onRequest, refuse, onReply } = strategy.misbehave({
     ...body,
     broadcast: (message) => port.broadcast(encoded(message)),
     send(to, message) {
@@ -33,17 +33,17 @@ export function createByzantineNetwork(port: SimNetworkPort, strategy: Strategy,
     ...port,
     broadcast(bytes) {
       const decoded = decodeGossip(bytes);
-      if (speak && decoded.kind === "ok") speak(decoded.value, bytes);
+      if (onSend && decoded.kind === "ok") onSend(decoded.value, bytes);
       else port.broadcast(bytes);
     },
     onBroadcast: (handler) =>
       port.onBroadcast((from, bytes) => {
-        const decoded = hear && decodeGossip(bytes);
-        if (decoded?.kind === "ok") hear?.(seatOf(from), decoded.value);
+        const decoded = onReceive && decodeGossip(bytes);
+        if (decoded?.kind === "ok") onReceive?.(seatOf(from), decoded.value);
         handler(from, bytes);
       }),
     request(peer, protocol, bytes, timeoutMs) {
-      const made = ask?.(seatOf(peer), protocol, bytes);
+      const made = onRequest?.(seatOf(peer), protocol, bytes);
       if (made === undefined || made instanceof Uint8Array)
         return port.request(peer, protocol, made ?? bytes, timeoutMs);
       return Promise.resolve(made);
@@ -53,7 +53,7 @@ export function createByzantineNetwork(port: SimNetworkPort, strategy: Strategy,
         const refusal = refuse?.(seatOf(from), protocol);
         if (refusal !== undefined) return Promise.reject(new Error(refusal));
         const made = handler(from, protocol, bytes);
-        return answer ? made.then((reply) => answer(seatOf(from), protocol, bytes, reply)) : made;
+        return onReply ? made.then((reply) => onReply(seatOf(from), protocol, bytes, reply)) : made;
       }),
   };
 }

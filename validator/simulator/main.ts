@@ -69,7 +69,7 @@ function replayCommand(seed: number): string {
 
 async function runOne(seed: number): Promise<never> {
   const verdict = await runSeed(seed, options);
-  for (const line of verdict.story) console.log(line);
+  for (const line of verdict.logLines) console.log(line);
   console.log(`\nseed ${seed} ${verdict.kind}; everything that happened has sha256 ${verdict.digest}`);
   if (verdict.kind === "failed") console.log(verdict.reason);
   process.exit(verdict.kind === "passed" ? 0 : 1);

@@ -6,7 +6,7 @@ import { outcomesOf } from "../../protocol/ledger/bundle-entries.ts";
 import { type Swarm, watchProcess } from "../driver/testing/swarm.ts";
 import { type DurabilityTracker, listPrivateMessages } from "./durability-tracker.ts";
 import type { Recorder } from "./recorder.ts";
-import { isInZone } from "./residency.ts";
+import { zoneName } from "./scenario.ts";
 
 /** Shortest time without all payments until votes may lack them, ms: the core's second, less the steps between. */
 const minPayloadWaitMs = 900;
@@ -127,3 +127,7 @@ export function createMemberMonitor(options: MemberMonitorOptions) {
 
   return { noteExecuted: recordExecuted, checkPayload, checkCovered, checkAnswered, follow };
 }
+
+/** Returns whether the node is a member of the zone, as far as it knows. */
+export const isInZone = (swarm: Swarm, node: number): boolean =>
+  swarm.nodes[node]?.driver?.services.directory().members[node]?.zones.includes(zoneName) === true;

@@ -4,10 +4,10 @@ import { memoizeByBytes } from "./memoize.ts";
 import { sha256 } from "./signatures/sha2.ts";
 
 test("the result for equal bytes is computed once", () => {
-  const ask = vi.fn((bytes: Uint8Array) => `${bytes}`);
-  const remembered = memoizeByBytes(ask);
+  const compute = vi.fn((bytes: Uint8Array) => `${bytes}`);
+  const remembered = memoizeByBytes(compute);
   for (let i = 0; i < 3; i++) expect(remembered(Uint8Array.of(1, 200))).toBe("1,200");
-  expect(ask).toHaveBeenCalledTimes(1);
+  expect(compute).toHaveBeenCalledTimes(1);
   expect(remembered(Uint8Array.of(1, 201))).toBe("1,201");
   expect(remembered(Uint8Array.of(1))).toBe("1");
 });

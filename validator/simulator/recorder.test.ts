@@ -5,7 +5,7 @@ import { createTrace } from "./trace.ts";
 import { createWorld } from "./world.ts";
 
 async function startedWorld() {
-  const world = createWorld(drawScenario(7, { strategies: ["old-copy"], members: 4 }), createTrace(), () => {});
+  const world = createWorld(drawScenario(7, { strategies: ["stale-volume"], members: 4 }), createTrace(), () => {});
   for (const node of world.swarm.nodes.keys()) await world.start(node);
   return world;
 }
@@ -15,15 +15,15 @@ test("members that pass on or commit evidence have proof, also when a faulty mem
   const { scenario, swarm, recorder } = world;
   const [faulty = -1] = scenario.faulty.keys();
   const [witness] = world.correct;
-  const story = () =>
+  const events = () =>
     recorder.facts.flatMap((fact) => {
       if (fact.kind === "accused" && fact.node === witness) return [`${fact.why} against ${fact.of}`];
       return fact.kind === "final" && fact.node === witness ? ["commits"] : [];
     });
 
   await swarm.driver(faulty).services.submitGovernance(evidenceAgainst(swarm, faulty, 0).bytes);
-  await world.until(() => story().includes("commits"), 5_000);
-  expect(story()).toEqual([`evidence against ${faulty}`, "commits", `evidence against ${faulty}`]);
+  await world.until(() => events().includes("commits"), 5_000);
+  expect(events()).toEqual([`evidence against ${faulty}`, "commits", `evidence against ${faulty}`]);
 });
 
 test("every settled block is recorded, also one in which no message has an outcome", async () => {
@@ -37,7 +37,7 @@ test("every settled block is recorded, also one in which no message has an outco
 });
 
 test("a member's settled blocks are still recorded after it restarted itself for a later epoch", async () => {
-  const drawn = drawScenario(7, { strategies: ["old-copy"], members: 4 });
+  const drawn = drawScenario(7, { strategies: ["stale-volume"], members: 4 });
   const parameters = { epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 };
   const scenario = { ...drawn, parameters, newcomer: 0, segmentBytes: 1 << 12 };
   const world = createWorld(scenario, createTrace(), () => {});

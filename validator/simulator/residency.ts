@@ -2,37 +2,9 @@
  * The residency zone of a world, whose private payloads only its members hold. Governance changes its members, so two
  * members may disagree about who is in it while only one has executed the change.
  */
-import { coversResidency } from "../../protocol/consensus/voting-power.ts";
-import type { Swarm } from "../driver/testing/swarm.ts";
-import type { Scenario } from "./scenario.ts";
-import { payloadWithholding } from "./strategies/payload-withholding.ts";
+import { isInZone } from "./member-monitor.ts";
+import { drawZone, zoneName } from "./scenario.ts";
 import type { HostileWorld } from "./world.ts";
-
-/** Name of the zone, which has index 1 in messages. */
-export const zoneName = "EU";
-
-/**
- * Draws the smallest zone that tolerates a faulty member: a block with its payments settles with the signatures of more
- * than two thirds of its power, so correct members have more than that. Without the faulty member, all other members of
- * the zone are needed. Usually no quorum needs any of them.
- */
-export function drawZone(
-  { powers, faulty }: Pick<Scenario, "powers" | "faulty">,
-  random: () => number,
-): readonly number[] {
-  const inOrder = powers.map((_, seat) => ({ seat, key: random() })).sort((a, b) => a.key - b.key);
-  const seats = inOrder.map(({ seat }) => seat);
-  const total = (zone: readonly number[]) => zone.reduce((sum, seat) => sum + (powers[seat] ?? 0), 0);
-  const byzantineSeats = seats.filter((seat) => faulty.has(seat));
-  const byzantine = byzantineSeats
-    .filter((seat) => faulty.get(seat) === payloadWithholding)
-    .concat(byzantineSeats)
-    .slice(0, 1);
-  const zone: number[] = [];
-  for (const seat of seats)
-    if (!faulty.has(seat) && !coversResidency(total(zone), total([...byzantine, ...zone]))) zone.push(seat);
-  return [...byzantine, ...zone].sort((a, b) => a - b);
-}
 
 /** Returns a function that moves the zone to other members by governance, or repeats a pending change. */
 export function createZoneMoves({ swarm, scenario, correct, isUp, log }: HostileWorld): () => Promise<void> {
@@ -51,10 +23,6 @@ export function createZoneMoves({ swarm, scenario, correct, isUp, log }: Hostile
     log(`the zone is to be of ${zone.join(" ")}`);
   };
 }
-
-/** Returns whether the node is a member of the zone, as far as it knows. */
-export const isInZone = (swarm: Swarm, node: number): boolean =>
-  swarm.nodes[node]?.driver?.services.directory().members[node]?.zones.includes(zoneName) === true;
 
 /**
  * Submits a message at one correct member of the zone, and waits until the others have its private payload. The next one

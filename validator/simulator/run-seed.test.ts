@@ -5,7 +5,7 @@ import { drawScenario } from "./scenario.ts";
 import { strategies } from "./strategies/all.ts";
 
 const broken = (verdict: SeedResult) =>
-  verdict.kind === "failed" ? `${verdict.reason}\n${verdict.story.join("\n")}` : "";
+  verdict.kind === "failed" ? `${verdict.reason}\n${verdict.logLines.join("\n")}` : "";
 
 test.each(strategies.map(({ name }) => name))(
   "a swarm with a member that plays %s stays safe and heals",

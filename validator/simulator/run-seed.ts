@@ -33,7 +33,7 @@ export type SeedResult = {
   readonly healedIn: number;
   /** sha256 over everything that happened. Equal for equal seeds. */
   readonly digest: string;
-  readonly story: readonly string[];
+  readonly logLines: readonly string[];
 } & ({ readonly kind: "passed" } | { readonly kind: "failed"; readonly reason: string });
 
 /** Virtual time in which a healed world must settle everything, ms. */
@@ -67,7 +67,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
     blocks: progress.height(),
     healedIn: progress.doneAt() - progress.healedAt(),
     digest: trace.digest(),
-    story: trace.story,
+    logLines: trace.logLines,
   };
   return violation
     ? { ...verdict, kind: "failed", reason: `${violation.rule}: ${violation.detail}` }

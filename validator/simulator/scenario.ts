@@ -3,9 +3,9 @@
  * clocks, disks, parameters.
  */
 import type { FaultModel } from "../../protocol/consensus/types.ts";
+import { coversResidency } from "../../protocol/consensus/voting-power.ts";
 import { faultPower } from "./electorate.ts";
 import { createRandom, type SimClockOptions } from "./ports/sim-clock.ts";
-import { drawZone } from "./residency.ts";
 import { strategies } from "./strategies/all.ts";
 import { payloadWithholding } from "./strategies/payload-withholding.ts";
 import type { Strategy } from "./strategies/strategy.ts";
@@ -152,4 +152,30 @@ export function describeScenario(scenario: Scenario): string {
   );
   const words = Object.entries(parameters).map(([name, value]) => `${name} ${value}`);
   return `powers ${powers.join(" ")}; ${faultModel === "Crash" ? "majorities decide; " : ""}faulty: ${mix.join(", ") || "none"}; zone of ${zone.join(" ")}; ${newcomer === undefined ? "" : `a learner comes ${aged ? "late, " : ""}in round ${newcomer}; `}${words.join(", ")}`;
+}
+
+/** Name of the zone, which has index 1 in messages. */
+export const zoneName = "EU";
+
+/**
+ * Draws the smallest zone that tolerates a faulty member: a block with its payments settles with the signatures of more
+ * than two thirds of its power, so correct members have more than that. Without the faulty member, all other members of
+ * the zone are needed. Usually no quorum needs any of them.
+ */
+export function drawZone(
+  { powers, faulty }: Pick<Scenario, "powers" | "faulty">,
+  random: () => number,
+): readonly number[] {
+  const inOrder = powers.map((_, seat) => ({ seat, key: random() })).sort((a, b) => a.key - b.key);
+  const seats = inOrder.map(({ seat }) => seat);
+  const total = (zone: readonly number[]) => zone.reduce((sum, seat) => sum + (powers[seat] ?? 0), 0);
+  const byzantineSeats = seats.filter((seat) => faulty.has(seat));
+  const byzantine = byzantineSeats
+    .filter((seat) => faulty.get(seat) === payloadWithholding)
+    .concat(byzantineSeats)
+    .slice(0, 1);
+  const zone: number[] = [];
+  for (const seat of seats)
+    if (!faulty.has(seat) && !coversResidency(total(zone), total([...byzantine, ...zone]))) zone.push(seat);
+  return [...byzantine, ...zone].sort((a, b) => a - b);
 }

@@ -9,11 +9,7 @@ import { blsSigner } from "../../protocol/crypto/bls.ts";
 import { type ActionDocument, buildSeatTransaction } from "../../protocol/ledger/governance-transaction.ts";
 import type { ValidatorServices } from "../driver/services.ts";
 import { evidenceAgainst } from "../driver/testing/governance-transactions.ts";
-import type { HostileWorld } from "./world.ts";
-
-const owner = ed25519Signer(new Uint8Array(32).fill(0xee));
-/** Owner key of every seat. */
-export const ownerKey = bytesToHex(owner.publicKey);
+import { type HostileWorld, seatOwner } from "./world.ts";
 
 /** Returns a function that submits one owner's transaction at a running member. */
 export function createOwnerWorkload(world: HostileWorld): () => Promise<void> {
@@ -25,7 +21,7 @@ export function createOwnerWorkload(world: HostileWorld): () => Promise<void> {
   let rotated = faulty === undefined;
 
   const sign = (action: ActionDocument) => {
-    const signer = { key: 0, sign: (bytes: Uint8Array) => owner.sign(bytes) };
+    const signer = { key: 0, sign: (bytes: Uint8Array) => seatOwner.sign(bytes) };
     const { bytes } = buildSeatTransaction(chainId, action, signer);
     signed.push(bytes);
     return bytes;

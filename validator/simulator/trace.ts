@@ -5,16 +5,16 @@ import { type Fact, shortHash } from "./history.ts";
 export interface Trace {
   /** Adds a line for human readers: the scenario, faults, epochs, violations. */
   log(at: number, line: string): void;
-  /** Adds a fact to the digest, and on request to the story. */
+  /** Adds a fact to the digest, and on request to the log. */
   fact(fact: Fact): void;
-  readonly story: readonly string[];
+  readonly logLines: readonly string[];
   digest(): string;
 }
 
-/** `everything`: facts are part of the story. */
+/** `everything`: facts are part of the log. */
 export function createTrace(everything = false): Trace {
   const hash = createHash("sha256");
-  const story: string[] = [];
+  const logLines: string[] = [];
   /** Lines not yet hashed. Hashing many at once is cheaper. */
   let fresh = "";
   const hashFresh = () => {
@@ -24,11 +24,11 @@ export function createTrace(everything = false): Trace {
   const add = (line: string, isLogged: boolean) => {
     fresh += `${line}\n`;
     if (fresh.length > 1 << 16) hashFresh();
-    if (isLogged) story.push(line);
+    if (isLogged) logLines.push(line);
   };
   const stamp = (at: number, line: string) => `${at.toFixed(2).padStart(10)} ${line}`;
   return {
-    story,
+    logLines,
     log: (at, line) => add(stamp(at, line), true),
     fact: (fact) => add(stamp(fact.at, describeFact(fact)), everything || isNotable(fact)),
     digest() {

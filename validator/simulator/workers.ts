@@ -38,7 +38,7 @@ export async function runInWorkers(
 /** Runs in the child: processes seeds until the parent disconnects. */
 export function serveSeeds(run: (seed: number) => Promise<SeedResult>): void {
   process.on("message", (seed) => {
-    void run(Number(seed)).then((verdict) => process.send?.({ ...verdict, story: [] }));
+    void run(Number(seed)).then((verdict) => process.send?.({ ...verdict, logLines: [] }));
   });
   process.on("disconnect", () => process.exit(0));
   process.send?.("ready");

@@ -1,4 +1,7 @@
 /** Builds the world of a scenario: drivers on simulated ports, strategies around the faulty ones, all recorded. */
+
+import { bytesToHex } from "@noble/hashes/utils.js";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { seatIndex } from "../../protocol/consensus/types.ts";
 import type { MessageOptions } from "../driver/testing/messages.ts";
 import { createSwarm, isDiskFailure, type Swarm, watchProcess } from "../driver/testing/swarm.ts";
@@ -10,9 +13,7 @@ import { createDurabilityTracker } from "./durability-tracker.ts";
 import type { Fact, History, Violation } from "./history.ts";
 import { createMemberMonitor } from "./member-monitor.ts";
 import { createRecorder, type Recorder } from "./recorder.ts";
-import { zoneName } from "./residency.ts";
-import type { Scenario } from "./scenario.ts";
-import { ownerKey } from "./seat-owners.ts";
+import { type Scenario, zoneName } from "./scenario.ts";
 import type { Trace } from "./trace.ts";
 
 /** A world to which faults and clients are applied. Nodes are seats, followed by the second processes of twins. */
@@ -47,6 +48,10 @@ export interface HostileWorld {
   log(line: string): void;
   history(): History;
 }
+
+/** Owner of every seat. */
+export const seatOwner = ed25519Signer(new Uint8Array(32).fill(0xee));
+const ownerKey = bytesToHex(seatOwner.publicKey);
 
 /** Interval at which conditions are checked, virtual ms, because asking for a status costs more than most events. */
 const pollIntervalMs = 5;
@@ -89,16 +94,16 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
     // The second process of a twin runs on another machine, whose clock distinguishes the two.
     clock: (node) => scenario.clocks[node] ?? { offset: 300 },
     signers: (node, signers) => recorder.signers(seatOf(node), signers),
-    gate(node, gate) {
+    signingGuard(node, signingGuard) {
       const strategy = faulty.get(seatOf(node));
       // The strategy signs without the driver's knowledge, which must not stop the driver.
-      if (strategy) return strategy.restores ? gate : { ...gate, lacks: () => false };
+      if (strategy) return strategy.restores ? signingGuard : { ...signingGuard, lacks: () => false };
       return {
-        ...gate,
+        ...signingGuard,
         vote(config, seat, ballot) {
           // A slow disk may hold the vote back for long.
           if (ballot.kind === "finalize") monitor.checkCovered(node, ballot.block);
-          return gate.vote(config, seat, ballot);
+          return signingGuard.vote(config, seat, ballot);
         },
       };
     },

@@ -6,9 +6,9 @@ import type { Height } from "../../protocol/consensus/types.ts";
 import { checkpointPath, listCheckpoints, readCheckpoint, readPart, writeCheckpoint } from "./checkpoint-files.ts";
 import type { Disk } from "./disk.ts";
 import type { DurableExecutedKeys } from "./executed-keys.ts";
+import { asStorageFault, StorageFaultError } from "./fault.ts";
 import type { Log } from "./log.ts";
-import { asStorageFault } from "./log.ts";
-import { type Checkpoint, type HeldCheckpoint, StorageFaultError } from "./types.ts";
+import type { Checkpoint, HeldCheckpoint } from "./types.ts";
 
 export type CheckpointStore = Awaited<ReturnType<typeof openCheckpoints>>;
 

@@ -59,3 +59,9 @@ export class DiskError extends Error {
     this.path = path;
   }
 }
+
+/** Content of a checkpoint that is read part by part, because it may be larger than the memory. */
+export interface PartReader {
+  readonly parts: number;
+  part(index: number): Promise<Uint8Array>;
+}

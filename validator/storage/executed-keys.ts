@@ -7,7 +7,8 @@
  */
 import { viewOf } from "../../protocol/codec/bytes.ts";
 import type { ExecutedKeys, KeyLocation } from "../../protocol/ledger/types.ts";
-import type { Disk } from "./disk.ts";
+import type { Disk, PartReader } from "./disk.ts";
+import { asStorageFault, StorageFaultError } from "./fault.ts";
 import { exportKeys } from "./key-export.ts";
 import { openKeyFiles } from "./key-files.ts";
 import { decodeManifest, encodeManifest } from "./key-manifest.ts";
@@ -28,8 +29,6 @@ import {
   seedWords,
   slotWords,
 } from "./key-table.ts";
-import { asStorageFault } from "./log.ts";
-import { type PartReader, StorageFaultError } from "./types.ts";
 
 /**
  * The functions that storage and the driver need in addition to the ledger's. `add` and `find` throw

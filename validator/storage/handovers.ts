@@ -7,7 +7,7 @@ import { parseHandoverSet, selectHandoverPath } from "../../protocol/ledger/hand
 import { decodeHandover } from "../../protocol/ledger/proof-codec.ts";
 import { replaceFile } from "./boot-marker.ts";
 import type { Disk } from "./disk.ts";
-import { StorageFaultError } from "./types.ts";
+import { StorageFaultError } from "./fault.ts";
 
 export interface Handovers {
   /** Canonical bytes by epoch, ascending. */

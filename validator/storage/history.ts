@@ -8,6 +8,7 @@ import { crc32 } from "node:zlib";
 import { replaceFile } from "./boot-marker.ts";
 import type { Disk } from "./disk.ts";
 import { DiskError } from "./disk.ts";
+import { asStorageFault } from "./fault.ts";
 import {
   type ArchivedBlock,
   beginRun,
@@ -25,7 +26,6 @@ import {
   readPart,
   removeRun,
 } from "./history-run.ts";
-import { asStorageFault } from "./log.ts";
 
 export interface History {
   has(height: number): boolean;

@@ -5,8 +5,8 @@
 import { randomBytes } from "node:crypto";
 import { readFile, replaceFile } from "./boot-marker.ts";
 import type { Disk } from "./disk.ts";
-import { asStorageFault } from "./log.ts";
-import type { StorageFault } from "./types.ts";
+import type { StorageFault } from "./fault.ts";
+import { asStorageFault } from "./fault.ts";
 import { loadSecret } from "./vault.ts";
 
 /** Both secrets may be handed only to `crypto/`. */

@@ -1,11 +1,11 @@
 /** Reads the files named by a checkpoint's key manifest, for a restart and for a peer. */
-import type { Disk } from "./disk.ts";
+import type { Disk, PartReader } from "./disk.ts";
+import { StorageFaultError } from "./fault.ts";
 import type { KeyManifest } from "./key-manifest.ts";
 import type { KeySegment } from "./key-segment.ts";
 import { noCeiling, pageBytes, pageEntries, readEntries } from "./key-segment.ts";
 import type { HashSeed, KeyFilter } from "./key-table.ts";
 import { addToFileFilter, addToFilter, createFileFilter, entryWords, secondaryHash } from "./key-table.ts";
-import { type PartReader, StorageFaultError } from "./types.ts";
 
 /** Number of pages in one part. */
 const exportPages = 256;

@@ -4,13 +4,13 @@
  */
 import type { KeyLocation } from "../../protocol/ledger/types.ts";
 import type { Disk } from "./disk.ts";
+import { asStorageFault } from "./fault.ts";
 import { restoreSegment } from "./key-export.ts";
 import type { KeyFiles } from "./key-files.ts";
 import type { KeyManifest } from "./key-manifest.ts";
 import { type KeyMerge, makeDurable, startMerge } from "./key-merge.ts";
 import { findInSegment, type KeySegment } from "./key-segment.ts";
 import { createFilter, type HashSeed, type KeyFilter, mayFileContain } from "./key-table.ts";
-import { asStorageFault } from "./log.ts";
 
 export interface Run {
   readonly filter: KeyFilter;

@@ -5,6 +5,7 @@
 import { crc32 } from "node:zlib";
 import type { KeyLocation } from "../../protocol/ledger/types.ts";
 import type { Disk, DiskFile } from "./disk.ts";
+import { StorageFaultError } from "./fault.ts";
 import type { HashSeed, KeyFilter, KeyTable } from "./key-table.ts";
 import {
   addToFileFilter,
@@ -15,7 +16,6 @@ import {
   slotsInOrder,
   slotWords,
 } from "./key-table.ts";
-import { StorageFaultError } from "./types.ts";
 
 export const pageBytes = 4096;
 export const pageEntries = 146;

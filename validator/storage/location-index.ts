@@ -1,5 +1,5 @@
 /** Locations of the log's entries of one kind, by key and by segment. */
-import type { Location } from "./log.ts";
+import type { Location } from "./log-writer.ts";
 
 export class LocationIndex<Key, Row extends { location: Location }> extends Map<Key, Row> {
   readonly #segments = new Map<number, Key[]>();

@@ -6,7 +6,7 @@
 import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
 import { height, zeroDigest } from "../../protocol/consensus/types.ts";
 import { LocationIndex } from "./location-index.ts";
-import type { Location } from "./log.ts";
+import type { Location } from "./log-writer.ts";
 import type { DecodedRecord } from "./record.ts";
 import { createRecoveryState, type RetainedEntry } from "./recovery-state.ts";
 import type { Recovered } from "./types.ts";

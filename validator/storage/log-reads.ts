@@ -1,12 +1,12 @@
 /** Reads records by their places. A segment that is dropped meanwhile stays open until its readers are done. */
 import type { Disk } from "./disk.ts";
+import { asStorageFault, StorageFaultError } from "./fault.ts";
 import { checkRecord, recordSpan } from "./framing.ts";
-import { asStorageFault, type Log } from "./log.ts";
 import type { Segment } from "./log-scan.ts";
-import { StorageFaultError } from "./types.ts";
+import type { Location } from "./log-writer.ts";
 
 type Segments = ReadonlyMap<number, Segment>;
-type Wanted = Parameters<Log["readAll"]>[0];
+type Wanted = readonly { readonly location: Location; readonly kind: number }[];
 
 /** Maximum size of one read of adjacent records, unless a single record is larger. */
 const maxReadBytes = 4 << 20;

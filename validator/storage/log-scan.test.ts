@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
 import { epoch, view } from "../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
+import { StorageFaultError } from "./fault.ts";
 import { openStore } from "./store.ts";
 import { bytesFrom, digestOf, seeded, unwrapStore } from "./testing.ts";
-import { type Entry, StorageFaultError, type Store } from "./types.ts";
+import type { Entry, Store } from "./types.ts";
 
 const reopen = async (disk: SimDisk, open = disk.open): Promise<Store> => {
   const options = { segmentBytes: 4096, minFreeBytes: 0, keysInMemory: 64, random: bytesFrom(seeded(1)) };

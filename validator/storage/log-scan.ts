@@ -2,9 +2,9 @@
 import type { BootMarker } from "./boot-marker.ts";
 import { readBootMarker, replaceFile } from "./boot-marker.ts";
 import type { Disk, DiskFile } from "./disk.ts";
+import type { StorageFault } from "./fault.ts";
 import type { ScannedRecord, SegmentHeader } from "./framing.ts";
 import { decodeSegmentHeader, scanGroups, segmentHeaderBytes } from "./framing.ts";
-import type { StorageFault } from "./types.ts";
 
 export interface Segment {
   readonly path: string;

@@ -4,6 +4,7 @@
  */
 import { type BootMarker, writeBootMarker } from "./boot-marker.ts";
 import { type Disk, DiskError, type DiskFile } from "./disk.ts";
+import { type StorageFault, StorageFaultError } from "./fault.ts";
 import {
   encodeGroup,
   encodeSegmentHeader,
@@ -12,9 +13,27 @@ import {
   type SegmentHeader,
   segmentHeaderBytes,
 } from "./framing.ts";
-import type { Location, LogOptions } from "./log.ts";
 import { type ScannedLog, type Segment, segmentPath } from "./log-scan.ts";
-import { type StorageFault, StorageFaultError } from "./types.ts";
+
+export interface Location {
+  readonly segment: number;
+  /** Offset of the record's header. */
+  readonly offset: number;
+  /** Length of the payload. */
+  readonly length: number;
+}
+
+export interface LogOptions {
+  /** Path of the boot marker, beside the log's folder, so that it outlives the folder. */
+  readonly markerPath: string;
+  /** Size that a group must not exceed; the segment is closed before it would. */
+  readonly segmentBytes: number;
+  /** Free space needed to begin a segment, or to treat a failed disk as working again. */
+  readonly minFreeBytes: number;
+  readonly random: (bytes: number) => Uint8Array;
+  /** Deletes what is less important than the log until `free` bytes are free. Returns how many are. */
+  readonly reclaimSpace: (free: number) => Promise<number>;
+}
 
 interface OpenSegment {
   readonly segment: Segment;

@@ -3,35 +3,13 @@
  * oldest end. `framing.ts` defines the bytes, `record.ts` the meaning of records.
  */
 import type { Disk } from "./disk.ts";
-import { DiskError } from "./disk.ts";
+import { asStorageFault, type StorageFault, type StorageFaultError } from "./fault.ts";
 import type { Record, ScannedRecord } from "./framing.ts";
 import { recordBytes } from "./framing.ts";
 import { closeSegment, readAll } from "./log-reads.ts";
 import type { ScannedLog } from "./log-scan.ts";
 import { scanLog } from "./log-scan.ts";
-import { createLogWriter } from "./log-writer.ts";
-import type { StorageFault } from "./types.ts";
-import { StorageFaultError } from "./types.ts";
-
-export interface Location {
-  readonly segment: number;
-  /** Offset of the record's header. */
-  readonly offset: number;
-  /** Length of the payload. */
-  readonly length: number;
-}
-
-export interface LogOptions {
-  /** Path of the boot marker, beside the log's folder, so that it outlives the folder. */
-  readonly markerPath: string;
-  /** Size that a group must not exceed; the segment is closed before it would. */
-  readonly segmentBytes: number;
-  /** Free space needed to begin a segment, or to treat a failed disk as working again. */
-  readonly minFreeBytes: number;
-  readonly random: (bytes: number) => Uint8Array;
-  /** Deletes what is less important than the log until `free` bytes are free. Returns how many are. */
-  readonly reclaimSpace: (free: number) => Promise<number>;
-}
+import { createLogWriter, type Location, type LogOptions } from "./log-writer.ts";
 
 export interface Log {
   /** Number of this opening, from 1. */
@@ -268,15 +246,4 @@ function createLog(
       }
     },
   };
-}
-
-/** Returns the storage fault for a disk error. Throws any other error again, because it is a bug. */
-export function asStorageFault(error: unknown, path: string): StorageFaultError {
-  if (error instanceof StorageFaultError) return error;
-  if (!(error instanceof DiskError)) throw error;
-  const kind = error.kind === "no-space" ? "no-space" : error.kind === "not-found" ? "missing" : "input-output";
-  return new StorageFaultError(
-    { kind, path: error.path || path, offset: undefined, message: error.message },
-    { cause: error },
-  );
 }

@@ -81,20 +81,20 @@ test("secrets are files that only their owner reads", async () => {
 test("a log moved away under the process is noticed by the next commit and by the watch", async () => {
   const store = unwrapStore(await openStore(createNodeDisk(folder), folder));
   await store.persist([ballot(1)]);
-  let look: () => void = () => {};
+  let tick: () => void = () => {};
   const faults: string[] = [];
   const clock = {
     after: (_: number, call: () => void) => {
-      look = call;
+      tick = call;
       return () => {};
     },
   };
   watchVolume(store, clock, 1_000, (fault) => faults.push(fault.kind));
-  look();
+  tick();
   expect(faults).toEqual([]);
   renameSync(path.join(folder, "log"), path.join(folder, "elsewhere"));
   await expect(store.persist([ballot(2)])).rejects.toMatchObject({ fault: { kind: "missing" } });
-  look();
+  tick();
   expect(faults).toEqual(["missing"]);
   await store.close();
 });

@@ -5,8 +5,8 @@
 import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
 import { height, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { Record } from "./framing.ts";
-import type { Location } from "./log.ts";
 import type { LogIndex } from "./log-index.ts";
+import type { Location } from "./log-writer.ts";
 import { type DecodedRecord, encodeEntry, encodePrivate } from "./record.ts";
 import type { Entry } from "./types.ts";
 import type { Vault } from "./vault.ts";

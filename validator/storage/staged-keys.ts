@@ -5,7 +5,7 @@
 import type { Disk } from "./disk.ts";
 import type { DurableExecutedKeys, ExecutedKeysOptions } from "./executed-keys.ts";
 import { openExecutedKeys } from "./executed-keys.ts";
-import { asStorageFault } from "./log.ts";
+import { asStorageFault } from "./fault.ts";
 
 /** All functions reject with `StorageFaultError` when the disk fails. */
 export interface StagedKeys {

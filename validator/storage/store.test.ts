@@ -4,10 +4,10 @@ import type { Block, Digest } from "../../protocol/consensus/types.ts";
 import { epoch, height, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { SimDisk } from "../simulator/ports/sim-disk.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
+import { StorageFaultError } from "./fault.ts";
 import { openStore } from "./store.ts";
 import { bytesFrom, digestOf, seeded, testBlock, testCertificate, unwrapStore } from "./testing.ts";
 import type { Entry, Store } from "./types.ts";
-import { StorageFaultError } from "./types.ts";
 
 const small = (seed: number) => ({
   segmentBytes: 4096,

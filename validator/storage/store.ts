@@ -6,11 +6,13 @@ import { type CheckpointStore, openCheckpoints } from "./checkpoint-store.ts";
 import type { Disk } from "./disk.ts";
 import type { DurableExecutedKeys } from "./executed-keys.ts";
 import { openExecutedKeys } from "./executed-keys.ts";
+import type { StorageFault } from "./fault.ts";
+import { asStorageFault, StorageFaultError } from "./fault.ts";
 import { type Handovers, openHandovers } from "./handovers.ts";
 import { type History, openHistory } from "./history.ts";
 import { findOutdated, markOutdated, markVoting } from "./identity.ts";
 import type { Log } from "./log.ts";
-import { asStorageFault, openLog } from "./log.ts";
+import { openLog } from "./log.ts";
 import { archiveSettledBlocks, compactLog } from "./log-compaction.ts";
 import type { LogIndex } from "./log-index.ts";
 import { createLogIndex } from "./log-index.ts";
@@ -32,8 +34,7 @@ import {
 import { stageKeys } from "./staged-keys.ts";
 import type { AuditTrail, TrailOptions } from "./trail.ts";
 import { openTrail } from "./trail-open.ts";
-import type { StorageFault, Store } from "./types.ts";
-import { StorageFaultError } from "./types.ts";
+import type { Store } from "./types.ts";
 import type { Vault } from "./vault.ts";
 import { openVault } from "./vault.ts";
 

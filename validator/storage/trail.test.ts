@@ -32,7 +32,7 @@ async function open(
 
 const message = (n: number): AuditRecord => ({
   kind: "message",
-  direction: "taken",
+  direction: "received",
   time: time++,
   party: "seat-1",
   content: Buffer.from(`message ${n}`),
@@ -58,7 +58,7 @@ async function readTrails(
       firstKey: key ? unsealed(key, at("first-key.sealed")!) : at("first.key"),
       verifySignature: verifyEd25519,
       visit: (record) => {
-        if (record.kind === "act") acts.push(parseAction(record)?.act ?? "");
+        if (record.kind === "action") acts.push(parseAction(record)?.act ?? "");
         else numbers.push(Number(Buffer.from(record.content).toString().split(" ")[1]));
       },
     });

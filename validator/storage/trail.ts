@@ -115,8 +115,8 @@ function createPendingBuffer(now: TrailOptions["now"]) {
   const logAction = (act: AuditAction) => logRecord(createActionRecord(now(), "", act));
 
   return {
-    note: logRecord,
-    say: logAction,
+    logRecord,
+    logAction,
     get count() {
       return entries.length;
     },
@@ -154,7 +154,7 @@ export function createTrail(
   { origin, signer, now, bytes: maxBytes }: TrailOptions,
 ): AuditTrail & { logAction(act: AuditAction): void } {
   const waiting = createPendingBuffer(now);
-  const { note, say } = waiting;
+  const { logRecord, logAction } = waiting;
   let taken = given;
   /** Full files that are not written yet. */
   const unwritten: TrailFile[] = [];
@@ -257,7 +257,7 @@ export function createTrail(
     if (pendingRemoval) return;
     const [oldest, ...later] = earlier;
     if (oldest && later.reduce((sum, each) => sum + each.bytes, bytes) > maxBytes) {
-      say({ act: "trail-removed", trail: oldest.name });
+      logAction({ act: "trail-removed", trail: oldest.name });
       pendingRemoval = { below: lowest, ended: oldest.name, once: taken + waiting.count };
       return;
     }
@@ -265,7 +265,7 @@ export function createTrail(
     // A tenth more than necessary is removed, so that one record covers many bundles.
     const count = Math.min(kept - 1, Math.ceil(((bytes - 0.9 * maxBytes) * kept) / bytes));
     const below = lowest + count;
-    say({ act: "trail-dropped", below, verifier: verifierKey(origin, signer.publicKey) });
+    logAction({ act: "trail-dropped", below, verifier: verifierKey(origin, signer.publicKey) });
     pendingRemoval = { below, once: taken + waiting.count };
     dropped += count * tileWidth;
   }
@@ -292,8 +292,8 @@ export function createTrail(
 
   const publishNext = serializeCalls(publishAll);
   return {
-    logRecord: note,
-    logAction: say,
+    logRecord,
+    logAction,
     drainPending,
     onDurable,
     read,
@@ -303,7 +303,7 @@ export function createTrail(
     },
     get status() {
       const lacking = trail.bundles - Math.max(lowest, firstUnarchived ?? trail.bundles);
-      return { bytes, written, unfiled: (bytes * lacking) / Math.max(1, trail.bundles - lowest), dropped };
+      return { bytes, written, unarchived: (bytes * lacking) / Math.max(1, trail.bundles - lowest), dropped };
     },
   };
 }

@@ -1,6 +1,9 @@
 /** The driver's interface to its volume: append-only logs with checksums, read again at the next start. */
+
 import type { Ballot, Block, Certificate, Digest, Height, Proposal } from "../../protocol/consensus/types.ts";
+import type { PartReader } from "./disk.ts";
 import type { DurableExecutedKeys } from "./executed-keys.ts";
+import type { StorageFault } from "./fault.ts";
 import type { History } from "./history.ts";
 import type { StagedKeys } from "./staged-keys.ts";
 import type { AuditTrail } from "./trail.ts";
@@ -49,37 +52,12 @@ export interface Checkpoint {
   readonly parts: readonly Uint8Array[];
 }
 
-/** Content of a checkpoint that is read part by part, because it may be larger than the memory. */
-export interface PartReader {
-  readonly parts: number;
-  part(index: number): Promise<Uint8Array>;
-}
-
 /** A checkpoint that stays on the volume until `release`, with its executed keys and the blocks above it. */
 export interface HeldCheckpoint {
   readonly checkpoint: Omit<Checkpoint, "parts" | "proof"> & { readonly proof: NonNullable<Checkpoint["proof"]> };
   readonly state: PartReader;
   readonly keys: PartReader;
   release(): void;
-}
-
-export interface StorageFault {
-  /** `outdated`: the keys signed something that the log lacks, because the volume was restored from an old copy. */
-  readonly kind: "corrupt" | "missing" | "older-than-boot-marker" | "outdated" | "no-space" | "input-output";
-  readonly path: string;
-  /** Byte offset of the damage, if there is one. */
-  readonly offset: number | undefined;
-  readonly message: string;
-}
-
-/** Thrown for every fault of the volume: by `persist`, by reads, and by lookups of executed keys. */
-export class StorageFaultError extends Error {
-  readonly fault: StorageFault;
-  constructor(fault: StorageFault, options?: ErrorOptions) {
-    super(`${fault.path}: ${fault.message}`, options);
-    this.name = "StorageFaultError";
-    this.fault = fault;
-  }
 }
 
 export interface BackfilledBlock {

@@ -2,7 +2,7 @@
 import { createCipheriv, createDecipheriv, createSecretKey } from "node:crypto";
 import { crc32 } from "node:zlib";
 import type { Disk } from "./disk.ts";
-import type { StorageFault } from "./types.ts";
+import type { StorageFault } from "./fault.ts";
 
 export interface Vault {
   /** Returns nonce (12 bytes), tag (16) and ciphertext, bound to the message hash (hexadecimal). */

@@ -1,5 +1,6 @@
 /** Detects that the volume was removed or replaced while the process runs. */
-import type { StorageFault, Store } from "./types.ts";
+import type { StorageFault } from "./fault.ts";
+import type { Store } from "./types.ts";
 
 /** Checks every `intervalMs` (commits check for themselves) and reports once. The function that it returns stops it. */
 export function watchVolume(

@@ -114,7 +114,7 @@ function recordView(
     trail.add(
       messages.flatMap(({ by, content }) => {
         const party = by === self ? "" : (members[by]?.id ?? "");
-        return encodeRecord({ kind: "message", direction: party === "" ? "sent" : "taken", time, party, content });
+        return encodeRecord({ kind: "message", direction: party === "" ? "sent" : "received", time, party, content });
       }),
     );
 }

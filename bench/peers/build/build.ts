@@ -3,8 +3,8 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { join, resolve } from "node:path";
 import { buildLetters } from "../../figures/figure.ts";
-import { validatorSwarmSystem } from "../../fleet.ts";
 import type { Chain, StartOptions, System } from "../../system.ts";
+import { validatorSwarmSystem } from "../../validator-swarm.ts";
 import { checkOut, describeCommit, describeWorkingTree, resolveCommit, workingTree } from "./checkout.ts";
 import type { HostEvent } from "./host.ts";
 

@@ -1,5 +1,5 @@
 {{- /* Made by npm run generate from operator/cluster/attribution-policy.ts. */}}
-{{- define "validator-swarm.orders" -}}
+{{- define "validator-swarm.attribution" -}}
 failurePolicy: Fail
 reinvocationPolicy: IfNeeded
 matchConstraints:

@@ -6,7 +6,7 @@
 {{- end }}
 {{- end }}
 {{- if $version }}
-{{- $name := printf "%s-orders.%s.validatorswarm.io" (include "validator-swarm.name" .) .Release.Namespace }}
+{{- $name := printf "%s-attribution.%s.validatorswarm.io" (include "validator-swarm.name" .) .Release.Namespace }}
 apiVersion: {{ $group }}/{{ $version }}
 kind: MutatingAdmissionPolicy
 metadata:
@@ -14,7 +14,7 @@ metadata:
   labels:
     {{- include "validator-swarm.labels" . | nindent 4 }}
 spec:
-  {{- include "validator-swarm.orders" . | nindent 2 }}
+  {{- include "validator-swarm.attribution" . | nindent 2 }}
 ---
 apiVersion: {{ $group }}/{{ $version }}
 kind: MutatingAdmissionPolicyBinding

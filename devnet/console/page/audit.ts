@@ -35,14 +35,14 @@ export function createAudit(swarm: ConsoleSwarm): AuditView {
   };
 }
 
-function renderRow(seat: string, { records, unfiledBytes }: ConsoleTrail): HTMLTableRowElement {
+function renderRow(seat: string, { records, unarchivedBytes }: ConsoleTrail): HTMLTableRowElement {
   return html(
     "tr",
     {},
     html("th", { scope: "row" }, seat),
     html("td", { class: "number" }, formatCount(records)),
     html("td", { class: "number" }),
-    html("td", { class: "number" }, unfiledBytes === 0 ? "nothing" : `${formatKilobytes(unfiledBytes)} kB`),
+    html("td", { class: "number" }, unarchivedBytes === 0 ? "nothing" : `${formatKilobytes(unarchivedBytes)} kB`),
   );
 }
 

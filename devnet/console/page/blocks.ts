@@ -7,7 +7,7 @@ const maxBlocks = 48;
 
 export interface BlocksView {
   readonly show: (block: ConsoleBlock) => void;
-  readonly showStats: (figures: ConsoleStats) => void;
+  readonly showStats: (stats: ConsoleStats) => void;
 }
 
 export function createBlocks(): BlocksView {

@@ -8,14 +8,14 @@ const maxPoints = 600;
 const heightPx = 200;
 
 export interface ChartsView {
-  readonly show: (figures: readonly ConsoleStats[]) => void;
+  readonly show: (stats: readonly ConsoleStats[]) => void;
 }
 
 interface Line {
   readonly label: string;
   /** CSS custom property with the line's colour. */
   readonly colour: string;
-  readonly value: (figures: ConsoleStats) => number | null;
+  readonly value: (stats: ConsoleStats) => number | null;
   readonly fill: boolean;
 }
 
@@ -33,8 +33,8 @@ export function createCharts(): ChartsView {
   const latencyText = byId("latency-text", HTMLElement);
   const throughputText = byId("throughput-text", HTMLElement);
   return {
-    show: (figures) => {
-      points.push(...figures);
+    show: (stats) => {
+      points.push(...stats);
       points.splice(0, points.length - maxPoints);
       for (const draw of charts) draw(points);
       const last = points.at(-1);

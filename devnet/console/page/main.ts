@@ -66,10 +66,10 @@ function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: Cons
   for (const seat of snapshot.seats) showSeat(seat);
   for (const block of snapshot.blocks) blocks.show(block);
   for (const payment of snapshot.payments) payments.show(payment);
-  const last = snapshot.figures.at(-1);
+  const last = snapshot.stats.at(-1);
   if (last) showStats(last);
   // After a reconnect the charts still hold the history, so only the newest sample is added.
-  charts.show(first ? snapshot.figures : snapshot.figures.slice(-1));
+  charts.show(first ? snapshot.stats : snapshot.stats.slice(-1));
 
   return (event) => {
     switch (event.kind) {
@@ -86,9 +86,9 @@ function renderSnapshot(snapshot: ConsoleSnapshot, first: boolean): (event: Cons
         return audit.show(event.audit);
       case "payment":
         return payments.show(event.payment);
-      case "figures":
-        showStats(event.figures);
-        return charts.show([event.figures]);
+      case "stats":
+        showStats(event.stats);
+        return charts.show([event.stats]);
     }
   };
 }
@@ -99,12 +99,12 @@ function agreementText({ agreedHeight, divergedAt }: ConsoleStats): string {
 }
 
 function evaluateHealth(
-  figures: ConsoleStats,
+  stats: ConsoleStats,
   seats: readonly ConsoleSeat[],
   quorum: number,
 ): { readonly level: "good" | "warn" | "bad"; readonly text: string } {
-  if (figures.divergedAt !== null) return { level: "bad", text: "State roots differ" };
-  if (figures.votingPower < quorum) return { level: "bad", text: "No quorum: nothing settles" };
+  if (stats.divergedAt !== null) return { level: "bad", text: "State roots differ" };
+  if (stats.votingPower < quorum) return { level: "bad", text: "No quorum: nothing settles" };
   const notVoting = seats.filter(({ state }) => state !== "voting").length;
   if (notVoting > 0) return { level: "warn", text: `Settling, ${notVoting} of ${seats.length} seats not voting` };
   return { level: "good", text: "Settling, every seat votes" };

@@ -70,12 +70,12 @@ async function fetchProof(uetr: string): Promise<ConsoleProof> {
   }
 }
 
-function renderStep({ title, says, facts }: ConsoleProofStep): HTMLLIElement {
+function renderStep({ title, description, facts }: ConsoleProofStep): HTMLLIElement {
   return html(
     "li",
     {},
     html("h3", {}, title),
-    html("p", {}, says),
+    html("p", {}, description),
     html(
       "dl",
       {},

@@ -12,7 +12,7 @@ const stateNames: Readonly<Record<ConsoleSeat["state"], string>> = {
 
 export interface RegionsView {
   readonly showSeat: (seat: ConsoleSeat) => void;
-  readonly showStats: (figures: ConsoleStats) => void;
+  readonly showStats: (stats: ConsoleStats) => void;
 }
 
 /** Returns one of six hues, by the order of the regions. */
@@ -58,7 +58,7 @@ export function createRegions(swarm: ConsoleSwarm): RegionsView {
       for (const [name, { card, mode }] of cards) {
         const degraded = degradedRegions.includes(name);
         card.dataset["mode"] = degraded ? "degraded" : "required";
-        setText(mode, degraded ? "not waited for" : "required");
+        setText(mode, degraded ? "degraded" : "required");
       }
     },
   };
@@ -76,7 +76,7 @@ interface SeatRow {
 function createRow(name: string): SeatRow {
   const state = html("span", { class: "state" }, "");
   const leader = html("span", { class: "leader" }, "");
-  const trouble = html("p", { class: "trouble" }, "");
+  const problem = html("p", { class: "problem" }, "");
   const facts = ["Height", "View", "Round trip", "State root"].map((label) => {
     const value = html("dd", label === "State root" ? { class: "root" } : {}, "–");
     return { value, pair: html("div", {}, html("dt", {}, label), value) };
@@ -86,7 +86,7 @@ function createRow(name: string): SeatRow {
     { class: "seat" },
     html("p", { class: "seat-name" }, html("strong", {}, name), leader, state),
     html("dl", {}, ...facts.map(({ pair }) => pair)),
-    trouble,
+    problem,
   );
   return {
     element,
@@ -94,7 +94,7 @@ function createRow(name: string): SeatRow {
       element.dataset["state"] = seat.state;
       setText(state, stateNames[seat.state]);
       setText(leader, seat.leader ? "leads" : "");
-      setText(trouble, seat.trouble);
+      setText(problem, seat.problem);
       const texts = [
         formatCount(seat.height),
         formatCount(seat.view),

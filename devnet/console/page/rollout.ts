@@ -26,7 +26,7 @@ export function createRollout(swarm: ConsoleSwarm): RolloutView {
   const section = byId("rollout", HTMLElement);
   const revisions = byId("rollout-revisions", HTMLElement);
   const steps = forwardStages.map(([, label]) => html("li", {}, label));
-  const list = byId("rollout-way", HTMLOListElement);
+  const list = byId("rollout-stages", HTMLOListElement);
   list.replaceChildren(...steps);
   const headline = byId("rollout-headline", HTMLElement);
   const left = byId("rollout-left", HTMLElement);
@@ -79,8 +79,8 @@ const headlines: Readonly<Record<Stage, (rollout: ConsoleRollout) => string>> = 
   Promoting: (rollout) => `${countGreenSeats(rollout)} of ${rollout.seats.length} seats moved to green`,
   Promoted: () => "Green holds every seat, blue follows",
   RollingBack: (rollout) => `Seats go back to blue, ${countGreenSeats(rollout)} to go`,
-  Recovering: () => "The chain stands still: seats start with the former revision",
-  Failed: () => "The last rollout went back: every seat runs the former revision",
+  Recovering: () => "The chain has stalled: seats start with the former revision",
+  Failed: () => "The last rollout was rolled back: every seat runs the former revision",
 };
 
 const revisionText = ({ revision, previous }: ConsoleRollout): string =>

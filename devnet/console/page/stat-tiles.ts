@@ -6,8 +6,8 @@ import { formatCount, formatMs, formatRate } from "./format.ts";
 interface Tile {
   readonly label: string;
   readonly unit: string;
-  readonly value: (figures: ConsoleStats, swarm: ConsoleSwarm) => string;
-  readonly detail: (figures: ConsoleStats, swarm: ConsoleSwarm) => string;
+  readonly value: (stats: ConsoleStats, swarm: ConsoleSwarm) => string;
+  readonly detail: (stats: ConsoleStats, swarm: ConsoleSwarm) => string;
 }
 
 const tiles: readonly Tile[] = [
@@ -48,7 +48,7 @@ const tiles: readonly Tile[] = [
 ];
 
 export interface StatTilesView {
-  readonly show: (figures: ConsoleStats) => void;
+  readonly show: (stats: ConsoleStats) => void;
 }
 
 export function createStatTiles(swarm: ConsoleSwarm): StatTilesView {
@@ -64,12 +64,12 @@ export function createStatTiles(swarm: ConsoleSwarm): StatTilesView {
     );
     return { tile, number, small, value, detail };
   });
-  byId("figures", HTMLDListElement).replaceChildren(...cells.map(({ tile }) => tile));
+  byId("stats", HTMLDListElement).replaceChildren(...cells.map(({ tile }) => tile));
   return {
-    show: (figures) => {
+    show: (stats) => {
       for (const { number, small, value, detail } of cells) {
-        setText(number, value(figures, swarm));
-        setText(small, detail(figures, swarm));
+        setText(number, value(stats, swarm));
+        setText(small, detail(stats, swarm));
       }
     },
   };

@@ -8,7 +8,8 @@ import { parseValidatorSwarm } from "../../../operator/api/validator-swarm.ts";
 import { createGovernanceClient, type GovernanceClient } from "../../../operator/observe/governance-client.ts";
 import type { ReportTarget } from "../../../operator/observe/reports/connection.ts";
 import { createReportCollector, type ReportCollector } from "../../../operator/observe/reports/report-collector.ts";
-import type { PublicKeys, Report } from "../../../operator/plan/snapshot.ts";
+import type { Report } from "../../../operator/plan/snapshot.ts";
+import type { PublicKeys } from "../../../operator/plan/transactions.ts";
 
 export interface ReportedFleet {
   readonly fleet: Devnet;

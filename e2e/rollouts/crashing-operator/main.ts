@@ -34,7 +34,7 @@ const api = createApiClient({ config, clock: systemClock, userAgent: operatorNam
 const path = pathOf(validatorSwarms, namespace, swarm);
 const memoryOf = (object: unknown) => {
   const status = isRecord(object) ? object["status"] : undefined;
-  return JSON.stringify(isRecord(status) ? status["memory"] : undefined);
+  return JSON.stringify(isRecord(status) ? status["operatorState"] : undefined);
 };
 const signal = new AbortController().signal;
 const deadlineMs = 10_000;

@@ -64,7 +64,7 @@ const swarm: Kind = {
       description: "Whether the swarm is ready.",
     },
     {
-      name: "Doing",
+      name: "Status",
       type: "string",
       jsonPath: condition("Progressing", "reason"),
       description: "What the operator is doing.",
@@ -75,14 +75,14 @@ const swarm: Kind = {
       jsonPath: ".status.replicas",
       description: "Seats in the current validator set.",
     },
-    { name: "Wanted", type: "integer", jsonPath: ".spec.replicas", description: "Seats that the spec asks for." },
+    { name: "Desired", type: "integer", jsonPath: ".spec.replicas", description: "Seats that the spec asks for." },
     {
       name: "Power",
       type: "integer",
       jsonPath: ".status.power.available",
       description: "Voting power that is seen voting.",
     },
-    { name: "Of", type: "integer", jsonPath: ".status.power.total", description: "Total voting power." },
+    { name: "Total", type: "integer", jsonPath: ".status.power.total", description: "Total voting power." },
     {
       name: "May-Fail",
       type: "integer",

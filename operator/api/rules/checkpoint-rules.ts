@@ -1,9 +1,15 @@
 /** Rules about several fields of a SwarmCheckpoint. */
 import { isDeepStrictEqual } from "node:util";
-import type { SwarmCheckpointSpec } from "../swarm-checkpoint.ts";
+import type { z } from "zod";
+import type { destination as destinationSchema } from "../spec/storage.ts";
 import type { ChangeRule, Rule } from "./rule.ts";
 
-type Spec = SwarmCheckpointSpec;
+/** The fields of a SwarmCheckpoint's spec that the rules read. */
+interface Spec {
+  readonly swarm: string;
+  readonly height?: number | undefined;
+  readonly destination?: z.infer<ReturnType<typeof destinationSchema>> | undefined;
+}
 
 /** Rules about one spec, checked at admission. */
 export const checkpointRules: readonly Rule<Spec>[] = [

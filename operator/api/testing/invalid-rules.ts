@@ -1,7 +1,7 @@
 /** Specs in which two fields contradict each other. */
 
 import { member } from "./invalid-fields.ts";
-import type { InvalidSpec } from "./invalid-specs.ts";
+import type { InvalidSpec } from "./types.ts";
 
 const reachable = { "spec.exposure.type": "LoadBalancer" };
 const bucket = { bucket: "checkpoints", credentialsSecret: "bucket" };

@@ -63,6 +63,6 @@ export function putConfigMap(
   namespace = "swarm",
 ): void {
   const path = pathOfMap(name, namespace);
-  const { status } = server.objects.create(path, configMap(name, data, namespace), "somebody");
-  if (status === 409) server.objects.merge(path, { data }, "somebody");
+  const { status } = server.objects.create(path, configMap(name, data, namespace), "other-manager");
+  if (status === 409) server.objects.merge(path, { data }, "other-manager");
 }

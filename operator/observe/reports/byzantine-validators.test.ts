@@ -36,7 +36,7 @@ function watch(urls: Readonly<Record<string, string>>, timing: { roundEveryMs?: 
   const waiting = new Set<() => void>();
   const onChange = (identity: string) => {
     changes.push(identity);
-    for (const look of [...waiting]) look();
+    for (const recheck of [...waiting]) recheck();
   };
   const reporters = createReportCollector({
     operatorKey: "00",
@@ -49,14 +49,14 @@ function watch(urls: Readonly<Record<string, string>>, timing: { roundEveryMs?: 
   expect(reporters.setGenesis(chain.genesis)).toBe("");
   const until = <T>(find: () => T | undefined): Promise<T> =>
     new Promise((resolve) => {
-      const look = () => {
+      const recheck = () => {
         const found = find();
         if (found === undefined) return;
-        waiting.delete(look);
+        waiting.delete(recheck);
         resolve(found);
       };
-      waiting.add(look);
-      look();
+      waiting.add(recheck);
+      recheck();
     });
   const watched = { ...reporters, changes, until };
   open.push(watched);

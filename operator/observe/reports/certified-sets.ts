@@ -13,11 +13,11 @@ import type { LightClient } from "./light-client.ts";
  */
 export function certifiedSets(
   trusted: TrustedSet,
-  knowledge: Pick<LightClient, "coverage" | "governance">,
+  lightClient: Pick<LightClient, "coverage" | "governance">,
   operatorKey: string,
 ): CertifiedSets {
   const known = cache.get(trusted);
-  const [coverage, under] = [knowledge.coverage(), knowledge.governance()];
+  const [coverage, under] = [lightClient.coverage(), lightClient.governance()];
   const protocol = under && protocolOf(under.governance);
   if (known?.coverage === coverage && known.protocol === protocol && known.operatorKey === operatorKey)
     return known.sets;

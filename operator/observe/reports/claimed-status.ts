@@ -3,7 +3,8 @@
 import { verifyPossession } from "../../../protocol/crypto/bls.ts";
 import { verifyChallenge } from "../../../protocol/crypto/challenge.ts";
 import type { GetIdentityResponse, GetStatusResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
-import type { Claim, PublicKeys, Report } from "../../plan/snapshot.ts";
+import type { Claim, Report } from "../../plan/snapshot.ts";
+import type { PublicKeys } from "../../plan/transactions.ts";
 
 /** A validator's unproven statements about itself. */
 export interface ClaimedStatus {

@@ -12,7 +12,8 @@ import { challengeLength } from "../../../protocol/crypto/challenge.ts";
 import { AdminService, type GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { backoffDelay } from "../../kube/backoff.ts";
 import { type Clock, sleep } from "../../kube/clock.ts";
-import type { Claim, PublicKeys } from "../../plan/snapshot.ts";
+import type { Claim } from "../../plan/snapshot.ts";
+import type { PublicKeys } from "../../plan/transactions.ts";
 import { type ClaimedStatus, readKeys, readStatus, sanitizeText } from "./claimed-status.ts";
 import { openSession } from "./http2-session.ts";
 

@@ -4,7 +4,13 @@
  */
 import type { Clock } from "../../kube/clock.ts";
 import type { Report } from "../../plan/snapshot.ts";
-import type { Pod } from "./poller.ts";
+import type { PodState } from "./pod-report.ts";
+
+interface Pod {
+  readonly state: PodState;
+  /** Set when the connection is lost. */
+  readonly expiry: object | undefined;
+}
 
 export type EpochTransition = ReturnType<typeof createEpochTransition>;
 

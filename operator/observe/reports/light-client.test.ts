@@ -25,7 +25,7 @@ beforeAll(async () => {
 function fresh(document = chain.genesis): LightClient {
   const opened = openLightClient(document);
   if (opened.kind === "invalid") throw new Error(opened.reason);
-  return opened.knowledge;
+  return opened.lightClient;
 }
 
 const changed = (change: (copy: GetChainReportResponse) => void): GetChainReportResponse => {

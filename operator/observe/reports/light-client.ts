@@ -61,7 +61,7 @@ export interface LightClient {
 }
 
 export type OpenLightClientResult =
-  | { readonly kind: "known"; readonly knowledge: LightClient }
+  | { readonly kind: "known"; readonly lightClient: LightClient }
   /** A sentence for each invalid field. */
   | { readonly kind: "invalid"; readonly reason: string };
 
@@ -170,7 +170,7 @@ export function openLightClient(document: string): OpenLightClientResult {
 
   return {
     kind: "known",
-    knowledge: {
+    lightClient: {
       chainId: first.config.chainId,
       get newest() {
         return newest;
@@ -209,3 +209,13 @@ function parseJson(text: string): unknown {
 type Keys = { readonly blsKey: string; readonly peerKey: string; readonly proofOfPossession: string };
 const keysOf = ({ blsKey, peerKey, proofOfPossession }: Keys) =>
   [blsKey, peerKey, proofOfPossession].map((text) => Buffer.from(text, "hex")) as [Buffer, Buffer, Buffer];
+
+/**
+ * Keeps the last verified statement while execution is a block behind the newest header, but never hides a mismatch.
+ */
+export function withKnownShadow(now: ReportVerification, before: ReportVerification): ReportVerification {
+  if (now.kind !== "proven" || before.kind !== "proven" || before.shadow.kind !== "verified") return now;
+  const { shadow } = now;
+  const isBehind = shadow.kind === "unverified" && (shadow.value as Shadow).mismatch === undefined;
+  return isBehind ? { ...now, shadow: before.shadow } : now;
+}

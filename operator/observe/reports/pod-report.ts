@@ -1,5 +1,6 @@
 /** The state of one pod's validator: its latest status, and what its last chain report has proven. */
-import type { Claim, PublicKeys, Report } from "../../plan/snapshot.ts";
+import type { Claim, Report } from "../../plan/snapshot.ts";
+import type { PublicKeys } from "../../plan/transactions.ts";
 import { certifiedSets } from "./certified-sets.ts";
 import type { ClaimedStatus } from "./claimed-status.ts";
 import type { ReportTarget } from "./connection.ts";

@@ -18,22 +18,22 @@ function afterPolls(
   ...answers: readonly (readonly [at: number, words: ClaimedStatus, examined: ReportVerification | undefined])[]
 ): PollState {
   let interest: PollState = initialPollState;
-  for (const [polledAt, said, examined] of answers)
-    interest = afterReport({ ...interest, polledAt }, said, examined, 0);
+  for (const [polledAt, claimed, examined] of answers)
+    interest = afterReport({ ...interest, polledAt }, claimed, examined, 0);
   return interest;
 }
 
 describe("a pod is asked for a chain report", () => {
   const known = afterPolls([1_000, words(100), proven(100)]);
   const cases = [
-    { name: "at once when it never was", interest: initialPollState, said: words(1), due: Number.NEGATIVE_INFINITY },
-    { name: "never before its first block", interest: initialPollState, said: words(0), due: undefined },
-    { name: "not while it stands still", interest: known, said: words(100), due: undefined },
-    { name: "after a minute when it only moved", interest: known, said: words(101), due: 61_000 },
-    { name: "at once after many blocks", interest: known, said: words(356), due: 1_000 },
-    { name: "at once in another epoch", interest: known, said: words(101, 1), due: 1_000 },
+    { name: "at once when it never was", interest: initialPollState, claimed: words(1), due: Number.NEGATIVE_INFINITY },
+    { name: "never before its first block", interest: initialPollState, claimed: words(0), due: undefined },
+    { name: "not while it stands still", interest: known, claimed: words(100), due: undefined },
+    { name: "after a minute when it only moved", interest: known, claimed: words(101), due: 61_000 },
+    { name: "at once after many blocks", interest: known, claimed: words(356), due: 1_000 },
+    { name: "at once in another epoch", interest: known, claimed: words(101, 1), due: 1_000 },
   ];
-  test.each(cases)("$name", ({ interest, said, due }) => expect(dueAt(interest, said, resting)).toBe(due));
+  test.each(cases)("$name", ({ interest, claimed, due }) => expect(dueAt(interest, claimed, resting)).toBe(due));
 
   test("sooner while a learner catches up, an outcome is awaited, or other transactions are followed", () => {
     expect(dueAt(known, words(116), { ...resting, learning: true })).toBe(1_000);
@@ -80,11 +80,11 @@ test("any pod costs at most one report every three seconds, and a Byzantine one 
     proven(1),
     proven(9, 9),
   );
-  const said = fc.record({ height: fc.nat(1_000_000), epoch: fc.nat(5) });
+  const claimed = fc.record({ height: fc.nat(1_000_000), epoch: fc.nat(5) });
   const hour = 3_600_000;
   const roundMs = 3_000;
   fc.assert(
-    fc.property(fc.infiniteStream(answer), fc.infiniteStream(said), fc.boolean(), (answers, words_, lies) => {
+    fc.property(fc.infiniteStream(answer), fc.infiniteStream(claimed), fc.boolean(), (answers, words_, lies) => {
       let interest = initialPollState;
       let count = 0;
       for (let now = 0; now < hour; now += roundMs) {

@@ -6,10 +6,9 @@ import type { Clock } from "../../kube/clock.ts";
 import { sanitizeText } from "./claimed-status.ts";
 import type { Connection } from "./connection.ts";
 import type { EpochTransition } from "./epoch-transition.ts";
-import type { LightClient, ReportVerification, TrackedTransaction } from "./light-client.ts";
+import { type LightClient, type ReportVerification, type TrackedTransaction, withKnownShadow } from "./light-client.ts";
 import type { PodState } from "./pod-report.ts";
 import { afterReport, backoffUntil, dueAt, type PollState } from "./poll-schedule.ts";
-import { withKnownShadow } from "./shadow-execution.ts";
 
 export interface Pod {
   state: PodState;
@@ -28,7 +27,7 @@ export interface PollerOptions {
   /** Minimum interval between two rounds. */
   readonly roundEveryMs: number;
   readonly pods: ReadonlyMap<string, Pod>;
-  readonly knowledge: () => LightClient | undefined;
+  readonly lightClient: () => LightClient | undefined;
   readonly turn: EpochTransition;
   /** Called when a pod's report may have changed. */
   readonly onReport: (pod: Pod) => void;
@@ -37,7 +36,7 @@ export interface PollerOptions {
 }
 
 export function createPoller(options: PollerOptions) {
-  const { clock, roundEveryMs, pods, knowledge, turn } = options;
+  const { clock, roundEveryMs, pods, lightClient, turn } = options;
   let followed: readonly TrackedTransaction[] = [];
   /** Number of changes to the followed transactions. */
   let followings = 0;
@@ -48,7 +47,7 @@ export function createPoller(options: PollerOptions) {
 
   /** Plans the next round if there is anything to learn. */
   function plan(): void {
-    const known = knowledge();
+    const known = lightClient();
     if (closed || !known) return;
     const resolved = new Set(known.outcomes().map(({ id }) => id));
     const awaited = followed.some(({ id }) => !resolved.has(id));
@@ -83,7 +82,7 @@ export function createPoller(options: PollerOptions) {
   }
 
   async function pollPod(pod: Pod): Promise<void> {
-    const known = knowledge();
+    const known = lightClient();
     const { status } = pod.state;
     if (!known || !status) return;
     pod.polling = true;

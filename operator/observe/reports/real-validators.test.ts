@@ -142,9 +142,9 @@ test("an idle swarm costs only its statuses", { timeout: limit }, async () => {
     reporters.reports().every((report) => report.heard.length === 5 && certified(report)?.epoch === 4);
   await swarm.until(() => settled() || undefined);
   const height = () => fleet.view.state.seats()[1]!.status!.finalizedHeight;
-  const [told, checked, then] = [swarm.changes.length, reporters.lightClient()!.checked(), height()];
+  const [notified, checked, then] = [swarm.changes.length, reporters.lightClient()!.checked(), height()];
   await fleet.view.state.waitUntil(() => height() >= then + 8);
   // Eight blocks bring nothing that a planner acts on, and no certificate is checked after the current round.
-  expect(swarm.changes.slice(told)).toEqual([]);
+  expect(swarm.changes.slice(notified)).toEqual([]);
   expect(reporters.lightClient()!.checked()).toBeLessThanOrEqual(checked + reporters.reports().length);
 });

@@ -80,15 +80,15 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
   const { statusEveryMs = 1_000, roundEveryMs = 3_000, retryMs = 4_000 } = options;
   const pods = new Map<string, Pod>();
   const closings = new Set<Promise<void>>();
-  let knowledge: LightClient | undefined;
+  let lightClient: LightClient | undefined;
   let document = "";
   let closed = false;
-  const reportsNow = () => [...pods.values()].flatMap(({ state }) => reportOf(state, knowledge, operatorKey) ?? []);
+  const reportsNow = () => [...pods.values()].flatMap(({ state }) => reportOf(state, lightClient, operatorKey) ?? []);
 
   const turn = createEpochTransition({
     clock,
     pods,
-    provenEpoch: () => knowledge?.newest.config.epoch ?? 0,
+    provenEpoch: () => lightClient?.newest.config.epoch ?? 0,
     reportsNow,
     onTimeout() {
       const [identity] = pods.keys();
@@ -99,14 +99,14 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
     clock,
     roundEveryMs,
     pods,
-    knowledge: () => knowledge,
+    lightClient: () => lightClient,
     turn,
     onReport: notifyIfChanged,
     onGovernance: notify,
   });
 
   function notifyIfChanged(pod: Pod): void {
-    const digest = digestOf(reportOf(pod.state, knowledge, operatorKey));
+    const digest = digestOf(reportOf(pod.state, lightClient, operatorKey));
     if (digest === pod.notifiedDigest) return;
     pod.notifiedDigest = digest;
     notify(pod);
@@ -180,19 +180,19 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
       const opened = openLightClient(text);
       if (opened.kind === "invalid") return opened.reason;
       document = text;
-      ({ knowledge } = opened);
+      ({ lightClient } = opened);
       for (const pod of pods.values()) pod.pollState = initialPollState;
       rounds.plan();
       return "";
     },
     report: (identity) => {
       const pod = pods.get(identity);
-      return pod && reportOf(pod.state, knowledge, operatorKey);
+      return pod && reportOf(pod.state, lightClient, operatorKey);
     },
     follow: rounds.follow,
     reports: turn.reports,
     lastError: (identity) => pods.get(identity)?.lastError ?? "it has no pod",
-    lightClient: () => knowledge,
+    lightClient: () => lightClient,
     refresh: rounds.round,
     provideGenesis: (identity, genesis) => provide(identity, pods.get(identity), genesis),
     submitGovernance: (transaction) => callAll(pods.values(), (each) => each.submitGovernance(transaction)),

@@ -4,7 +4,6 @@ import type { Header } from "../../../protocol/consensus/types.ts";
 import type { GetChainReportResponse } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { Claim, Shadow } from "../../plan/snapshot.ts";
 import { hex, sanitizeText, toSafeInteger } from "./claimed-status.ts";
-import type { ReportVerification } from "./light-client.ts";
 
 const maxForks = 16;
 
@@ -38,16 +37,6 @@ export function readShadow(answer: Pick<GetChainReportResponse, "shadow">, heade
   const compared = value.height === header.rootHeight && hex(root) === header.root;
   const differs = value.mismatch && showsMismatch(value.mismatch, header) && value.height < value.mismatch.height;
   return counts && (value.mismatch ? differs : compared) ? { kind: "verified", value } : { kind: "unverified", value };
-}
-
-/**
- * Keeps the last verified statement while execution is a block behind the newest header, but never hides a mismatch.
- */
-export function withKnownShadow(now: ReportVerification, before: ReportVerification): ReportVerification {
-  if (now.kind !== "proven" || before.kind !== "proven" || before.shadow.kind !== "verified") return now;
-  const { shadow } = now;
-  const isBehind = shadow.kind === "unverified" && (shadow.value as Shadow).mismatch === undefined;
-  return isBehind ? { ...now, shadow: before.shadow } : now;
 }
 
 function showsMismatch({ height, expected, computed }: NonNullable<Shadow["mismatch"]>, header: Header): boolean {

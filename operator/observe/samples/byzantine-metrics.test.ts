@@ -17,7 +17,7 @@ const seats = ["ann", "bob", "cyd"];
 
 const value = fc.oneof(fc.double(), fc.nat(), fc.constantFrom(0, 1, 1e11, 2 ** 53, 1e300, -1, 0.5, Number.NaN));
 const word = fc.oneof(
-  fc.constantFrom(...seats, "voted", "gave-up", "missed", "accepted", "refused", "final", "executed"),
+  fc.constantFrom(...seats, "voted", "nullified", "missed", "accepted", "refused", "final", "executed"),
 );
 const sample: fc.Arbitrary<Sample> = fc.record({
   name: fc.constantFrom(...scrapedMetrics),
@@ -55,11 +55,11 @@ test("tallies stay numbers that a status can hold", () => {
       }
       const { findings } = evaluateAnalysis(analysis, tallies);
       const time = "2026-01-01T00:00:00Z";
-      const canary = { trial: "t", terms: "t", seats: [], chosenAt: time, counted: 0, tallies };
+      const canary = { trial: "t", terms: "t", seats: [], chosenAt: time, countedUntil: 0, tallies };
       const written = JSON.parse(
         JSON.stringify({
           canary: { stage: "Watching", seats: [], revision: "r", analysis: findings },
-          memory: { seats: [], lost: [], epoch: 0, canary },
+          operatorState: { seats: [], lost: [], epoch: 0, canary },
         }),
       );
       expect(status.safeParse(written).error).toBeUndefined();

@@ -20,7 +20,7 @@ export interface Reading {
 
 export interface MemberViews {
   readonly voted: number;
-  readonly gaveUp: number;
+  readonly nullified: number;
   readonly missed: number;
 }
 
@@ -72,9 +72,9 @@ function viewsOf(samples: readonly Sample[]): ReadonlyMap<string, MemberViews> {
   const found = new Map<string, MemberViews>();
   for (const { labels, value } of samples.slice(0, 3 * maxSeries)) {
     const { peer = "", outcome } = labels;
-    const before = found.get(peer) ?? { voted: 0, gaveUp: 0, missed: 0 };
+    const before = found.get(peer) ?? { voted: 0, nullified: 0, missed: 0 };
     if (outcome === "voted") found.set(peer, { ...before, voted: value });
-    if (outcome === "gave-up") found.set(peer, { ...before, gaveUp: value });
+    if (outcome === "nullified") found.set(peer, { ...before, nullified: value });
     if (outcome === "missed") found.set(peer, { ...before, missed: value });
   }
   return found;

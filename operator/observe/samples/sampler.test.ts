@@ -49,7 +49,7 @@ const targetOf = (seat: string, metrics: string | undefined): SampleTarget => ({
 describe("endpoints", () => {
   test("a validator's own metrics become a reading", async () => {
     const { metrics, target } = await validator("ann");
-    metrics.count("consensus_member_views_total", { peer: "bob", outcome: "gave-up" }, 3);
+    metrics.count("consensus_member_views_total", { peer: "bob", outcome: "nullified" }, 3);
     metrics.count("consensus_member_views_total", { peer: "bob", outcome: "voted" }, 7);
     metrics.record("finality_latency_seconds", {}, 0.003);
     metrics.count("ingress_messages_total", { outcome: "accepted" }, 5);
@@ -63,7 +63,7 @@ describe("endpoints", () => {
       {
         seat: "ann",
         podUid: "uid ann",
-        views: new Map([["bob", { voted: 7, gaveUp: 3, missed: 0 }]]),
+        views: new Map([["bob", { voted: 7, nullified: 3, missed: 0 }]]),
         messages: { accepted: 5, rejected: 2 },
         lag: 2,
       },

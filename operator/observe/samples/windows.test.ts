@@ -17,8 +17,8 @@ function reading(seat: string, views: (of: string) => MemberViews, more: Partial
     ...more,
   };
 }
-const nothing = () => ({ voted: 0, gaveUp: 0, missed: 0 });
-const all = () => ({ voted: 100, gaveUp: 0, missed: 0 });
+const nothing = () => ({ voted: 0, nullified: 0, missed: 0 });
+const all = () => ({ voted: 100, nullified: 0, missed: 0 });
 const before = { at: 1_000, readings: seats.map((seat) => reading(seat, nothing)) };
 const after = (...changed: readonly Reading[]) => ({
   at: 3_000,
@@ -45,11 +45,11 @@ test("differences of counters", () => {
 });
 
 test("a seat is measured by its median peer, not by itself", () => {
-  const gaveUp = (of: string) => (of === "ann" ? { voted: 60, gaveUp: 30, missed: 10 } : all());
+  const nullified = (of: string) => (of === "ann" ? { voted: 60, nullified: 30, missed: 10 } : all());
   const share = { timeouts: { trials: 100, events: 30 }, missed: { trials: 100, events: 10 } };
-  expect(seen("ann", reading("bob", gaveUp), reading("cyd", gaveUp))).toMatchObject(share);
+  expect(seen("ann", reading("bob", nullified), reading("cyd", nullified))).toMatchObject(share);
   // One Byzantine observer among three cannot change the result in either direction.
-  expect(seen("ann", reading("bob", gaveUp))).toMatchObject({ timeouts: { trials: 100, events: 0 } });
+  expect(seen("ann", reading("bob", nullified))).toMatchObject({ timeouts: { trials: 100, events: 0 } });
 });
 
 test.each<[string, Partial<Reading>]>([

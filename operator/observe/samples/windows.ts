@@ -24,7 +24,7 @@ export function windowBetween(before: Round, after: Round): Window {
       const views = viewsOf(seat, seats);
       return {
         seat,
-        timeouts: views && proportion(views, views.gaveUp),
+        timeouts: views && proportion(views, views.nullified),
         missed: views && proportion(views, views.missed),
         rejections: rejectionsOf(pair),
         finality: finalityOf(pair),
@@ -39,7 +39,7 @@ interface Pair {
   readonly now: Reading;
 }
 
-const total = ({ voted, gaveUp, missed }: MemberViews) => voted + gaveUp + missed;
+const total = ({ voted, nullified, missed }: MemberViews) => voted + nullified + missed;
 const proportion = (views: MemberViews, events: number): Proportion => ({ trials: total(views), events });
 
 /**
@@ -53,8 +53,8 @@ function viewsOf(seat: string, observers: readonly Pair[]): MemberViews | undefi
     .flatMap(({ then, now }): readonly MemberViews[] => {
       const [a, b] = [then.views.get(seat), now.views.get(seat)];
       if (!a || !b) return [];
-      const grown = { voted: b.voted - a.voted, gaveUp: b.gaveUp - a.gaveUp, missed: b.missed - a.missed };
-      return Math.min(grown.voted, grown.gaveUp, grown.missed) < 0 || total(grown) === 0 ? [] : [grown];
+      const grown = { voted: b.voted - a.voted, nullified: b.nullified - a.nullified, missed: b.missed - a.missed };
+      return Math.min(grown.voted, grown.nullified, grown.missed) < 0 || total(grown) === 0 ? [] : [grown];
     })
     .toSorted((a, b) => a.voted / total(a) - b.voted / total(b));
   return observations[Math.floor((observations.length - 1) / 2)];

@@ -5,7 +5,7 @@ import { formatTime, parseTime } from "../time.ts";
 import type { FailedRollout, Failure, GreenRollout, StepTrial } from "./rollout-state.ts";
 import type { RolloutStatus } from "./status.ts";
 
-type Written = NonNullable<ValidatorSwarmStatus["memory"]>;
+type Written = NonNullable<ValidatorSwarmStatus["operatorState"]>;
 type WrittenRollout = NonNullable<Written["rollout"]>;
 type WrittenFailure = NonNullable<WrittenRollout["failure"]>;
 
@@ -18,31 +18,31 @@ const serializeFailure = (failure: Failure): WrittenFailure => ({
 
 export const deserializeFailedRollout = ({
   revision,
-  ended,
+  endedAt,
   ...failure
 }: NonNullable<Written["failedRollout"]>): FailedRollout => ({
   ...deserializeFailure(failure),
   revision,
-  ended: parseTime(ended),
+  endedAt: parseTime(endedAt),
 });
 
 export const serializeFailedRollout = ({
   revision,
-  ended,
+  endedAt,
   ...failure
 }: FailedRollout): NonNullable<Written["failedRollout"]> => ({
   ...serializeFailure(failure),
   revision,
-  ended: formatTime(ended),
+  endedAt: formatTime(endedAt),
 });
 
 export const deserializeRolloutState = ({
   since,
-  began,
+  startedAt,
   idleSince,
   heldSince,
   gatewaysSince,
-  unwell,
+  unhealthy,
   evidence,
   step,
   failure,
@@ -50,11 +50,11 @@ export const deserializeRolloutState = ({
 }: WrittenRollout): GreenRollout => ({
   ...rest,
   since: parseTime(since),
-  began: parseTime(began),
+  startedAt: parseTime(startedAt),
   ...(idleSince === undefined ? {} : { idleSince: parseTime(idleSince) }),
   ...(heldSince === undefined ? {} : { heldSince: parseTime(heldSince) }),
   ...(gatewaysSince === undefined ? {} : { gatewaysSince: parseTime(gatewaysSince) }),
-  unwell: unwell.map((each) => ({ ...each, since: parseTime(each.since) })),
+  unhealthy: unhealthy.map((each) => ({ ...each, since: parseTime(each.since) })),
   evidence,
   step: step && { ...step, since: parseTime(step.since) },
   failure: failure && deserializeFailure(failure),
@@ -63,13 +63,13 @@ export const deserializeRolloutState = ({
 export function serializeRolloutState(rollout: GreenRollout): WrittenRollout {
   const {
     since,
-    began,
+    startedAt,
     idleSince,
     heldSince,
     gatewaysSince,
     seats,
-    followed,
-    unwell,
+    caughtUp,
+    unhealthy,
     evidence,
     step,
     failure,
@@ -78,23 +78,23 @@ export function serializeRolloutState(rollout: GreenRollout): WrittenRollout {
   return {
     ...rest,
     since: formatTime(since),
-    began: formatTime(began),
+    startedAt: formatTime(startedAt),
     ...(idleSince === undefined ? {} : { idleSince: formatTime(idleSince) }),
     ...(heldSince === undefined ? {} : { heldSince: formatTime(heldSince) }),
     ...(gatewaysSince === undefined ? {} : { gatewaysSince: formatTime(gatewaysSince) }),
     seats: seats.map((pair) => ({ ...pair })),
-    followed: [...followed],
-    unwell: unwell.map((each) => ({ ...each, since: formatTime(each.since) })),
+    caughtUp: [...caughtUp],
+    unhealthy: unhealthy.map((each) => ({ ...each, since: formatTime(each.since) })),
     ...(evidence ? { evidence } : {}),
     ...(step ? { step: serializeStep(step) } : {}),
     ...(failure ? { failure: serializeFailure(failure) } : {}),
   };
 }
 
-const serializeStep = ({ moved, since, counted, tallies }: StepTrial): NonNullable<WrittenRollout["step"]> => ({
+const serializeStep = ({ moved, since, countedUntil, tallies }: StepTrial): NonNullable<WrittenRollout["step"]> => ({
   moved: [...moved],
   since: formatTime(since),
-  counted,
+  countedUntil,
   tallies: [...tallies],
 });
 

@@ -15,9 +15,9 @@ import { excludedPerMillion } from "./green-health.ts";
 import type { GreenRollout } from "./rollout-state.ts";
 
 function scenarioOf(name: string): Scenario {
-  const scene = scenariosOf(4).find((each) => each.name === name);
-  if (!scene) throw new Error(`there is no scene ${name}`);
-  return scene;
+  const scenario = scenariosOf(4).find((each) => each.name === name);
+  if (!scenario) throw new Error(`there is no scenario ${name}`);
+  return scenario;
 }
 
 /** Every world from the spec's change of revision until nothing is left to do. */
@@ -39,8 +39,8 @@ const last = (worlds: readonly World[]): World => {
   return world;
 };
 
-const scene = scenarioOf("blue-green");
-const worlds = traceOf(scene);
+const scenario = scenarioOf("blue-green");
+const worlds = traceOf(scenario);
 const at = (stage: string, found = worlds) => {
   const world = found.findLast((each) => stageOf(each) === stage);
   if (!world) throw new Error(`it is never ${stage}`);
@@ -71,7 +71,7 @@ describe("a good release", () => {
       ...waiting,
       checkpoint: checkpoint && { ...checkpoint, state: "failed", message: "Full." },
     };
-    const planned = planFor(failed, scene);
+    const planned = planFor(failed, scenario);
     expect(planned.actions).toEqual([]);
     expect(waitOf(planned)).toMatchObject({ reason: "CheckpointFailed" });
     expect(healthOf(planned)?.message).toContain("s-before-b-g2 failed: Full. Remove the cause");
@@ -80,16 +80,16 @@ describe("a good release", () => {
   test("says which rate of defects its payments exclude", () => {
     expect([0, 1, 30_000, 3_000_000].map(excludedPerMillion)).toEqual([1_000_000, 950_000, 100, 1]);
     expect(
-      waitOf(planFor(at("AwaitingPromotion", worlds.slice(0, worlds.indexOf(at("AwaitingPromotion")))), scene)),
+      waitOf(planFor(at("AwaitingPromotion", worlds.slice(0, worlds.indexOf(at("AwaitingPromotion")))), scenario)),
     ).toMatchObject({ reason: "CheckpointPending" });
   });
 
   test("waits for a step that is too small for any seat, and says for what", () => {
     const first = worlds.find((each) => stageOf(each) === "Promoting");
-    const spec = scene.specs[1];
+    const spec = scenario.specs[1];
     if (!first || !spec) throw new Error("it is promoted");
     const small = { ...spec, rollout: { ...spec.rollout, stepPower: 1 } };
-    expect(waitOf(plan(small, observe(first, scene), now))).toMatchObject({
+    expect(waitOf(plan(small, observe(first, scenario), now))).toMatchObject({
       reason: "StepTooSmall",
       message: expect.stringContaining("s-r0-0 holds 2 power, but one step may only move 1."),
     });
@@ -97,16 +97,16 @@ describe("a good release", () => {
 
   test("is retried after a drained node caused a rollback, and first waits for a green without a seat", () => {
     const identity = "s-r0-0-g2";
-    const next = (stage: string, why: "silent" | "unreported", ms: number, change: object) => {
+    const next = (stage: string, reason: "silent" | "unreported", ms: number, change: object) => {
       const world = copyWorld(at(stage));
       const region = editRegion(world, 0);
       region.processes = region.processes.filter((each) => each.identity !== identity);
       for (const pod of region.pods) if (pod.name === identity) Object.assign(pod, change);
       const { memory } = world;
       if (!memory?.rollout) throw new Error("there is a rollout");
-      world.memory = { ...memory, rollout: { ...memory.rollout, unwell: [{ identity, why, since: now - ms }] } };
-      const { rollout } = planFor(world, scene).status.memory;
-      return [rollout?.stage, rollout?.failure?.reason, rollout?.failure?.again];
+      world.memory = { ...memory, rollout: { ...memory.rollout, unhealthy: [{ identity, reason, since: now - ms }] } };
+      const { rollout } = planFor(world, scenario).status.memory;
+      return [rollout?.stage, rollout?.failure?.reason, rollout?.failure?.retryable];
     };
     const away = { state: "unscheduled", node: "" };
     expect(next("Shadowing", "unreported", 60_000, away)).toEqual(["Shadowing", undefined, undefined]);
@@ -120,7 +120,7 @@ describe("a good release within its rollback window", () => {
   test("rolls back without a retired blue: a new identity takes its seat", () => {
     const world = { ...copyWorld(at("Promoted")), spec: 0 };
     for (const volume of editRegion(world, 0).volumes) if (volume.name.endsWith("-g1")) volume.verdict = "retired";
-    const outcome = converge(world, createWorldCache(scene), new Set());
+    const outcome = converge(world, createWorldCache(scenario), new Set());
     if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
     expect(holders(last(outcome.worlds))).toEqual(["g3", "g1", "g1", "g1"]);
     expect(revisions(last(outcome.worlds))).toEqual(["a", "a", "a", "a"]);
@@ -129,12 +129,12 @@ describe("a good release within its rollback window", () => {
   test.each([
     ["a person has one replaced whose node is up", "up", 2],
     ["a person has one replaced whose node is cut off", "cut", 2],
-    ["a node is lost and nobody says anything", "cut", 1],
+    ["a node is lost without notice", "cut", 1],
   ] as const)("keeps all seats when %s", (_, state, wanted) => {
-    const [former, spec] = scene.specs;
+    const [former, spec] = scenario.specs;
     const promoted = worlds.find((each) => stageOf(each) === "Promoted");
     if (!former || !spec || !promoted) throw new Error("it is never promoted");
-    const asking = createWorldCache({ ...scene, specs: [former, spec, { ...spec, replaced: ["s-r0-0-g2"] }] });
+    const asking = createWorldCache({ ...scenario, specs: [former, spec, { ...spec, replaced: ["s-r0-0-g2"] }] });
     const worldsWith = (from: World, wanted: number) => {
       const outcome = converge({ ...copyWorld(from), spec: wanted }, asking, new Set());
       if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
@@ -156,7 +156,7 @@ describe("a good release within its rollback window", () => {
 
   test("rolls back if a seat stays silent on a healthy node, but not if it has no node", () => {
     const found = worlds.find((each) => stageOf(each) === "Promoted");
-    const spec = scene.specs[1];
+    const spec = scenario.specs[1];
     const memory = found?.memory;
     const rollout = memory?.rollout;
     if (!found || !memory || !rollout || !spec) throw new Error("it is never promoted");
@@ -166,8 +166,8 @@ describe("a good release within its rollback window", () => {
       const region = editRegion(world, 0);
       region.processes = region.processes.filter((each) => each.identity !== identity);
       for (const pod of region.pods) if (pod.name === identity) Object.assign(pod, change);
-      const unwell = [{ identity, why: "silent" as const, since: now - silentMs }];
-      const snapshot = { ...observe(world, scene), memory: { ...memory, rollout: { ...rollout, unwell } } };
+      const unhealthy = [{ identity, reason: "silent" as const, since: now - silentMs }];
+      const snapshot = { ...observe(world, scenario), memory: { ...memory, rollout: { ...rollout, unhealthy } } };
       return plan(spec, snapshot, now).status.memory.rollout?.stage;
     };
     expect([stageAfter(60_000, {}), stageAfter(600_000, {})]).toEqual(["Promoted", "RollingBack"]);
@@ -178,35 +178,35 @@ describe("a good release within its rollback window", () => {
 
 describe("the rollback of a good release", () => {
   test("is the same under an operator that has no reports yet, which records nothing", () => {
-    const outcome = converge({ ...copyWorld(at("Promoted")), spec: 0 }, createWorldCache(scene), new Set());
+    const outcome = converge({ ...copyWorld(at("Promoted")), spec: 0 }, createWorldCache(scenario), new Set());
     const [world] =
       outcome.kind === "converged" ? outcome.worlds.filter((each) => stageOf(each) === "RollingBack") : [];
-    const spec = scene.specs[0];
+    const spec = scenario.specs[0];
     if (!world || !spec) throw new Error("it never goes back");
-    const { memory } = plan(spec, { ...observe(world, scene), reports: [] }, now).status;
+    const { memory } = plan(spec, { ...observe(world, scenario), reports: [] }, now).status;
     expect(memory).toEqual(world.memory);
   });
 
   test("begins with the other seats while one former identity is away", () => {
-    const outcome = converge({ ...copyWorld(at("Promoted")), spec: 0 }, createWorldCache(scene), new Set());
+    const outcome = converge({ ...copyWorld(at("Promoted")), spec: 0 }, createWorldCache(scenario), new Set());
     const back = outcome.kind === "converged" && outcome.worlds.find((each) => stageOf(each) === "RollingBack");
     if (!back) throw new Error("it never goes back");
     const world = copyWorld(back);
     for (const pod of editRegion(world, 0).pods) if (pod.name === "s-r0-0-g1") pod.healthy = false;
     const seats = [back, world].map((each) =>
-      planFor(each, scene).actions.flatMap((action) => (action.kind === "acquire-lock" ? action.claim.seats : [])),
+      planFor(each, scenario).actions.flatMap((action) => (action.kind === "acquire-lock" ? action.claim.seats : [])),
     );
     expect(seats).toEqual([["s-r0-0"], ["s-r1-0"]]);
   });
 });
 
 describe("a swarm that hibernates during a rollout", () => {
-  const [former, spec] = scene.specs;
-  if (!former || !spec) throw new Error("the scene has a rollout");
+  const [former, spec] = scenario.specs;
+  if (!former || !spec) throw new Error("the scenario has a rollout");
   // In the model's sleep more time passes than this deadline allows.
   const awake = { ...spec, rollout: { ...spec.rollout, deadline: tick } };
   const asleep = { ...awake, hibernate: true };
-  const view = createWorldCache({ ...scene, specs: [former, awake, asleep] });
+  const view = createWorldCache({ ...scenario, specs: [former, awake, asleep] });
   const movedIn = (world: World) => holders(world).filter((key) => key === "g2").length;
   const found = (stage: string, moved: number) => {
     const world = worlds.find((each) => stageOf(each) === stage && movedIn(each) === moved);
@@ -215,7 +215,7 @@ describe("a swarm that hibernates during a rollout", () => {
     return { world, memory, rollout: memory.rollout };
   };
   const worldsWith = (from: World, wanted: Desired) => {
-    const outcome = converge({ ...copyWorld(from), spec: view.scene.specs.indexOf(wanted) }, view, new Set());
+    const outcome = converge({ ...copyWorld(from), spec: view.scenario.specs.indexOf(wanted) }, view, new Set());
     if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
     return outcome.worlds;
   };
@@ -239,7 +239,7 @@ describe("a swarm that hibernates during a rollout", () => {
     for (const pod of region.pods) if (pod.name === identity) Object.assign(pod, { state: "unscheduled", node: "" });
     const gateways = { wanted: 2, ready: 0, revision: "b", replaced: true, message: "" };
     const next = (known: GreenRollout) => {
-      const snapshot = { ...observe(world, scene), memory: { ...memory, rollout: known }, gateways };
+      const snapshot = { ...observe(world, scenario), memory: { ...memory, rollout: known }, gateways };
       return plan(spec, snapshot, now).status.memory.rollout;
     };
     const woken = next({ ...rollout, gatewaysSince: now - 2 * tick, idleSince: now - tick });
@@ -247,17 +247,17 @@ describe("a swarm that hibernates during a rollout", () => {
     expect(woken).toMatchObject({
       stage: "Promoting",
       gatewaysSince: now,
-      unwell: [{ identity, why: "silent", since: now }],
+      unhealthy: [{ identity, reason: "silent", since: now }],
     });
     const stageAfter = (silentMs: number) =>
-      next({ ...woken, unwell: woken.unwell.map((each) => ({ ...each, since: now - silentMs })) })?.stage;
+      next({ ...woken, unhealthy: woken.unhealthy.map((each) => ({ ...each, since: now - silentMs })) })?.stage;
     expect([stageAfter(60_000), stageAfter(600_000)]).toEqual(["Promoting", "RollingBack"]);
   });
 
   test("keeps the rest of the rollback window, which the status remembers", () => {
     const { world, memory, rollout } = found("Promoted", 4);
     const times = { since: now - 60_000, gatewaysSince: now - 30_000 };
-    const snapshot = { ...observe(world, scene), memory: { ...memory, rollout: { ...rollout, ...times } } };
+    const snapshot = { ...observe(world, scenario), memory: { ...memory, rollout: { ...rollout, ...times } } };
     const written = toStatus(plan(asleep, snapshot, now).status, snapshot, "");
     const remembered = memoryOf(statusSchema.parse(JSON.parse(JSON.stringify(written))));
     expect(remembered?.rollout).toMatchObject({ stage: "Promoted", ...times, idleSince: now });
@@ -275,8 +275,8 @@ describe("a bad release", () => {
     ["stalls", "Shadowing", 0, "GreenStalled", "has stood still for 30 s, more than 8 blocks behind height 1000"],
     ["dies of a seat", "Promoting", 1, "GreenCrashed", "ended by itself with exit code 70"],
   ])("that %s is found while %s, with %i seats moved", (flaw, stage, moved, reason, words) => {
-    const scene = scenarioOf(`blue-green that ${flaw}`);
-    const worlds = traceOf(scene);
+    const scenario = scenarioOf(`blue-green that ${flaw}`);
+    const worlds = traceOf(scenario);
     expect(stages(worlds).slice(-3)).toEqual([stage, "RollingBack", reason]);
     const end = last(worlds);
     expect([holders(end), revisions(end)]).toEqual([
@@ -284,7 +284,7 @@ describe("a bad release", () => {
       ["a", "a", "a", "a"],
     ]);
     expect(end.memory?.failedRollout?.moved).toBe(moved);
-    expect(healthOf(planFor(end, scene))).toMatchObject({
+    expect(healthOf(planFor(end, scenario))).toMatchObject({
       status: "False",
       reason,
       message: expect.stringContaining(words),
@@ -292,39 +292,41 @@ describe("a bad release", () => {
   });
 
   test("that lags is waited for only while it makes progress", () => {
-    const scene = scenarioOf("blue-green that stalls");
-    const world = traceOf(scene).find(({ memory }) => memory?.rollout?.unwell.some(({ why }) => why === "behind"));
+    const scenario = scenarioOf("blue-green that stalls");
+    const world = traceOf(scenario).find(({ memory }) =>
+      memory?.rollout?.unhealthy.some(({ reason }) => reason === "behind"),
+    );
     const rollout = world?.memory?.rollout;
-    const spec = scene.specs[1];
-    if (!world?.memory || !rollout || !spec) throw new Error("nobody is behind");
+    const spec = scenario.specs[1];
+    if (!world?.memory || !rollout || !spec) throw new Error("no green is behind");
     const stageWith = (height: number) => {
-      const unwell = rollout.unwell.map((each) => ({ ...each, height, since: now - 60_000 }));
-      const memory = { ...world.memory, rollout: { ...rollout, unwell } } as World["memory"];
-      return plan(spec, { ...observe(world, scene), memory }, now).status.memory.rollout?.stage;
+      const unhealthy = rollout.unhealthy.map((each) => ({ ...each, height, since: now - 60_000 }));
+      const memory = { ...world.memory, rollout: { ...rollout, unhealthy } } as World["memory"];
+      return plan(spec, { ...observe(world, scenario), memory }, now).status.memory.rollout?.stage;
     };
-    const stands = rollout.unwell[0]?.height ?? 0;
+    const stands = rollout.unhealthy[0]?.height ?? 0;
     expect([stageWith(stands - 1), stageWith(stands)]).toEqual([rollout.stage, "RollingBack"]);
   });
 
   test("that dies once it has every seat is replaced on the volumes that it has", () => {
-    const scene = scenarioOf("blue-green that dies at last");
-    const worlds = traceOf(scene);
+    const scenario = scenarioOf("blue-green that dies at last");
+    const worlds = traceOf(scenario);
     expect(stages(worlds).slice(-3)).toEqual(["Promoted", "Recovering", "GreenFleetCrashed"]);
     expect([holders(last(worlds)), revisions(last(worlds))]).toEqual([
       ["g2", "g2", "g2", "g2"],
       ["a", "a", "a", "a"],
     ]);
     const halted = worlds.find((each) => stageOf(each) === "Recovering");
-    expect(halted && healthOf(planFor(halted, scene))?.message).toContain(
+    expect(halted && healthOf(planFor(halted, scenario))?.message).toContain(
       "the chain has stopped, and no payment is lost",
     );
   });
 });
 
 describe("gateways", () => {
-  const scene = scenarioOf("blue-green");
-  const worlds = traceOf(scene);
-  const spec = scene.specs[1];
+  const scenario = scenarioOf("blue-green");
+  const worlds = traceOf(scenario);
+  const spec = scenario.specs[1];
   const serving = { wanted: 2, ready: 2, revision: "a", replaced: true, message: "" };
   /** The plan for the last world of a long stage, which has waited for gateways for `late` ms. */
   const planAt = (stage: string, gateways: Gateways, late = 0): Plan => {
@@ -333,14 +335,14 @@ describe("gateways", () => {
     if (!world || !memory?.rollout || !spec) throw new Error(`it is never ${stage}`);
     const times = { since: now - tick, gatewaysSince: now - late };
     const known = { ...memory, rollout: { ...memory.rollout, ...times } };
-    return plan(spec, { ...observe(world, scene), memory: known, gateways }, now);
+    return plan(spec, { ...observe(world, scenario), memory: known, gateways }, now);
   };
   const next = ({ status }: Plan) => status.memory.rollout?.stage;
 
   test("go on with the former release until the promotion is decided, one of the new release beside them", () => {
     const made = worlds.map((world) => {
-      const snapshot = { ...observe(world, scene), gateways: serving };
-      return [stageOf(world), plan(scene.specs[1] as Desired, snapshot, now).gateways] as const;
+      const snapshot = { ...observe(world, scenario), gateways: serving };
+      return [stageOf(world), plan(scenario.specs[1] as Desired, snapshot, now).gateways] as const;
     });
     expect(Object.fromEntries(made)).toEqual({
       "-": { serving: "b", green: undefined },
@@ -353,7 +355,7 @@ describe("gateways", () => {
     const back = traceOf(scenarioOf("blue-green that dies of a seat")).findLast(
       (each) => stageOf(each) === "RollingBack",
     );
-    expect(back && planFor(back, scene).gateways).toEqual({ serving: "a", green: undefined });
+    expect(back && planFor(back, scenario).gateways).toEqual({ serving: "a", green: undefined });
   });
 
   test("follow pods that are replaced one by one once every seat votes with the new release", () => {
@@ -407,29 +409,29 @@ describe("gateways", () => {
 
 describe("steps that are analysed", () => {
   test("each waits for its evidence, and says so", () => {
-    const scene = scenarioOf("blue-green in steps that are analysed");
-    const worlds = traceOf(scene);
+    const scenario = scenarioOf("blue-green in steps that are analysed");
+    const worlds = traceOf(scenario);
     expect(holders(last(worlds))).toEqual(["g2", "g2", "g2", "g2"]);
     const steps = worlds.flatMap(({ memory }) => memory?.rollout?.step ?? []);
     expect([...new Set(steps.map(({ moved }) => moved.length))]).toEqual([1, 2, 3]);
     const waiting = worlds.find(({ memory }) => memory?.rollout?.step);
-    expect(waiting && waitOf(planFor(waiting, scene))).toMatchObject({
+    expect(waiting && waitOf(planFor(waiting, scenario))).toMatchObject({
       reason: "StepAnalysed",
       message: "ViewTimeouts: there are no samples of both sides yet.",
     });
   });
 
   test("an inconclusive one is no fault while a person has paused the rollout", () => {
-    const { measured: _, ...scene } = scenarioOf("blue-green that is measured to be worse");
-    const world = traceOf(scene).find(({ memory }) => memory?.rollout?.step);
-    const spec = scene.specs[1];
+    const { measured: _, ...scenario } = scenarioOf("blue-green that is measured to be worse");
+    const world = traceOf(scenario).find(({ memory }) => memory?.rollout?.step);
+    const spec = scenario.specs[1];
     const memory = world?.memory;
     const rollout = memory?.rollout;
     if (!world || !memory || !rollout?.step || !spec) throw new Error("no step is analysed");
     const old = { ...memory, rollout: { ...rollout, step: { ...rollout.step, since: now - 600_000 } } };
     const stageWith = (order: Desired["rollout"]["order"]) => {
       const desired = { ...spec, rollout: { ...spec.rollout, order } };
-      return plan(desired, { ...observe(world, scene), memory: old }, now).status.memory.rollout?.stage;
+      return plan(desired, { ...observe(world, scenario), memory: old }, now).status.memory.rollout?.stage;
     };
     expect(stageWith({ word: "pause", revision: "b", at: "1" })).toBe("Promoting");
     expect(stageWith({ word: "resume", revision: "b", at: "2" })).toBe("RollingBack");
@@ -439,8 +441,8 @@ describe("steps that are analysed", () => {
     ["AnalysisFailed", "worse", "50.00 % against 0.50 %"],
     ["AnalysisInconclusive", undefined, "there are no samples of both sides yet"],
   ] as const)("%s: the first seat goes back, and no other has moved", (reason, measured, message) => {
-    const { measured: _, ...scene } = scenarioOf("blue-green that is measured to be worse");
-    const worlds = traceOf(measured ? { ...scene, measured } : scene);
+    const { measured: _, ...scenario } = scenarioOf("blue-green that is measured to be worse");
+    const worlds = traceOf(measured ? { ...scenario, measured } : scenario);
     const moved = worlds.map((each) => holders(each).filter((key) => key === "g2").length);
     expect(Math.max(...moved)).toBe(1);
     expect(holders(last(worlds))).toEqual(["g1", "g1", "g1", "g1"]);

@@ -79,10 +79,10 @@ export function gatewayFault(facts: Facts, rollout: GreenRollout): Fault | undef
     return {
       reason: "GatewayCrashed",
       message: `The gateway of the new release ended by itself with exit code ${green.lastEnd?.exitCode}. See its log.`,
-      again: false,
+      retryable: false,
     };
   const { gatewaysSince = facts.now } = rollout;
   return facts.now - gatewaysSince >= replaceTimeoutMs(wanted)
-    ? { reason: "GatewaysNotReady", message: describeGatewayWait(facts, rollout) ?? "", again: false }
+    ? { reason: "GatewaysNotReady", message: describeGatewayWait(facts, rollout) ?? "", retryable: false }
     : undefined;
 }

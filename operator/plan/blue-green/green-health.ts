@@ -43,7 +43,7 @@ const isExcused = ({ desired }: Facts, green: Identity | undefined): boolean =>
   green === undefined ||
   desired.replaced.includes(green.name) ||
   (green.loss
-    ? infrastructureLosses.includes(green.loss.why)
+    ? infrastructureLosses.includes(green.loss.reason)
     : green.pod?.state !== "running" || !green.pod.started || green.pod.deleting);
 
 /** Leaves out greens that are excused, once the release is promoted: they come back, or others take their seats. */
@@ -54,9 +54,9 @@ const stayingSeats = (facts: Facts, rollout: GreenRollout): readonly GreenSeat[]
 export interface Fault {
   readonly reason: string;
   readonly message: string;
-  readonly again: boolean;
+  readonly retryable: boolean;
 }
-const fault = (reason: string, message: string, again = false): Fault => ({ reason, message, again });
+const fault = (reason: string, message: string, retryable = false): Fault => ({ reason, message, retryable });
 
 /**
  * How long a green member may be silent, ms. A quorum's reports prove the silence at once; only a restart excuses it.
@@ -76,23 +76,23 @@ const timeoutsMs = { silent: silentTimeoutMs, behind: stalledTimeoutMs };
 /** Greens that are silent, behind or unreported, each with the time when that was first seen. */
 export function findUnhealthyGreens(facts: Facts, chain: Chain, rollout: GreenRollout): readonly UnhealthyGreen[] {
   return stayingSeats(facts, rollout).flatMap(({ green, seat, moved }): readonly UnhealthyGreen[] => {
-    const why = green && whyUnhealthy(chain, rollout, green, seat, moved);
-    if (!green || !why) return [];
-    const before = rollout.unwell.find(({ identity }) => identity === green.name);
+    const reason = green && whyUnhealthy(chain, rollout, green, seat, moved);
+    if (!green || !reason) return [];
+    const before = rollout.unhealthy.find(({ identity }) => identity === green.name);
     // A learner that still advances will catch up, however slow its machine is, so each new height resets its deadline.
-    const height = why === "behind" ? heightOf(green.report) : undefined;
-    const since = before?.why === why && before.height === height ? before.since : facts.now;
-    return [{ identity: green.name, why, since, ...(height === undefined ? {} : { height }) }];
+    const height = reason === "behind" ? heightOf(green.report) : undefined;
+    const since = before?.reason === reason && before.height === height ? before.since : facts.now;
+    return [{ identity: green.name, reason, since, ...(height === undefined ? {} : { height }) }];
   });
 }
 
 function whyUnhealthy(
   chain: Chain,
-  { followed }: GreenRollout,
+  { caughtUp }: GreenRollout,
   green: Identity,
   seat: Seat,
   moved: boolean,
-): UnhealthyGreen["why"] | undefined {
+): UnhealthyGreen["reason"] | undefined {
   // A new leader among the operators has not received every report yet, but the pod's state stands in the API.
   // Readiness says nothing here: learners are never ready.
   const unheard = green.pod?.state === "running" ? undefined : "unreported";
@@ -100,7 +100,7 @@ function whyUnhealthy(
     const voting = chain.voting.get(seat.id);
     return voting === "yes" ? undefined : voting === "no" ? "silent" : unheard;
   }
-  if (!followed.includes(green.name)) return undefined;
+  if (!caughtUp.includes(green.name)) return undefined;
   const height = heightOf(green.report);
   if (height < 0) return unheard;
   return height < chain.height - maxLagBlocks ? "behind" : undefined;
@@ -115,7 +115,7 @@ export function findReleaseFault(facts: Facts, chain: Chain, rollout: GreenRollo
     firstFault(greens, checkCrashed) ??
     firstFault(staying, ({ green }) => green && checkLost(green)) ??
     firstFault(staying, checkVanished) ??
-    firstFault(rollout.unwell, (each) => checkUnhealthyTimeout(facts, chain, rollout, each)) ??
+    firstFault(rollout.unhealthy, (each) => checkUnhealthyTimeout(facts, chain, rollout, each)) ??
     checkDeadline(facts, rollout)
   );
 }
@@ -138,7 +138,7 @@ function checkStateRoot({ now }: Facts, { name, report, loss }: Identity): Fault
       "StateRootMismatch",
       `${name} computed another state than the chain certified: height ${mismatch.height}, expected ${mismatch.expected}, computed ${mismatch.computed}.`,
     );
-  if (loss?.why === "quarantined" && now - loss.since >= evidenceTimeoutMs)
+  if (loss?.reason === "quarantined" && now - loss.since >= evidenceTimeoutMs)
     return fault(
       "GreenQuarantined",
       `${name} quarantined itself: its state differs from the certified one. See its log.`,
@@ -165,36 +165,36 @@ function checkCrashed({ name, pod }: Identity): Fault | undefined {
 }
 
 const checkLost = ({ name, loss }: Identity): Fault | undefined =>
-  loss?.due ? fault("GreenLost", `${name} is lost: ${loss.why.replaceAll("-", " ")}.`, true) : undefined;
+  loss?.due ? fault("GreenLost", `${name} is lost: ${loss.reason.replaceAll("-", " ")}.`, true) : undefined;
 
 /** The fault of a green identity that was made and has neither pod nor volume any more. */
 function checkVanished({ pair, seat: { memory }, green }: GreenSeat): Fault | undefined {
-  const made =
-    memory !== undefined && (memory.generation > pair.green || (memory.generation === pair.green && memory.made));
-  return made && !green ? fault("GreenLost", `${greenName(pair)} no longer exists.`, true) : undefined;
+  const volumeSeen =
+    memory !== undefined && (memory.generation > pair.green || (memory.generation === pair.green && memory.volumeSeen));
+  return volumeSeen && !green ? fault("GreenLost", `${greenName(pair)} no longer exists.`, true) : undefined;
 }
 
 function checkUnhealthyTimeout(
   facts: Facts,
   chain: Chain,
-  { stage, followed }: GreenRollout,
-  { identity, why, since }: UnhealthyGreen,
+  { stage, caughtUp }: GreenRollout,
+  { identity, reason, since }: UnhealthyGreen,
 ): Fault | undefined {
   const { now, desired, identities } = facts;
-  const isAway = why === "silent" && (stage === "Promoted" || !followed.includes(identity));
-  const limit = why === "unreported" || isAway ? desired.identityTimeout + restartGraceMs : timeoutsMs[why];
+  const isAway = reason === "silent" && (stage === "Promoted" || !caughtUp.includes(identity));
+  const limit = reason === "unreported" || isAway ? desired.identityTimeout + restartGraceMs : timeoutsMs[reason];
   if (now - since < limit) return undefined;
   const seconds = `${limit / 1_000} s`;
-  const again = isExcused(
+  const retryable = isExcused(
     facts,
     identities.find(({ name }) => name === identity),
   );
-  switch (why) {
+  switch (reason) {
     case "silent":
       return fault(
         "GreenSilent",
         `${identity} holds its seat, but a quorum has received no vote from it for ${seconds}.`,
-        again,
+        retryable,
       );
     case "behind":
       return fault(
@@ -202,12 +202,16 @@ function checkUnhealthyTimeout(
         `${identity} has stood still for ${seconds}, more than ${maxLagBlocks} blocks behind height ${chain.height}.`,
       );
     case "unreported":
-      return fault("GreenUnreachable", `The pod of ${identity} has not run for ${seconds}.`, again);
+      return fault("GreenUnreachable", `The pod of ${identity} has not run for ${seconds}.`, retryable);
   }
 }
 
-function checkDeadline({ now, desired }: Facts, { stage, began, heldSince = now }: GreenRollout): Fault | undefined {
-  if ((stage !== "Starting" && stage !== "Shadowing") || heldSince - began < desired.rollout.deadline) return undefined;
+function checkDeadline(
+  { now, desired }: Facts,
+  { stage, startedAt, heldSince = now }: GreenRollout,
+): Fault | undefined {
+  if ((stage !== "Starting" && stage !== "Shadowing") || heldSince - startedAt < desired.rollout.deadline)
+    return undefined;
   return fault(
     "DeadlineExceeded",
     `The green fleet was not ready for promotion ${desired.rollout.deadline / 1_000} s after it began (rollout.deadlineSeconds).`,

@@ -7,9 +7,9 @@ import { copyWorld, editRegion, now, type Scenario, tick, type World } from "../
 import { createWorldCache } from "../model-checker/world-cache.ts";
 
 function scenarioOf(name: string): Scenario {
-  const scene = scenariosOf(4).find((each) => each.name === name);
-  if (!scene) throw new Error(`there is no scene ${name}`);
-  return scene;
+  const scenario = scenariosOf(4).find((each) => each.name === name);
+  if (!scenario) throw new Error(`there is no scenario ${name}`);
+  return scenario;
 }
 
 /** Every world from this one, with another spec, until nothing is left to do. */
@@ -25,12 +25,15 @@ function first(worlds: readonly World[], isWanted: (world: World) => boolean): W
   return world;
 }
 
-const scene = scenarioOf("blue-green");
-const promoted = first(traceFrom(runningWorld(scene), 1, scene), ({ memory }) => memory?.rollout?.stage === "Promoted");
+const scenario = scenarioOf("blue-green");
+const promoted = first(
+  traceFrom(runningWorld(scenario), 1, scenario),
+  ({ memory }) => memory?.rollout?.stage === "Promoted",
+);
 
 test("in a rollback, a blue whose volume no node can mount gets the usual timeout", () => {
   const world = copyWorld(
-    first(traceFrom(promoted, 0, scene), ({ memory }) => memory?.rollout?.stage === "RollingBack"),
+    first(traceFrom(promoted, 0, scenario), ({ memory }) => memory?.rollout?.stage === "RollingBack"),
   );
   const region = editRegion(world, 0);
   const identity = "s-r0-0-g1";
@@ -39,8 +42,8 @@ test("in a rollback, a blue whose volume no node can mount gets the usual timeou
   const newestAfter = (ms: number) => {
     const { memory } = world;
     if (!memory) throw new Error("it is going back");
-    const lost = [{ identity, since: now - ms, why: "unscheduled" as const }];
-    const { seats } = planFor({ ...world, memory: { ...memory, lost } }, scene).status.memory;
+    const lost = [{ identity, since: now - ms, reason: "unscheduled" as const }];
+    const { seats } = planFor({ ...world, memory: { ...memory, lost } }, scenario).status.memory;
     return seats.find(({ seat }) => seat === "s-r0-0")?.generation;
   };
   expect([newestAfter(0), newestAfter(tick)]).toEqual([2, 3]);
@@ -53,9 +56,9 @@ test("the successor of a lost green never runs the former release on what the ne
   const lost = region.pods.find(({ name }) => name === "s-r0-0-g2")?.node;
   for (const node of region.nodes) if (node.name === lost) node.state = "cut";
   const podsOf = ({ regions }: World) => regions.flatMap(({ pods }) => pods.filter(({ name }) => name === successor));
-  const begun = first(traceFrom(world, 1, scene), (each) => podsOf(each).some(({ started }) => started));
+  const begun = first(traceFrom(world, 1, scenario), (each) => podsOf(each).some(({ started }) => started));
   expect(begun.memory?.rollout?.stage).toBe("Promoted");
-  const back = traceFrom(begun, 0, scene);
+  const back = traceFrom(begun, 0, scenario);
   expect(new Set(back.flatMap(podsOf).map(({ revision }) => revision))).toEqual(new Set(["b"]));
   const holders = back.at(-1)?.chain?.current.members.map(({ blsKey }) => blsKey.slice(-2));
   expect(holders).toEqual(["g1", "g1", "g1", "g1"]);

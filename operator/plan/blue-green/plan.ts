@@ -58,7 +58,7 @@ function admitGreens(facts: Facts, chain: Chain, rollout: GreenRollout): readonl
     "BlueGreen",
   );
   if (admitted) return [waitIfChainBusy(facts, chain) ?? admitted];
-  const behind = seats.flatMap(({ green }) => (green && !rollout.followed.includes(green.name) ? [green] : []));
+  const behind = seats.flatMap(({ green }) => (green && !rollout.caughtUp.includes(green.name) ? [green] : []));
   return behind.flatMap((green) => inTopic(waitForCatchUp(chain, green)));
 }
 
@@ -90,7 +90,7 @@ function awaitPromotion(facts: Facts, rollout: GreenRollout): Decision {
   const proven = describeEvidence(rollout);
   if (isPaused(facts, rollout))
     return wait("BlueGreen", "Paused", `${proven} The rollout is paused; continue it with swarm resume.`);
-  if (!rollout.consented)
+  if (!rollout.approved)
     return wait("BlueGreen", "AwaitingPromotion", `${proven} The rollout waits for swarm promote.`);
   const window = promotionWindow(facts, rollout);
   if (window !== undefined) return wait("BlueGreen", "MaintenanceWindow", `${proven} ${window}`);

@@ -17,7 +17,7 @@ const blueGreen = (podRevision: string, more: Partial<DesiredRollout> = {}) => (
 });
 const command = (verb: RolloutCommand["word"], at: string) =>
   blueGreen("b", { auto: false, order: { word: verb, revision: "b", at } });
-const scene: Scenario = {
+const scenario: Scenario = {
   name: "words",
   specs: [
     blueGreen("a"),
@@ -33,16 +33,16 @@ const scene: Scenario = {
   deletes: false,
   namespaced: false,
 };
-const [former, green, pausedOnce, resumed, pausedAgain, promoted, rolledBack, rolledBackAgain] = scene.specs.keys();
+const [former, green, pausedOnce, resumed, pausedAgain, promoted, rolledBack, rolledBackAgain] = scenario.specs.keys();
 
 /** The world after this many rounds of operator and model, with the given spec. */
 function after(rounds: number, before: World, spec = 0): World {
   let world = copyWorld(before);
   world.spec = spec;
   for (let round = 0; round < rounds; round += 1) {
-    const planned = planFor(world, scene);
-    world = performPrefix(world, planned, planned.actions.length, scene, true).next;
-    world = progressEvents(world, scene)[0]?.next ?? world;
+    const planned = planFor(world, scenario);
+    world = performPrefix(world, planned, planned.actions.length, scenario, true).next;
+    world = progressEvents(world, scenario)[0]?.next ?? world;
   }
   return world;
 }
@@ -51,21 +51,21 @@ const settled = (before: World, spec?: number) => after(60, before, spec);
 const stageOf = ({ memory }: World) => memory?.rollout?.stage ?? memory?.failedRollout?.reason;
 
 test("a rollout is paused, resumed and paused again", () => {
-  const held = settled(after(1, runningWorld(scene), green), pausedOnce);
+  const held = settled(after(1, runningWorld(scenario), green), pausedOnce);
   expect(stageOf(held)).toBe("Starting");
-  expect(planFor(held, scene).status.rollout).toMatchObject({ stage: "Starting", paused: true, until: undefined });
+  expect(planFor(held, scenario).status.rollout).toMatchObject({ stage: "Starting", paused: true, until: undefined });
   const further = after(1, held, resumed);
   expect(stageOf(further)).toBe("Shadowing");
   const again = settled(further, pausedAgain);
   expect(stageOf(again)).toBe("Shadowing");
-  const { status } = planFor(settled(again, promoted), scene);
+  const { status } = planFor(settled(again, promoted), scenario);
   expect(status.rollout).toMatchObject({ stage: "Promoted", paused: false, updatedSeats: 4 });
   expect(status.rollout?.until).toBe((status.rollout?.since ?? 0) + four.rollout.rollbackWindow);
 });
 
 test("paused time does not count towards a rollout's deadline", () => {
-  const held = settled(after(1, runningWorld(scene), green), pausedOnce);
-  const seen = observe(held, scene);
+  const held = settled(after(1, runningWorld(scenario), green), pausedOnce);
+  const seen = observe(held, scenario);
   const { deadline } = four.rollout;
   const later = (desired: Desired, memory: PlannerState | undefined, at: number): PlannerState => {
     const reports = seen.reports.map((each) => ({ ...each, observedAt: at }));
@@ -75,7 +75,7 @@ test("paused time does not count towards a rollout's deadline", () => {
   const still = later(command("pause", "1"), held.memory, end);
   expect(still.rollout).toMatchObject({ stage: "Starting", heldSince: now });
   const goesOn = later(command("resume", "2"), still, end);
-  expect(goesOn.rollout).toMatchObject({ stage: "Shadowing", began: end });
+  expect(goesOn.rollout).toMatchObject({ stage: "Shadowing", startedAt: end });
   expect(later(command("resume", "2"), goesOn, end + deadline).rollout).toMatchObject({
     stage: "RollingBack",
     failure: { reason: "DeadlineExceeded" },
@@ -83,7 +83,7 @@ test("paused time does not count towards a rollout's deadline", () => {
 });
 
 test("a command for an earlier rollout of the same revision does not apply to the next", () => {
-  const waiting = settled(runningWorld(scene), green);
+  const waiting = settled(runningWorld(scenario), green);
   expect(stageOf(waiting)).toBe("AwaitingPromotion");
   const back = settled(waiting, rolledBack);
   expect(stageOf(back)).toBe("RolledBack");

@@ -1,7 +1,6 @@
 /** The planner's state of a blue-green rollout, written to the status before any action for it. */
 import type { Tally } from "../../analysis/verdict.ts";
 import { identityName } from "../desired-state.ts";
-import type { PlannerState, Pod } from "../snapshot.ts";
 
 export type RolloutStage =
   /** Greens are created, admitted as learners, and catch up. */
@@ -39,7 +38,7 @@ export interface Failure {
   /** ms since the Unix epoch. */
   readonly at: number;
   /** Whether the release is tried again, because it is not at fault. */
-  readonly again: boolean;
+  readonly retryable: boolean;
   /** Number of seats that greens held at that time. */
   readonly moved: number;
 }
@@ -47,7 +46,7 @@ export interface Failure {
 /** A green that is silent, behind or unreported, and since when, ms since the Unix epoch. */
 export interface UnhealthyGreen {
   readonly identity: string;
-  readonly why: "behind" | "silent" | "unreported";
+  readonly reason: "behind" | "silent" | "unreported";
   readonly since: number;
   /** Height at which a green that is behind has stood since then. */
   readonly height?: number | undefined;
@@ -68,7 +67,7 @@ export interface GreenRollout {
   /** When the stage began, ms since the Unix epoch. */
   readonly since: number;
   /** When the rollout began, ms since the Unix epoch. */
-  readonly began: number;
+  readonly startedAt: number;
   /** Since when the swarm hibernates or is paused, ms since the Unix epoch; absent while it does not. */
   readonly idleSince?: number | undefined;
   /** Since when a person has paused the rollout, ms since the Unix epoch; absent while it goes on. */
@@ -77,10 +76,10 @@ export interface GreenRollout {
   readonly gatewaysSince?: number | undefined;
   readonly seats: readonly BlueGreenPair[];
   /** Greens that have caught up once; from then on they are expected to keep up. */
-  readonly followed: readonly string[];
-  readonly unwell: readonly UnhealthyGreen[];
+  readonly caughtUp: readonly string[];
+  readonly unhealthy: readonly UnhealthyGreen[];
   /** Whether the promotion is approved, by a person or because the spec asks for no approval. */
-  readonly consented: boolean;
+  readonly approved: boolean;
   /** The command present when the rollout began, with its time: it was meant for an earlier rollout. */
   readonly before: string;
   readonly evidence: ShadowEvidence | undefined;
@@ -96,7 +95,7 @@ export interface StepTrial {
   /** ms since the Unix epoch. */
   readonly since: number;
   /** End of the newest window counted, ms since the Unix epoch. */
-  readonly counted: number;
+  readonly countedUntil: number;
   readonly tallies: readonly Tally[];
 }
 
@@ -104,28 +103,33 @@ export interface StepTrial {
 export interface FailedRollout extends Failure {
   readonly revision: string;
   /** When blues held all seats again, ms since the Unix epoch. */
-  readonly ended: number;
+  readonly endedAt: number;
 }
 
-const pairOf = (memory: PlannerState, seat: string): BlueGreenPair | undefined =>
+/** The part of the planner's state that holds the current rollout. */
+interface RolloutMemory {
+  readonly rollout?: GreenRollout | undefined;
+}
+
+const pairOf = (memory: RolloutMemory, seat: string): BlueGreenPair | undefined =>
   memory.rollout?.seats.find((each) => each.seat === seat);
 
 /** Whether the rollout created this identity. */
-export const isGreen = (memory: PlannerState, { seat, generation }: { seat: string; generation: number }): boolean =>
+export const isGreen = (memory: RolloutMemory, { seat, generation }: { seat: string; generation: number }): boolean =>
   pairOf(memory, seat)?.green === generation;
 
 /** An identity, as far as its revision depends on it. */
 export interface IdentityGeneration {
   readonly seat: string;
   readonly generation: number;
-  readonly pod?: Pick<Pod, "revision"> | undefined;
+  readonly pod?: { readonly revision: string } | undefined;
 }
 
 /**
  * Whether this identity is made in the place of a green that was lost or replaced after the promotion. It runs the same
  * release, and becomes the seat's green. In a rollback that shows only by its pod: others are made for the former one.
  */
-export function isSuccessor(memory: PlannerState, { seat, generation, pod }: IdentityGeneration): boolean {
+export function isSuccessor(memory: RolloutMemory, { seat, generation, pod }: IdentityGeneration): boolean {
   const { rollout } = memory;
   const pair = pairOf(memory, seat);
   if (!rollout || !pair || generation <= pair.green || generation === pair.blue) return false;
@@ -133,7 +137,7 @@ export function isSuccessor(memory: PlannerState, { seat, generation, pod }: Ide
 }
 
 /** Whether this identity takes the seat back in a rollback. */
-export const isBlue = (memory: PlannerState, { seat, generation }: { seat: string; generation: number }): boolean =>
+export const isBlue = (memory: RolloutMemory, { seat, generation }: { seat: string; generation: number }): boolean =>
   pairOf(memory, seat)?.blue === generation;
 
 export const greenName = ({ seat, green }: BlueGreenPair): string => identityName(seat, green);

@@ -78,17 +78,17 @@ const isExplainedByNodeLoss = ({ memory: { failedRollout }, snapshot }: Facts): 
  * expected to keep up once they have caught up again.
  */
 function withoutIdleTime(rollout: GreenRollout, now: number): GreenRollout {
-  const { since, began, idleSince, heldSince } = rollout;
+  const { since, startedAt, idleSince, heldSince } = rollout;
   if (idleSince === undefined) return rollout;
   const idle = now - idleSince;
   return {
     ...rollout,
     idleSince: undefined,
     since: since + idle,
-    began: began + idle,
+    startedAt: startedAt + idle,
     heldSince: heldSince && heldSince + idle,
-    followed: [],
-    unwell: [],
+    caughtUp: [],
+    unhealthy: [],
     step: undefined,
     // Gateways start again as well, and get as long as the first time.
     gatewaysSince: undefined,
@@ -101,10 +101,15 @@ function withoutIdleTime(rollout: GreenRollout, now: number): GreenRollout {
  */
 function withoutPausedTime(facts: Facts, rollout: GreenRollout): GreenRollout {
   const { now } = facts;
-  const { heldSince, began, step } = rollout;
+  const { heldSince, startedAt, step } = rollout;
   if (isPaused(facts, rollout)) return { ...rollout, heldSince: heldSince ?? now };
   if (heldSince === undefined) return rollout;
-  return { ...rollout, heldSince: undefined, began: began + now - heldSince, step: step && { ...step, since: now } };
+  return {
+    ...rollout,
+    heldSince: undefined,
+    startedAt: startedAt + now - heldSince,
+    step: step && { ...step, since: now },
+  };
 }
 
 /**
@@ -128,7 +133,7 @@ export function greenGenerations(rollout: GreenRollout | undefined, before: Plan
   if (!rollout || before.rollout) return [];
   return rollout.seats
     .filter(({ blue, green }) => blue !== green)
-    .map(({ seat, green }) => ({ seat, generation: green, made: false }));
+    .map(({ seat, green }) => ({ seat, generation: green, volumeSeen: false }));
 }
 
 /** Whether the spec asks for a revision that is neither in force nor known to fail. */
@@ -143,7 +148,7 @@ export function isRolloutNeeded(facts: Facts): boolean {
 
 /** Says in a sentence why a wanted rollout does not begin yet; undefined when it can. */
 export function findRolloutBlocker({ snapshot, seats, layout }: Facts, chain: Chain): string | undefined {
-  if (snapshot.permit || chain.pending) return "The rollout begins when the current disruption has ended.";
+  if (snapshot.lock || chain.pending) return "The rollout begins when the current disruption has ended.";
   if (layout.kind === "refused") return layout.message;
   const open = seats.filter(({ plan, member, holder, needsIdentity }) =>
     plan ? !member?.power || !holder || needsIdentity : member !== undefined,
@@ -163,7 +168,7 @@ function beginRollout(facts: Facts): GreenRollout {
       if (!plan || !holder) return [];
       // A generation that was handed out but never made can still be used.
       const known = memory?.generation ?? holder.generation;
-      return [{ seat: id, blue: holder.generation, green: memory && !memory.made ? known : known + 1 }];
+      return [{ seat: id, blue: holder.generation, green: memory && !memory.volumeSeen ? known : known + 1 }];
     }),
   };
 }
@@ -175,11 +180,11 @@ function newRollout(facts: Facts): GreenRollout {
     to: desired.podRevision,
     stage: "Starting",
     since: now,
-    began: now,
+    startedAt: now,
     seats: [],
-    followed: [],
-    unwell: [],
-    consented: desired.rollout.auto,
+    caughtUp: [],
+    unhealthy: [],
+    approved: desired.rollout.auto,
     before: commandKey(desired.rollout.order, desired.podRevision),
     evidence: undefined,
     step: undefined,
@@ -226,15 +231,15 @@ function withObservations(facts: Facts, chain: Chain, rollout: GreenRollout): Gr
       ? [green.name]
       : [],
   );
-  const followed = [...new Set([...rollout.followed, ...following])].sort();
-  const consented = rollout.consented || desired.rollout.auto || activeCommand(facts, rollout) === "promote";
-  const observed = { ...rollout, seats: pairs, followed, consented };
+  const caughtUp = [...new Set([...rollout.caughtUp, ...following])].sort();
+  const approved = rollout.approved || desired.rollout.auto || activeCommand(facts, rollout) === "promote";
+  const observed = { ...rollout, seats: pairs, caughtUp, approved };
   // A gateway on a lost node can be replaced by no release.
   const waits =
     rollout.stage === "Promoting" && !snapshot.gateways?.nodeLost && describeGatewayWait(facts, rollout) !== undefined;
   return {
     ...observed,
-    unwell: findUnhealthyGreens(facts, chain, observed),
+    unhealthy: findUnhealthyGreens(facts, chain, observed),
     step: updateStepAnalysis(facts, chain, observed, seats),
     gatewaysSince: waits ? (rollout.gatewaysSince ?? facts.now) : undefined,
   };
@@ -249,13 +254,13 @@ function advanceRollout(facts: Facts, chain: Chain, rollout: GreenRollout, same:
   const rollBack = (why: Fault): RolloutState =>
     going({ ...enterStage(rollout, "RollingBack", now), failure: failureOf(facts, rollout, why) });
   if (activeCommand(facts, rollout) === "rollback")
-    return rollBack({ reason: "RolledBack", message: "A user requested a rollback.", again: false });
+    return rollBack({ reason: "RolledBack", message: "A user requested a rollback.", retryable: false });
   if (desired.podRevision !== to) {
     if (stage === "Promoted" && desired.podRevision !== from) return promoted(to);
     return rollBack(
       desired.podRevision === from
-        ? { reason: "SpecReverted", message: "The spec asks for the former revision again.", again: true }
-        : { reason: "Superseded", message: "The spec now asks for another revision.", again: true },
+        ? { reason: "SpecReverted", message: "The spec asks for the former revision again.", retryable: true }
+        : { reason: "Superseded", message: "The spec now asks for another revision.", retryable: true },
     );
   }
   const wrong =
@@ -288,11 +293,11 @@ function stageAfter(facts: Facts, chain: Chain, rollout: GreenRollout): RolloutS
   const { stage } = rollout;
   switch (stage) {
     case "Starting":
-      return seats.every(({ pair }) => rollout.followed.includes(greenName(pair))) ? "Shadowing" : stage;
+      return seats.every(({ pair }) => rollout.caughtUp.includes(greenName(pair))) ? "Shadowing" : stage;
     case "Shadowing":
       return isProven(facts, rollout) && !describeGatewayWait(facts, rollout) ? "AwaitingPromotion" : stage;
     case "AwaitingPromotion":
-      return rollout.consented && !promotionWindow(facts, rollout) && isSaved(facts, rollout) ? "Promoting" : stage;
+      return rollout.approved && !promotionWindow(facts, rollout) && isSaved(facts, rollout) ? "Promoting" : stage;
     case "Promoting":
       return seats.every(({ moved, seat }) => moved && chain.voting.get(seat.id) === "yes") &&
         !describeGatewayWait(facts, rollout)
@@ -322,9 +327,9 @@ function isProven(facts: Facts, rollout: GreenRollout): boolean {
   return proven !== undefined && proven.blocks >= minBlocks && proven.payments >= minPayments;
 }
 
-function failureOf(facts: Facts, rollout: GreenRollout, { reason, message, again }: Fault): Failure {
+function failureOf(facts: Facts, rollout: GreenRollout, { reason, message, retryable }: Fault): Failure {
   const moved = greenSeats(facts, rollout).filter((each) => each.moved).length;
-  return rollout.failure ?? { reason, message, at: facts.now, moved, again };
+  return rollout.failure ?? { reason, message, at: facts.now, moved, retryable };
 }
 
 /**
@@ -332,7 +337,7 @@ function failureOf(facts: Facts, rollout: GreenRollout, { reason, message, again
  * and votes.
  */
 function isRollbackComplete(facts: Facts, chain: Chain, rollout: GreenRollout): boolean {
-  if (facts.snapshot.permit || chain.pending) return false;
+  if (facts.snapshot.lock || chain.pending) return false;
   const seats = greenSeats(facts, rollout);
   if (rollout.stage === "RollingBack") return seats.every(({ moved }) => !moved);
   return facts.seats.every(
@@ -344,8 +349,8 @@ function isRollbackComplete(facts: Facts, chain: Chain, rollout: GreenRollout): 
 const noIdentity = { seat: "", generation: 0 };
 
 function finishRollback({ now, desired }: Facts, { from, to, failure }: GreenRollout): RolloutState {
-  const stands = failure !== undefined && !failure.again && desired.podRevision === to;
-  const failedRollout: FailedRollout | undefined = stands ? { ...failure, revision: to, ended: now } : undefined;
+  const stands = failure !== undefined && !failure.retryable && desired.podRevision === to;
+  const failedRollout: FailedRollout | undefined = stands ? { ...failure, revision: to, endedAt: now } : undefined;
   return { revision: from, rollout: undefined, failedRollout };
 }
 
@@ -362,24 +367,24 @@ function updateStepAnalysis(
     return undefined;
   if (step?.moved.join() !== moved.join())
     return moved.every((id) => chain.voting.get(id) === "yes")
-      ? { moved, since: now, counted: 0, tallies: [] }
+      ? { moved, since: now, countedUntil: 0, tallies: [] }
       : undefined;
-  let { counted, tallies } = step;
-  const from = Math.max(counted, step.since);
+  let { countedUntil, tallies } = step;
+  const from = Math.max(countedUntil, step.since);
   for (const window of snapshot.analysis?.windows ?? [])
     if (window.from >= from && window.to > window.from) {
       tallies = withWindow(tallies, analysis, window, new Set(moved));
-      counted = window.to;
+      countedUntil = window.to;
     }
-  return { ...step, counted, tallies };
+  return { ...step, countedUntil, tallies };
 }
 
 function analysisFault({ desired, now }: Facts, { step, heldSince }: GreenRollout): Fault | undefined {
   if (!step) return undefined;
   const { kind, message } = evaluateAnalysis(desired.rollout.analysis, step.tallies);
-  if (kind === "Abort") return { reason: "AnalysisFailed", message, again: false };
+  if (kind === "Abort") return { reason: "AnalysisFailed", message, retryable: false };
   const over = kind === "Inconclusive" && heldSince === undefined && now - step.since >= analysisTimeoutMs;
-  return over ? { reason: "AnalysisInconclusive", message, again: false } : undefined;
+  return over ? { reason: "AnalysisInconclusive", message, retryable: false } : undefined;
 }
 
 /** Whether the analysis lets the next step begin. */

@@ -94,7 +94,7 @@ export function describeRollout(
     waitingFor: messageOf(waiting),
     analysis: [],
     message: failedRollout?.message ?? "",
-    since: failedRollout?.ended,
+    since: failedRollout?.endedAt,
     until: undefined,
   };
 }

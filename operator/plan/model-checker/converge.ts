@@ -45,22 +45,22 @@ export function converge(from: World, view: WorldCache, known: ReadonlySet<strin
 /** The next step, in this order: the operator's, progress by itself, the end of a passing fault, time. */
 function nextFaultFreeStep(
   world: World,
-  { scene, plan: planned }: WorldCache,
+  { scenario, plan: planned }: WorldCache,
 ): { readonly label: string; readonly next: World } | undefined {
   if (world.gone) return undefined;
   const plan = planned(world);
   if (plan.actions.length > 0 || !sameMemory(world.memory, plan.status.memory)) {
-    const act = performPrefix(world, plan, plan.actions.length, scene, true);
+    const act = performPrefix(world, plan, plan.actions.length, scenario, true);
     if (act.changed) return act;
   }
   // Nodes that are cut off stay so, and their identities are replaced.
   const passing = healEvents(world).filter(({ label }) => !label.startsWith("node"));
-  return progressEvents(world, scene)[0] ?? passing[0] ?? timeEvents(world)[0];
+  return progressEvents(world, scenario)[0] ?? passing[0] ?? timeEvents(world)[0];
 }
 
 function classifyFinalState(
   world: World,
-  { scene, plan: planned }: WorldCache,
+  { scenario, plan: planned }: WorldCache,
   worlds: readonly World[],
   path: readonly string[],
 ): Convergence {
@@ -68,7 +68,7 @@ function classifyFinalState(
   const stuck = (reason: string): Convergence => ({ kind: "stuck", reason, path });
   if (world.gone) {
     const left = world.regions.flatMap(({ pods, volumes }) => [...pods, ...volumes]);
-    const retained = scene.specs[world.spec]?.retainPolicy === "Retain";
+    const retained = scenario.specs[world.spec]?.retainPolicy === "Retain";
     const kept = world.regions.flatMap(({ pods }) => pods).length;
     return left.length === 0 || (retained && kept === 0)
       ? { kind: "converged", worlds }
@@ -76,9 +76,9 @@ function classifyFinalState(
   }
   if (plan.actions.length > 0)
     return stuck(`these actions change nothing: ${plan.actions.map(({ kind }) => kind).join(", ")}`);
-  const mismatch = diffFromSpec(world, scene) ?? findUnexplainedDrain(world, plan);
+  const mismatch = diffFromSpec(world, scenario) ?? findUnexplainedDrain(world, plan);
   if (mismatch === undefined) return { kind: "converged", worlds };
-  const quorum = quorumOf(world, scene);
+  const quorum = quorumOf(world, scenario);
   const condition = plan.status.conditions.find(({ type }) => type === "QuorumAvailable");
   const total = world.chain?.current.members.reduce((sum, { power }) => sum + power, 0) ?? 0;
   if (world.chain && total - lostPower(world) < quorum)
@@ -98,7 +98,7 @@ function classifyFinalState(
   const unseen = world.regions.some((region) =>
     region.pods.some(({ deleting, node }) => deleting && nodeOf(region, node)?.state !== "up"),
   );
-  const asleep = scene.specs[world.spec]?.hibernate === true || world.deleting;
+  const asleep = scenario.specs[world.spec]?.hibernate === true || world.deleting;
   if (asleep && unseen && waits.includes("TerminationNotConfirmed")) return { kind: "lost", worlds };
   return stuck(
     `${mismatch}; waits: ${plan.decisions.map((each) => ("message" in each ? each.message : each.kind)).join(" | ")}`,
@@ -116,14 +116,14 @@ function findUnexplainedDrain({ regions }: World, { status }: Plan): string | un
 }
 
 /** Says how a world differs from its spec; undefined when it does not. */
-export function diffFromSpec(world: World, scene: Scenario): string | undefined {
-  const spec = scene.specs[world.spec];
+export function diffFromSpec(world: World, scenario: Scenario): string | undefined {
+  const spec = scenario.specs[world.spec];
   if (!spec || world.deleting) return "the swarm is being deleted";
   const pods = world.regions.flatMap((region) => region.pods);
   if (spec.hibernate) return pods.length === 0 ? undefined : "pods run in hibernation";
   if (spec.paused) return undefined;
   if (!world.chain) return "there is no chain";
-  if (world.permit) return "the lock is held";
+  if (world.lock) return "the lock is held";
   const { learners, parameters, protocol } = world.chain.current;
   const members = world.chain.current.members.filter(({ managed }) => managed);
   if (world.chain.pending || world.chain.mempool.length > 0) return "the chain has work";
@@ -140,12 +140,12 @@ export function diffFromSpec(world: World, scene: Scenario): string | undefined 
   const total = world.chain.current.members.reduce((sum, { power }) => sum + power, 0);
   if (votingPower(world, false) !== total || pods.some(({ deleting }) => deleting)) return "not every member votes";
   const { rollout, failedRollout } = world.memory ?? {};
-  if (rollout) return waitsForCommand(world, scene) ? undefined : `a rollout is ${rollout.stage}`;
+  if (rollout) return waitsForCommand(world, scenario) ? undefined : `a rollout is ${rollout.stage}`;
   if (failedRollout && failedRollout.revision !== spec.podRevision) return "a rollout of another spec is remembered";
   if (pods.length !== members.length) return `${pods.length} pods for ${members.length} members`;
-  const untried = findUnfinishedCanary(world, scene);
+  const untried = findUnfinishedCanary(world, scenario);
   if (untried !== undefined) return untried;
-  if (pods.some(({ revision }) => revision !== revisionWanted(world, scene))) return "a pod is outdated";
+  if (pods.some(({ revision }) => revision !== revisionWanted(world, scenario))) return "a pod is outdated";
   if (
     world.regions.some(
       ({ volumes }) =>

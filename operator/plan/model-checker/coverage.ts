@@ -29,7 +29,7 @@ export async function startCoverage(folder: string): Promise<() => Promise<Uncov
     const own = result.flatMap(({ url, functions }) => {
       const path = url.startsWith("file://") ? fileURLToPath(url) : "";
       const file = path.startsWith(folder) ? path.slice(folder.length) : "";
-      if (file === "" || file.startsWith("exploration/")) return [];
+      if (file === "" || file.startsWith("model-checker/")) return [];
       return [[file, findUncovered(functions.flatMap(({ ranges }) => ranges))] as const];
     });
     return Object.fromEntries(own);

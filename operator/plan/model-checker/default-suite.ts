@@ -5,8 +5,8 @@
 import type { Part } from "./run-part.ts";
 import { scenariosOf } from "./scenarios.ts";
 
-const part = (scene: string, seats: number, faults: number, changes: number, more: Partial<Part> = {}): Part => ({
-  scene,
+const part = (scenario: string, seats: number, faults: number, changes: number, more: Partial<Part> = {}): Part => ({
+  scenario,
   seats,
   faults,
   changes,

@@ -34,14 +34,14 @@ export interface Bounds {
 }
 
 /** Lists every event that is possible in a world, in a fixed order. */
-export function possibleEvents(world: World, scene: Scenario, bounds: Bounds): readonly Event[] {
+export function possibleEvents(world: World, scenario: Scenario, bounds: Bounds): readonly Event[] {
   if (world.gone) return [];
   return [
-    ...progressEvents(world, scene),
+    ...progressEvents(world, scenario),
     ...healEvents(world),
     ...timeEvents(world),
     ...(world.faults < bounds.faults ? faultEvents(world) : []),
-    ...(world.changes < bounds.changes ? specChangeEvents(world, scene) : []),
+    ...(world.changes < bounds.changes ? specChangeEvents(world, scenario) : []),
   ];
 }
 
@@ -55,10 +55,10 @@ function event(world: World, kind: Event["kind"], label: string, change: Change)
 }
 
 /** Progress that cluster, processes and chain make by themselves. */
-export function progressEvents(world: World, scene: Scenario): readonly Event[] {
+export function progressEvents(world: World, scenario: Scenario): readonly Event[] {
   const found: Event[] = [];
   const add = (label: string, change: Change) => found.push(event(world, "progress", label, change));
-  found.push(...crashEvents(world, scene));
+  found.push(...crashEvents(world, scenario));
   if (world.checkpoint?.state === "pending")
     add(`${world.checkpoint.name} is saved`, (next) => {
       if (next.checkpoint) next.checkpoint = { ...next.checkpoint, state: "saved" };
@@ -67,7 +67,7 @@ export function progressEvents(world: World, scene: Scenario): readonly Event[] 
   for (const [r, region] of world.regions.entries()) {
     for (const [i, pod] of region.pods.entries()) {
       if (pod.state === "unscheduled" && !pod.deleting && freeNode(region))
-        add(`${pod.name} starts`, (next) => startPod(next, editRegion(next, r), i, scene));
+        add(`${pod.name} starts`, (next) => startPod(next, editRegion(next, r), i, scenario));
       const node = nodeOf(region, pod.node);
       if (pod.state === "running" && pod.deleting && node?.state === "up")
         add(`${pod.name} ended`, (next) => endPod(editRegion(next, r), i));
@@ -94,7 +94,7 @@ export function progressEvents(world: World, scene: Scenario): readonly Event[] 
       if (deleting && region.pods.every((pod) => pod.name !== name))
         add(`volume ${name} is gone`, (next) => dropVolume(editRegion(next, r), name));
   }
-  return [...found, ...chainProgress(world, scene)];
+  return [...found, ...chainProgress(world, scenario)];
 }
 
 /** Running pods whose release has a flaw, by region and position. */
@@ -114,8 +114,8 @@ const crash = (world: World, r: number, i: number) =>
   Object.assign(editRegion(world, r).pods[i] ?? {}, { healthy: false, crashed: true });
 
 /** Crashes that the flaws of releases cause. */
-function crashEvents(world: World, scene: Scenario): readonly Event[] {
-  const found = flawedPods(world, scene);
+function crashEvents(world: World, scenario: Scenario): readonly Event[] {
+  const found = flawedPods(world, scenario);
   const late = found.filter(({ flaw, member }) => flaw === "dies late" && member);
   const ends = (list: typeof found) => (next: World) => {
     for (const { r, i } of list) crash(next, r, i);
@@ -188,9 +188,9 @@ function dropVolume(region: ModelRegion, name: string): undefined {
   return undefined;
 }
 
-function chainProgress(world: World, scene: Scenario): readonly Event[] {
+function chainProgress(world: World, scenario: Scenario): readonly Event[] {
   const { chain } = world;
-  if (!chain || votingPower(world, false) < quorumOf(world, scene)) return [];
+  if (!chain || votingPower(world, false) < quorumOf(world, scenario)) return [];
   if (chain.pending)
     return [
       event(world, "progress", `epoch ${chain.pending.epoch} begins`, (begun) => {
@@ -199,7 +199,7 @@ function chainProgress(world: World, scene: Scenario): readonly Event[] {
         next.current = next.pending;
         next.pending = undefined;
         next.refused = [];
-        for (const { r, i, flaw, member } of flawedPods(begun, scene))
+        for (const { r, i, flaw, member } of flawedPods(begun, scenario))
           if (flaw === "dies" && member) crash(begun, r, i);
         return undefined;
       }),
@@ -292,7 +292,7 @@ export function timeEvents(world: World): readonly Event[] {
     recent ||= at === now;
     return at === now ? now - tick : at;
   };
-  const { memory, permit } = world;
+  const { memory, lock } = world;
   const next: World = {
     ...world,
     memory: memory && {
@@ -302,10 +302,10 @@ export function timeEvents(world: World): readonly Event[] {
       ...(memory.canary ? { canary: ageTrial(memory.canary, age) } : {}),
       ...(memory.rollout ? { rollout: ageRollout(memory.rollout, age) } : {}),
     },
-    permit: permit && {
-      ...permit,
-      takenAt: age(permit.takenAt),
-      submittedAt: permit.submittedAt === undefined ? undefined : age(permit.submittedAt),
+    lock: lock && {
+      ...lock,
+      acquiredAt: age(lock.acquiredAt),
+      submittedAt: lock.submittedAt === undefined ? undefined : age(lock.submittedAt),
     },
     regions: world.regions.map((region) =>
       region.nodes.some(({ since }) => since === now)
@@ -317,15 +317,15 @@ export function timeEvents(world: World): readonly Event[] {
 }
 
 function ageRollout(rollout: GreenRollout, age: (at: number) => number): GreenRollout {
-  const { since, began, idleSince, heldSince, unwell, step } = rollout;
+  const { since, startedAt, idleSince, heldSince, unhealthy, step } = rollout;
   return {
     ...rollout,
     since: age(since),
-    began: age(began),
+    startedAt: age(startedAt),
     ...(idleSince === undefined ? {} : { idleSince: age(idleSince) }),
     ...(heldSince === undefined ? {} : { heldSince: age(heldSince) }),
     step: step && { ...step, since: age(step.since) },
-    unwell: unwell.map((each) => ({ ...each, since: age(each.since) })),
+    unhealthy: unhealthy.map((each) => ({ ...each, since: age(each.since) })),
   };
 }
 
@@ -334,8 +334,8 @@ function ageTrial(trial: CanaryTrial, age: (at: number) => number): CanaryTrial 
   if (trial.outcome) return trial;
   const { chosenAt, since } = trial;
   // New samples come with time. After an interruption they count from a later moment on.
-  const counted = trial.counted >= now ? trial.counted - now + age(now) : trial.counted;
-  return { ...trial, chosenAt: age(chosenAt), since: since && age(since), counted };
+  const countedUntil = trial.countedUntil >= now ? trial.countedUntil - now + age(now) : trial.countedUntil;
+  return { ...trial, chosenAt: age(chosenAt), since: since && age(since), countedUntil };
 }
 
 const emptied = {
@@ -408,9 +408,9 @@ function faultEvents(world: World): readonly Event[] {
   return found;
 }
 
-function specChangeEvents(world: World, scene: Scenario): readonly Event[] {
+function specChangeEvents(world: World, scenario: Scenario): readonly Event[] {
   if (world.deleting) return [];
-  const found = scene.specs.flatMap((_, spec) =>
+  const found = scenario.specs.flatMap((_, spec) =>
     spec === world.spec
       ? []
       : [
@@ -424,7 +424,7 @@ function specChangeEvents(world: World, scene: Scenario): readonly Event[] {
     Object.assign(next, { deleting: true, changes: next.changes + 1 });
     return undefined;
   });
-  return scene.deletes ? [...found, deleted] : found;
+  return scenario.deletes ? [...found, deleted] : found;
 }
 
 /** Power of members that cannot vote again while nodes stay as they are: volume gone, node down, or no node to start on. */

@@ -11,28 +11,28 @@ import { runningWorld, scenariosOf } from "./scenarios.ts";
 import { copyWorld, editRegion, emptyWorld } from "./world.ts";
 import { createWorldCache } from "./world-cache.ts";
 
-const scenes = scenariosOf(4);
+const scenarios = scenariosOf(4);
 
 describe("every reachable state of four seats", () => {
-  test.each(scenes)("$name: starts, and holds the rules", (scene) => {
-    const world = runningWorld(scene);
-    expect(diffFromSpec(world, scene)).toBeUndefined();
-    const { finding, states } = explore(scene, world, { faults: 1, changes: 1, maxStates: 200 });
+  test.each(scenarios)("$name: starts, and holds the rules", (scenario) => {
+    const world = runningWorld(scenario);
+    expect(diffFromSpec(world, scenario)).toBeUndefined();
+    const { finding, states } = explore(scenario, world, { faults: 1, changes: 1, maxStates: 200 });
     expect(finding).toBeUndefined();
     expect(states).toBeGreaterThan(50);
   });
 
   test("from nothing", () => {
-    const [scene] = scenes;
-    if (!scene) throw new Error("there are scenes");
-    const { finding, states } = explore(scene, emptyWorld(scene), { faults: 0, changes: 0, maxStates: 800 });
+    const [scenario] = scenarios;
+    if (!scenario) throw new Error("there are scenarios");
+    const { finding, states } = explore(scenario, emptyWorld(scenario), { faults: 0, changes: 0, maxStates: 800 });
     expect(finding).toBeUndefined();
     expect(states).toBeGreaterThan(50);
   });
 
-  test.each(scenes)("$name: random walks", (scene) => {
-    const world = runningWorld(scene);
-    const view = createWorldCache(scene);
+  test.each(scenarios)("$name: random walks", (scenario) => {
+    const world = runningWorld(scenario);
+    const view = createWorldCache(scenario);
     for (let seed = 1; seed <= 3; seed += 1) expect(runRandomWalk(view, world, seed, 60).finding).toBeUndefined();
   });
 });
@@ -56,17 +56,17 @@ test.each([
   // A rollout waited for the green of a seat that the spec no longer asks for.
   ["blue-green and scale", 5, 5015],
 ] as const)("regression: %s, %i seats, walk %i", (name, seats, seed) => {
-  const scene = scenariosOf(seats).find((each) => each.name === name);
-  if (!scene) throw new Error(`there is no scene ${name}`);
-  expect(runRandomWalk(createWorldCache(scene), runningWorld(scene), seed, 120).finding).toBeUndefined();
+  const scenario = scenariosOf(seats).find((each) => each.name === name);
+  if (!scenario) throw new Error(`there is no scenario ${name}`);
+  expect(runRandomWalk(createWorldCache(scenario), runningWorld(scenario), seed, 120).finding).toBeUndefined();
 });
 
 describe("the search itself", () => {
-  const scene = scenes[0] ?? { name: "", specs: [], nodes: 0, deletes: false, namespaced: false };
-  const view = createWorldCache(scene);
+  const scenario = scenarios[0] ?? { name: "", specs: [], nodes: 0, deletes: false, namespaced: false };
+  const view = createWorldCache(scenario);
 
   test("worlds that differ only by a permutation of regions are equal", () => {
-    const up = runningWorld(scene);
+    const up = runningWorld(scenario);
     const keys = [0, 1, 2, 3].map((r) => {
       const world = copyWorld(up);
       for (const pod of editRegion(world, r).pods) pod.healthy = false;
@@ -77,7 +77,7 @@ describe("the search itself", () => {
   });
 
   test("a world that cannot converge is found", () => {
-    const world = runningWorld(scene);
+    const world = runningWorld(scenario);
     const stranger = copyWorld(world);
     stranger.chain = stranger.chain && {
       ...stranger.chain,
@@ -86,9 +86,9 @@ describe("the search itself", () => {
     expect(converge(stranger, view, new Set()).kind).toBe("stuck");
   });
 
-  test.each(mutants)("mutant $name still fits the source", ({ edits, scene: name }) => {
+  test.each(mutants)("mutant $name still fits the source", ({ edits, scenario: name }) => {
     const read = (file: string) => readFileSync(join(import.meta.dirname, "../../..", file), "utf8");
     expect(patch(edits, read)).toMatchObject({ kind: "patched" });
-    expect(scenes.map((each) => each.name)).toContain(name);
+    expect(scenarios.map((each) => each.name)).toContain(name);
   });
 });

@@ -46,8 +46,8 @@ interface Open {
  * Searches depth first, which keeps the stack of open worlds short. Worlds are remembered as hashes of their canonical
  * form.
  */
-export function explore(scene: Scenario, start: World, options: ExploreOptions): Result {
-  const view = createWorldCache(scene);
+export function explore(scenario: Scenario, start: World, options: ExploreOptions): Result {
+  const view = createWorldCache(scenario);
   const { key } = view;
   const seen = new Set<string>([key(start)]);
   const converged = new Set<string>();
@@ -123,7 +123,7 @@ interface Successor {
  */
 function* successors(world: World, view: WorldCache, bounds: Bounds, reasons: Set<string>): Generator<Successor> {
   if (world.gone) return;
-  const { scene } = view;
+  const { scenario } = view;
   const plan = view.plan(world);
   for (const each of plan.decisions)
     reasons.add(
@@ -131,19 +131,19 @@ function* successors(world: World, view: WorldCache, bounds: Bounds, reasons: Se
     );
   const size = plan.actions.length;
   for (let count = 0; count <= size; count += 1) {
-    const act = performPrefix(world, plan, count, scene, false);
+    const act = performPrefix(world, plan, count, scenario, false);
     yield act;
-    if (count > 0) yield applyStalePlan(act.next, act.label, plan, scene, false);
+    if (count > 0) yield applyStalePlan(act.next, act.label, plan, scenario, false);
   }
-  for (const each of possibleEvents(world, scene, bounds)) {
+  for (const each of possibleEvents(world, scenario, bounds)) {
     yield each;
-    if (size > 0) yield applyStalePlan(each.next, each.label, plan, scene, isSurprise(each));
+    if (size > 0) yield applyStalePlan(each.next, each.label, plan, scenario, isSurprise(each));
   }
 }
 
 const isSurprise = ({ kind }: Event) => kind === "fault" || kind === "change";
 
-function applyStalePlan(world: World, after: string, plan: Plan, scene: Scenario, lenient: boolean): Successor {
-  const { label, next, breach } = performPrefix(world, plan, plan.actions.length, scene, lenient);
+function applyStalePlan(world: World, after: string, plan: Plan, scenario: Scenario, lenient: boolean): Successor {
+  const { label, next, breach } = performPrefix(world, plan, plan.actions.length, scenario, lenient);
   return { label: `${after}; from before it ${label}`, next, breach };
 }

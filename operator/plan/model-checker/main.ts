@@ -6,12 +6,12 @@ import { intersectUncovered, startCoverage, toSourceLocations } from "./coverage
 import type { Part, PartResult } from "./run-part.ts";
 
 const help = `npm run explore
-npm run explore -- --scene NAME [--seats N] [--faults N] [--changes N] [--start STAGE] [--walks N] [--safety]
+npm run explore -- --scenario NAME [--seats N] [--faults N] [--changes N] [--start STAGE] [--walks N] [--safety]
 npm run explore -- --mutants | --mutant NAME
 
 Without arguments: every part of operator/plan/model-checker/default-suite.ts, about 40 minutes on two cores.
 
-  --scene NAME     this scene alone
+  --scenario NAME  this scenario alone
   --seats N        seats of the swarm, 4 to 7 (default 4)
   --faults N       faults on one path (default 1)
   --changes N      changes of the spec on one path (default 1)
@@ -30,7 +30,7 @@ state, 1 one was broken (with the path that leads there), 2 wrong arguments.
 
 const { values } = parseArgs({
   options: {
-    scene: { type: "string" },
+    scenario: { type: "string" },
     seats: { type: "string", default: "4" },
     faults: { type: "string", default: "1" },
     changes: { type: "string", default: "1" },
@@ -74,8 +74,8 @@ else if (values.part !== undefined)
 else if (values.mutants || values.mutant !== undefined) {
   const { runMutants } = await import("./mutants/run.ts");
   process.exitCode = (await runMutants(values.mutant)) ? 0 : 1;
-} else if (values.scene === undefined) await runProgram();
-else await runScenario(values.scene);
+} else if (values.scenario === undefined) await runProgram();
+else await runScenario(values.scenario);
 
 /** Coverage has to be counted before the planner is loaded. */
 async function runInProcess(part: Part, verbose: boolean): Promise<PartResult> {
@@ -83,18 +83,18 @@ async function runInProcess(part: Part, verbose: boolean): Promise<PartResult> {
   const { runPart } = await import("./run-part.ts");
   const { scenariosOf } = await import("./scenarios.ts");
   const names = scenariosOf(part.seats).map(({ name }) => name);
-  if (!names.includes(part.scene)) exitWithUsage(`there is no scene ${part.scene}, but: ${names.join(", ")}`);
+  if (!names.includes(part.scenario)) exitWithUsage(`there is no scenario ${part.scenario}, but: ${names.join(", ")}`);
   const outcome = runPart(part, (states, open) => {
     if (verbose && states % 10_000 === 0) console.log(`  ${states} states, ${open} open, ${seconds()}`);
   });
   return { ...outcome, cold: await cold() };
 }
 
-async function runScenario(scene: string): Promise<void> {
+async function runScenario(scenario: string): Promise<void> {
   const { start } = values;
   if (start !== "running" && start !== "empty") exitWithUsage("--start is running or empty");
   const part: Part = {
-    scene,
+    scenario,
     start,
     seats: integerOption("seats", 4, 7),
     faults: integerOption("faults", 0, 4),
@@ -125,8 +125,8 @@ async function runProgram(): Promise<void> {
   report([], outcomes);
 }
 
-function titleOf({ scene, seats, start, faults, changes }: Part): string {
-  return `${scene}, ${seats} seats${start === "empty" ? " from nothing" : ""}, at most ${faults} faults and ${changes} changes of the spec`;
+function titleOf({ scenario, seats, start, faults, changes }: Part): string {
+  return `${scenario}, ${seats} seats${start === "empty" ? " from nothing" : ""}, at most ${faults} faults and ${changes} changes of the spec`;
 }
 
 function lineOf(part: Part, { states, transitions, lost, complete }: PartResult): string {

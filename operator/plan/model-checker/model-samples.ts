@@ -8,15 +8,15 @@ const windows = 24;
 const length = 30_000;
 
 /** Windows up to now, of every seat that votes. */
-export function generateSamples(world: World, scene: Scenario): Samples {
-  const trial = revisionOnTrial(world, scene);
-  if (!scene.measured || trial === undefined) return { windows: [], problem: "" };
+export function generateSamples(world: World, scenario: Scenario): Samples {
+  const trial = revisionOnTrial(world, scenario);
+  if (!scenario.measured || trial === undefined) return { windows: [], problem: "" };
   const seats = world.regions.flatMap((region) =>
     region.processes
       .filter((process) => votes(world, region, process))
       .map(({ seat, podUid }): SeatWindow => {
         const tried = region.pods.some(({ uid, revision }) => uid === podUid && revision === trial);
-        return { seat, timeouts: { trials: 1_000, events: tried && scene.measured === "worse" ? 500 : 5 } };
+        return { seat, timeouts: { trials: 1_000, events: tried && scenario.measured === "worse" ? 500 : 5 } };
       }),
   );
   const ends = Array.from({ length: windows }, (_, i) => now - (windows - 1 - i) * length);

@@ -23,7 +23,7 @@ export const versionOf = (value: unknown): string => (value === undefined ? "" :
 export const podVersion = ({ uid, state, healthy, wedged, deleting }: ModelPod) =>
   `${uid} ${state} ${healthy && !wedged} ${deleting}`;
 
-export function observe(world: World, scene: Scenario): Snapshot {
+export function observe(world: World, scenario: Scenario): Snapshot {
   const region = world.regions.map(observeRegion);
   return {
     swarm: { generation: world.generation, deleting: world.deleting, finalizer: world.finalizer },
@@ -33,13 +33,13 @@ export function observe(world: World, scene: Scenario): Snapshot {
     volumes: region.flatMap(({ volumes }) => volumes),
     services: world.services,
     budgets: world.budgets.map((budget) => ({ ...budget, version: budgetVersion(world, budget) })),
-    nodes: scene.namespaced ? undefined : region.flatMap(({ nodes }) => nodes),
+    nodes: scenario.namespaced ? undefined : region.flatMap(({ nodes }) => nodes),
     genesis: world.chain && { set: world.chain.genesis },
-    permit: world.permit && { ...world.permit, version: versionOf(world.permit) },
-    lockVersion: versionOf(world.permit),
-    reports: reportsOf(world, scene),
-    analysis: generateSamples(world, scene),
-    checkpoints: scene.checkpoints ? [world.checkpoint].filter((each) => each !== undefined) : undefined,
+    lock: world.lock && { ...world.lock, version: versionOf(world.lock) },
+    lockVersion: versionOf(world.lock),
+    reports: reportsOf(world, scenario),
+    analysis: generateSamples(world, scenario),
+    checkpoints: scenario.checkpoints ? [world.checkpoint].filter((each) => each !== undefined) : undefined,
   };
 }
 
@@ -89,14 +89,14 @@ function observeRegion(region: ModelRegion): Objects {
   return objects;
 }
 
-function reportsOf(world: World, scene: Scenario): readonly Report[] {
+function reportsOf(world: World, scenario: Scenario): readonly Report[] {
   const voters = world.regions.flatMap((region) =>
     region.processes.filter((process) => votes(world, region, process)).map(({ key }) => key),
   );
   const members = world.chain?.current.members ?? [];
   const others = externalVoters(world);
   // Without a quorum views stand still, and reports go on listing the votes of the last ones.
-  const stands = world.chain !== undefined && votingPower(world, false) < quorumOf(world, scene);
+  const stands = world.chain !== undefined && votingPower(world, false) < quorumOf(world, scenario);
   const heard = members
     .filter((each) => stands || voters.includes(each.blsKey) || others.includes(each))
     .map(({ id }) => id);
@@ -109,7 +109,7 @@ function reportsOf(world: World, scene: Scenario): readonly Report[] {
         nodeOf(region, process.node)?.state === "up" &&
         !region.mute.includes(process.identity);
       if (!answers) return [];
-      const report = reportOf(world, scene, region, process, heard);
+      const report = reportOf(world, scenario, region, process, heard);
       return [stands || report.sets.kind === "absent" ? report : { ...report, blockTime: now }];
     }),
   );
@@ -126,11 +126,11 @@ function roleOf(volume: ModelVolume | undefined, member: boolean): Report["role"
 const tipOf = ({ releases = {} }: Scenario) => (Object.values(releases).includes("stalls") ? 1_000 : maxLearnerLag);
 
 /** The report of an identity that has caught up; each flaw of a release shows in its own way. */
-function caughtUpReport(world: World, scene: Scenario, region: ModelRegion, process: ModelProcess): Partial<Report> {
-  const tip = tipOf(scene);
+function caughtUpReport(world: World, scenario: Scenario, region: ModelRegion, process: ModelProcess): Partial<Report> {
+  const tip = tipOf(scenario);
   const pod = region.pods.find(({ uid }) => uid === process.podUid);
-  const flaw = scene.releases?.[pod?.revision ?? ""];
-  const stalls = flaw === "stalls" && world.memory?.rollout?.followed.includes(process.identity);
+  const flaw = scenario.releases?.[pod?.revision ?? ""];
+  const stalls = flaw === "stalls" && world.memory?.rollout?.caughtUp.includes(process.identity);
   const mismatch = flaw === "differs" ? { height: tip - 10, expected: "aa", computed: "bb" } : undefined;
   return {
     height: { kind: "verified", value: stalls ? 1 : tip },
@@ -140,7 +140,7 @@ function caughtUpReport(world: World, scene: Scenario, region: ModelRegion, proc
 
 function reportOf(
   world: World,
-  scene: Scenario,
+  scenario: Scenario,
   region: ModelRegion,
   process: ModelProcess,
   heard: readonly string[],
@@ -161,7 +161,7 @@ function reportOf(
     epoch: follows ? chain.current.epoch : 0,
     view: 1,
     height: volume?.genesis ? { kind: "verified", value: 0 } : { kind: "absent" },
-    ...(follows && volume.synced ? caughtUpReport(world, scene, region, process) : {}),
+    ...(follows && volume.synced ? caughtUpReport(world, scenario, region, process) : {}),
     root: { kind: "absent" },
     sets:
       follows && (member || volume.synced)

@@ -15,10 +15,10 @@ export interface OperatorStep {
   readonly changed: boolean;
 }
 
-export function planFor(world: World, scene: Scenario): Plan {
-  const desired = scene.specs[world.spec] ?? scene.specs[0];
-  if (!desired) throw new Error("a scene has specs");
-  return plan(desired, observe(world, scene), now);
+export function planFor(world: World, scenario: Scenario): Plan {
+  const desired = scenario.specs[world.spec] ?? scenario.specs[0];
+  if (!desired) throw new Error("a scenario has specs");
+  return plan(desired, observe(world, scenario), now);
 }
 
 export const sameMemory = (a: PlannerState | undefined, b: PlannerState) => JSON.stringify(a) === JSON.stringify(b);
@@ -32,7 +32,7 @@ export function performPrefix(
   world: World,
   { actions, status }: Plan,
   count: number,
-  scene: Scenario,
+  scenario: Scenario,
   lenient: boolean,
 ): OperatorStep {
   const next = copyWorld(world);
@@ -42,23 +42,28 @@ export function performPrefix(
   for (const action of actions.slice(0, count)) {
     const before = votingPower(next, true);
     const covered = coveredRegions(next);
-    const again = next.permit?.submittedAt !== undefined;
+    const again = next.lock?.submittedAt !== undefined;
     const result = perform(next, action);
     breach ??= result.breach;
     if (!result.changed) break;
     performed += 1;
     const after = votingPower(next, true);
-    const quorum = quorumOf(next, scene);
-    const excused = lenient || world.deleting || scene.specs[world.spec]?.hibernate === true;
-    if (after < before && after < quorum && !excused && !isBlindFix(world, action, scene))
+    const quorum = quorumOf(next, scenario);
+    const excused = lenient || world.deleting || scenario.specs[world.spec]?.hibernate === true;
+    if (after < before && after < quorum && !excused && !isBlindFix(world, action, scenario))
       breach ??= `${action.kind} left ${after} of the ${quorum} power that a quorum needs`;
-    const spec = scene.specs[world.spec];
+    const spec = scenario.specs[world.spec];
     const uncovered = covered.filter((region) => !coveredRegions(next).includes(region));
-    if (uncovered.length > 0 && spec?.allowSettlementPause === false && !excused && !isBlindFix(world, action, scene))
+    if (
+      uncovered.length > 0 &&
+      spec?.allowSettlementPause === false &&
+      !excused &&
+      !isBlindFix(world, action, scenario)
+    )
       breach ??= `${action.kind} left required region ${uncovered[0]} without the power that settlement asks of it`;
-    breach ??= checkCanaryBounds(next, action, scene) ?? checkRotation(next, action, scene);
+    breach ??= checkCanaryBounds(next, action, scenario) ?? checkRotation(next, action, scenario);
     if (action.kind === "submit-governance" && !again)
-      breach ??= checkNextQuorum(next, action.transaction.id, scene, lenient);
+      breach ??= checkNextQuorum(next, action.transaction.id, scenario, lenient);
   }
   const label = `operator: ${["status", ...actions.slice(0, performed).map(({ kind, ...rest }) => `${kind} ${"identity" in rest ? rest.identity : ""}`.trim())].join(", ")}`;
   return { label, next, breach, changed: performed > 0 || !sameMemory(world.memory, status.memory) };
@@ -68,14 +73,14 @@ export function performPrefix(
  * Whether the action restarts an unready, silent pod while too few members report to show whether it votes. The
  * kubelet's liveness probe would end that pod as well.
  */
-function isBlindFix(world: World, action: Action, scene: Scenario): boolean {
+function isBlindFix(world: World, action: Action, scenario: Scenario): boolean {
   if (action.kind !== "delete-pod" || action.version === undefined) return false;
   const members = world.chain?.current.members ?? [];
-  const reporting = observe(world, scene)
+  const reporting = observe(world, scenario)
     .reports.filter(({ role }) => role === "validator")
     .flatMap(({ keys }) => members.filter(({ blsKey }) => keys.kind === "verified" && keys.value.blsKey === blsKey));
   const heard = reporting.length > 0 ? externalVoters(world) : [];
-  return [...reporting, ...heard].reduce((sum, { power }) => sum + power, 0) < quorumOf(world, scene);
+  return [...reporting, ...heard].reduce((sum, { power }) => sum + power, 0) < quorumOf(world, scenario);
 }
 
 /**
@@ -135,7 +140,7 @@ function coveredRegions(world: World): readonly string[] {
 }
 
 /** Says when the members that vote now and stay would not be a quorum of the transaction's set. */
-function checkNextQuorum(world: World, id: string, scene: Scenario, lenient: boolean): string | undefined {
+function checkNextQuorum(world: World, id: string, scenario: Scenario, lenient: boolean): string | undefined {
   const { chain } = world;
   const body = chain?.mempool.find((transaction) => transaction.id === id)?.body;
   if (!chain || lenient || (body?.kind !== "set-members" && body?.kind !== "rotate-seat")) return undefined;
@@ -159,7 +164,7 @@ function checkNextQuorum(world: World, id: string, scene: Scenario, lenient: boo
     )
       return `"${id}" seats ${key}, which has not caught up`;
   const total = [...powers.values()].reduce((sum, power) => sum + power, 0);
-  const quorum = total - Math.floor((total - 1) / (scene.specs[0]?.faultModel === "Crash" ? 2 : 3));
+  const quorum = total - Math.floor((total - 1) / (scenario.specs[0]?.faultModel === "Crash" ? 2 : 3));
   const stay = chain.current.members.map((member) => ({
     ...member,
     power: Math.min(member.power, powers.get(member.blsKey) ?? 0),

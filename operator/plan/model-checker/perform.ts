@@ -46,12 +46,12 @@ export function perform(world: World, action: Action): Performed {
       };
       return applied;
     case "acquire-lock":
-      if (world.permit || versionOf(world.permit) !== action.version) return refused;
-      world.permit = { ...action.claim, takenAt: now, submittedAt: undefined };
+      if (world.lock || versionOf(world.lock) !== action.version) return refused;
+      world.lock = { ...action.claim, acquiredAt: now, submittedAt: undefined };
       return applied;
     case "release-lock":
-      if (!world.permit || versionOf(world.permit) !== action.version) return refused;
-      world.permit = undefined;
+      if (!world.lock || versionOf(world.lock) !== action.version) return refused;
+      world.lock = undefined;
       return applied;
     case "request-checkpoint":
       if (world.checkpoint?.name === action.checkpoint) return refused;
@@ -64,7 +64,8 @@ export function perform(world: World, action: Action): Performed {
       const { budget, version } = action;
       const known = world.budgets.find((each) => each.budget === budget);
       if (budgetVersion(world, known) !== version) return refused;
-      const next = action.kind === "ensure-budget" ? [{ budget, held: action.held, least: action.minAvailable }] : [];
+      const next =
+        action.kind === "ensure-budget" ? [{ budget, held: action.held, minAvailable: action.minAvailable }] : [];
       const others = world.budgets.filter((each) => each !== known);
       world.budgets = [...others, ...next].toSorted((a, b) => (a.budget < b.budget ? -1 : 1));
       return applied;
@@ -81,9 +82,9 @@ function set<Key extends "finalizer">(world: World, key: Key, value: World[Key])
 }
 
 function submit(world: World, action: Extract<Action, { kind: "submit-governance" }>): Performed {
-  const { chain, permit } = world;
-  if (!chain || !permit || versionOf(permit) !== action.version) return refused;
-  world.permit = { ...permit, submittedAt: now };
+  const { chain, lock } = world;
+  if (!chain || !lock || versionOf(lock) !== action.version) return refused;
+  world.lock = { ...lock, submittedAt: now };
   if (chain.mempool.every(({ id }) => id !== action.transaction.id)) chain.mempool.push(action.transaction);
   return applied;
 }

@@ -41,7 +41,7 @@ function countActiveFaults({ regions, silent }: World): number {
 export function runRandomWalk(view: WorldCache, start: World, seed: number, length: number): WalkResult {
   const chance = createRandom(seed);
   const pick = <T>(list: readonly T[]): T | undefined => list[Math.floor(chance() * list.length)];
-  const { scene } = view;
+  const { scenario } = view;
   const path: string[] = [];
   let world = start;
   /**
@@ -53,9 +53,9 @@ export function runRandomWalk(view: WorldCache, start: World, seed: number, leng
   for (let step = 0; step < length && !world.gone; step += 1) {
     const calm = countActiveFaults(world) < 2;
     const faults = chance() < 0.15 && calm ? 1 : 0;
-    const changes = chance() < 0.03 && scene.specs.length > 1 ? 1 : 0;
+    const changes = chance() < 0.03 && scenario.specs.length > 1 ? 1 : 0;
     const tame = { ...world, faults: 0, changes: 0 };
-    const possible = possibleEvents(tame, { ...scene, deletes: false }, { faults, changes });
+    const possible = possibleEvents(tame, { ...scenario, deletes: false }, { faults, changes });
     const wanted =
       faults + changes > 0 ? possible.filter(({ kind }) => kind === "fault" || kind === "change") : possible;
     const event = pick(wanted.length > 0 ? wanted : possible);
@@ -65,7 +65,7 @@ export function runRandomWalk(view: WorldCache, start: World, seed: number, leng
       const late = chance() < 0.2 ? pick(plans) : undefined;
       const plan = late?.plan ?? view.plan(world);
       const count = chance() < 0.2 ? Math.floor(chance() * (plan.actions.length + 1)) : plan.actions.length;
-      const act = performPrefix(world, plan, count, scene, late?.surprised === true);
+      const act = performPrefix(world, plan, count, scenario, late?.surprised === true);
       path.push(late ? `late ${act.label}` : act.label);
       breach = act.breach;
       world = act.next;

@@ -9,7 +9,7 @@ import { emptyWorld } from "./world.ts";
 import { createWorldCache } from "./world-cache.ts";
 
 export interface Part {
-  readonly scene: string;
+  readonly scenario: string;
   /** 4 to 7. */
   readonly seats: number;
   /** `empty` begins with no objects, so that it includes bootstrap. */
@@ -45,11 +45,11 @@ export interface PartResult {
 
 /** Explores the part. `tick` receives the numbers of states done and open, every thousand states. */
 export function runPart(part: Part, tick: (states: number, open: number) => void): Omit<PartResult, "cold"> {
-  const scene = scenariosOf(part.seats).find(({ name }) => name === part.scene);
-  if (!scene) throw new Error(`there is no scene ${part.scene}`);
-  const start = part.start === "empty" ? emptyWorld(scene) : runningWorld(scene);
+  const scenario = scenariosOf(part.seats).find(({ name }) => name === part.scenario);
+  if (!scenario) throw new Error(`there is no scenario ${part.scenario}`);
+  const start = part.start === "empty" ? emptyWorld(scenario) : runningWorld(scenario);
   const { faults, changes, maxStates, safety } = part;
-  const result = explore(scene, start, { faults, changes, maxStates, safetyOnly: safety, progress: tick });
+  const result = explore(scenario, start, { faults, changes, maxStates, safetyOnly: safety, progress: tick });
   const { states, transitions, lost, complete } = result;
   const end = (finding: Violation | undefined, where: string) => ({
     kind: finding ? ("violated" as const) : ("held" as const),
@@ -59,11 +59,11 @@ export function runPart(part: Part, tick: (states: number, open: number) => void
     complete,
     finding: finding && { ...finding, where },
   });
-  if (result.finding) return end(result.finding, scene.name);
-  const view = createWorldCache(scene);
+  if (result.finding) return end(result.finding, scenario.name);
+  const view = createWorldCache(scenario);
   for (let n = 0; n < part.walks && !safety; n += 1) {
     const { finding } = runRandomWalk(view, start, part.seed + n, part.length);
-    if (finding) return end(finding, `${scene.name}, walk ${part.seed + n}`);
+    if (finding) return end(finding, `${scenario.name}, walk ${part.seed + n}`);
   }
-  return end(undefined, scene.name);
+  return end(undefined, scenario.name);
 }

@@ -48,7 +48,7 @@ const equal = (regions: number, weight: number) => Array.from({ length: regions 
 export function scenariosOf(seats: number): readonly Scenario[] {
   const weights = equal(4, 2);
   const base = specOf(weights, seats);
-  const scene = (name: string, specs: readonly Desired[], more: Partial<Scenario> = {}): Scenario => ({
+  const scenario = (name: string, specs: readonly Desired[], more: Partial<Scenario> = {}): Scenario => ({
     name,
     specs,
     nodes: 2,
@@ -86,24 +86,24 @@ export function scenariosOf(seats: number): readonly Scenario[] {
     rollout: { ...base.rollout, strategy: "BlueGreen", ...change },
   });
   return [
-    scene("repair", [base]),
-    scene("replacement", [
+    scenario("repair", [base]),
+    scenario("replacement", [
       base,
       { ...base, replaced: ["s-r0-0-g1", "s-r1-0-g1"] },
       { ...base, replaced: ["s-r1-0-g1"] },
     ]),
-    scene("rollout", [base, { ...base, podRevision: "b" }]),
-    scene("an image that does not exist", [base, { ...base, podRevision: "b" }, { ...base, podRevision: "c" }], {
+    scenario("rollout", [base, { ...base, podRevision: "b" }]),
+    scenario("an image that does not exist", [base, { ...base, podRevision: "b" }, { ...base, podRevision: "c" }], {
       releases: { b: "never starts" },
     }),
-    scene("restart", [base, { ...base, restart: "once" }, { ...base, restart: "again" }]),
-    scene("scale", [base, { ...base, replicas: seats + 1 }]),
-    scene(
+    scenario("restart", [base, { ...base, restart: "once" }, { ...base, restart: "again" }]),
+    scenario("scale", [base, { ...base, replicas: seats + 1 }]),
+    scenario(
       "parameters and sleep",
       [base, { ...base, parameters: { epochBlocks: 200 }, protocolVersion: 2 }, { ...base, hibernate: true }],
       { deletes: true },
     ),
-    scene(
+    scenario(
       "paused, and deleted with volumes kept",
       [
         { ...base, retainPolicy: "Retain" },
@@ -111,58 +111,62 @@ export function scenariosOf(seats: number): readonly Scenario[] {
       ],
       { deletes: true },
     ),
-    scene("one namespace", [base, { ...base, podRevision: "b" }], { namespaced: true }),
-    scene("consortium", [three, { ...three, podRevision: "b" }, { ...three, members: [{ ...bank, power: 1 }] }]),
-    scene("weights and regions", [
+    scenario("one namespace", [base, { ...base, podRevision: "b" }], { namespaced: true }),
+    scenario("consortium", [three, { ...three, podRevision: "b" }, { ...three, members: [{ ...bank, power: 1 }] }]),
+    scenario("weights and regions", [
       specOf(equal(4, 4), seats),
       specOf([5, 4, 4, 4], seats, { requiredRegions: { r0: 4, r1: 1 } }),
       specOf(equal(5, 4), Math.max(5, seats), { requiredRegions: { r0: 1, r4: 1 } }),
     ]),
-    scene("settlement kept", [
+    scenario("settlement kept", [
       { ...covered, replicas: seats + 1 },
       { ...covered, replicas: seats + 1, podRevision: "b" },
       // This power allows at most eight seats.
       { ...covered, replicas: seats < 7 ? seats + 2 : seats },
     ]),
-    scene("crash model", [
+    scenario("crash model", [
       specOf([2, 2, 2], Math.max(3, seats - 1), { faultModel: "Crash" }),
       specOf([2, 2, 2], Math.max(3, seats - 1), { faultModel: "Crash", podRevision: "b" }),
     ]),
     // The canary is promoted, written into the spec, and replaced by another trial.
-    scene("canary", [base, trial("one", "a", 1), trial("one", "b", 1), trial("two", "c", 1)], { measured: "as good" }),
-    scene("canary that is worse", [base, trial("one", "a", 1, 2 * tick), trial("two", "c", 1, 2 * tick)], {
-      measured: "worse",
-    }),
-    scene("canary without samples", [base, trial("one", "a", 1), trial("two", "a", 1)]),
-    // The rollout is taken back, or replaced by another before it has ended.
-    scene("blue-green", [blueGreen("a"), blueGreen("b"), blueGreen("c")], { checkpoints: true }),
-    scene("blue-green that computes another state", [blueGreen("a"), blueGreen("b")], { releases: { b: "differs" } }),
-    scene("blue-green that crashes", [blueGreen("a"), blueGreen("b")], { releases: { b: "crashes" } }),
-    scene("blue-green that stalls", [blueGreen("a"), blueGreen("b")], { releases: { b: "stalls" } }),
-    scene("blue-green that dies of a seat", [blueGreen("a"), blueGreen("b")], { releases: { b: "dies" } }),
-    scene("blue-green that dies at last", [blueGreen("a"), blueGreen("b")], { releases: { b: "dies late" } }),
-    scene("blue-green in steps that are analysed", [blueGreen("a"), blueGreen("b", { analysis })], {
+    scenario("canary", [base, trial("one", "a", 1), trial("one", "b", 1), trial("two", "c", 1)], {
       measured: "as good",
     }),
-    scene("blue-green that is measured to be worse", [blueGreen("a"), blueGreen("b", { analysis })], {
+    scenario("canary that is worse", [base, trial("one", "a", 1, 2 * tick), trial("two", "c", 1, 2 * tick)], {
       measured: "worse",
     }),
-    scene("blue-green with manual commands", [
+    scenario("canary without samples", [base, trial("one", "a", 1), trial("two", "a", 1)]),
+    // The rollout is taken back, or replaced by another before it has ended.
+    scenario("blue-green", [blueGreen("a"), blueGreen("b"), blueGreen("c")], { checkpoints: true }),
+    scenario("blue-green that computes another state", [blueGreen("a"), blueGreen("b")], {
+      releases: { b: "differs" },
+    }),
+    scenario("blue-green that crashes", [blueGreen("a"), blueGreen("b")], { releases: { b: "crashes" } }),
+    scenario("blue-green that stalls", [blueGreen("a"), blueGreen("b")], { releases: { b: "stalls" } }),
+    scenario("blue-green that dies of a seat", [blueGreen("a"), blueGreen("b")], { releases: { b: "dies" } }),
+    scenario("blue-green that dies at last", [blueGreen("a"), blueGreen("b")], { releases: { b: "dies late" } }),
+    scenario("blue-green in steps that are analysed", [blueGreen("a"), blueGreen("b", { analysis })], {
+      measured: "as good",
+    }),
+    scenario("blue-green that is measured to be worse", [blueGreen("a"), blueGreen("b", { analysis })], {
+      measured: "worse",
+    }),
+    scenario("blue-green with manual commands", [
       blueGreen("a"),
       blueGreen("b", { auto: false }),
       blueGreen("b", { auto: false, order: { word: "promote", revision: "b", at: "" } }),
       blueGreen("b", { order: { word: "pause", revision: "b", at: "" } }),
       blueGreen("b", { order: { word: "rollback", revision: "b", at: "" } }),
     ]),
-    scene(
+    scenario(
       "blue-green beside a canary",
       [blueGreen("a"), { ...trial("one", "a", 1), rollout: blueGreen("a").rollout }, blueGreen("b")],
       {
         measured: "as good",
       },
     ),
-    scene("blue-green and scale", [blueGreen("a"), blueGreen("b"), { ...blueGreen("b"), replicas: seats + 1 }]),
-    scene("unequal", [
+    scenario("blue-green and scale", [blueGreen("a"), blueGreen("b"), { ...blueGreen("b"), replicas: seats + 1 }]),
+    scenario("unequal", [
       specOf([3, 2, 2, 2, 2], Math.max(5, seats)),
       specOf([3, 2, 2, 2, 2], Math.max(5, seats), { podRevision: "b" }),
     ]),
@@ -170,17 +174,17 @@ export function scenariosOf(seats: number): readonly Scenario[] {
 }
 
 /** The world in which the scenario's first spec has started without faults. */
-export function runningWorld(scene: Scenario): World {
-  let world = emptyWorld(scene);
+export function runningWorld(scenario: Scenario): World {
+  let world = emptyWorld(scenario);
   for (let round = 0; round < 500; round += 1) {
-    const plan = planFor(world, scene);
+    const plan = planFor(world, scenario);
     if (plan.actions.length > 0 || !sameMemory(world.memory, plan.status.memory)) {
-      world = performPrefix(world, plan, plan.actions.length, scene, true).next;
+      world = performPrefix(world, plan, plan.actions.length, scenario, true).next;
       continue;
     }
-    const [step] = progressEvents(world, scene);
+    const [step] = progressEvents(world, scenario);
     if (!step) return world;
     world = step.next;
   }
-  throw new Error(`scene ${scene.name} does not start`);
+  throw new Error(`scenario ${scenario.name} does not start`);
 }

@@ -5,14 +5,14 @@ import { planFor } from "./operator.ts";
 import { canonicalKey, rolesOf, type Scenario, type World } from "./world.ts";
 
 export interface WorldCache {
-  readonly scene: Scenario;
+  readonly scenario: Scenario;
   /** Key that is equal for worlds which differ only by exchanging equal regions. */
   key(world: World): string;
   plan(world: World): Plan;
 }
 
-export function createWorldCache(scene: Scenario): WorldCache {
-  const roles = rolesOf(scene);
+export function createWorldCache(scenario: Scenario): WorldCache {
+  const roles = rolesOf(scenario);
   const memoize = <T>(compute: (world: World) => T) => {
     const known = new WeakMap<World, T>();
     return (world: World): T => {
@@ -24,8 +24,8 @@ export function createWorldCache(scene: Scenario): WorldCache {
     };
   };
   return {
-    scene,
+    scenario,
     key: memoize((world) => createHash("sha1").update(canonicalKey(world, roles)).digest("base64")),
-    plan: memoize((world) => planFor(world, scene)),
+    plan: memoize((world) => planFor(world, scenario)),
   };
 }

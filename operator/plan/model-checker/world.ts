@@ -4,8 +4,8 @@
  * old.
  */
 import { type Desired, seatsOf } from "../desired-state.ts";
-import type { CheckpointSummary, DisruptionLock, PlannerState, PublicKeys, ValidatorSet } from "../snapshot.ts";
-import type { Transaction } from "../transactions.ts";
+import type { CheckpointSummary, DisruptionLock, PlannerState, ValidatorSet } from "../snapshot.ts";
+import type { PublicKeys, Transaction } from "../transactions.ts";
 
 /** Time of every snapshot, ms since the Unix epoch. */
 export const now = 1_800_000_000_000;
@@ -112,7 +112,7 @@ export interface World {
   budgets: readonly ModelBudget[];
   regions: ModelRegion[];
   chain: ModelChain | undefined;
-  permit: Omit<DisruptionLock, "version"> | undefined;
+  lock: Omit<DisruptionLock, "version"> | undefined;
   /** Ids of members run elsewhere that do not vote now. */
   silent: string[];
   /** The checkpoint that was requested last. */
@@ -157,8 +157,8 @@ export interface Scenario {
   readonly checkpoints?: boolean;
 }
 
-export function emptyWorld(scene: Scenario): World {
-  const regions = new Set(scene.specs.flatMap((spec) => spec.regions.map(({ name }) => name)));
+export function emptyWorld(scenario: Scenario): World {
+  const regions = new Set(scenario.specs.flatMap((spec) => spec.regions.map(({ name }) => name)));
   return {
     spec: 0,
     generation: 1,
@@ -172,7 +172,7 @@ export function emptyWorld(scene: Scenario): World {
     budgets: [],
     regions: [...regions].map((name) => ({
       name,
-      nodes: Array.from({ length: scene.nodes }, (_, i) => ({
+      nodes: Array.from({ length: scenario.nodes }, (_, i) => ({
         name: `${name}-n${i}`,
         state: "up",
         cordoned: false,
@@ -186,7 +186,7 @@ export function emptyWorld(scene: Scenario): World {
       keyed: [],
     })),
     chain: undefined,
-    permit: undefined,
+    lock: undefined,
     silent: [],
     checkpoint: undefined,
   };
@@ -254,9 +254,9 @@ export function rolesOf({ specs }: Scenario): ReadonlyMap<string, string> {
 }
 
 /** Quorum of the current set, computed independently of the planner. */
-export function quorumOf(world: World, scene: Scenario): number {
+export function quorumOf(world: World, scenario: Scenario): number {
   const total = world.chain?.current.members.reduce((sum, { power }) => sum + power, 0) ?? 0;
-  const model = scene.specs[0]?.faultModel;
+  const model = scenario.specs[0]?.faultModel;
   return total - Math.floor((total - 1) / (model === "Crash" ? 2 : 3));
 }
 
@@ -265,17 +265,17 @@ export function quorumOf(world: World, scene: Scenario): number {
  * sorted by their content and the references to them, then renamed by position.
  */
 export function canonicalKey(world: World, roles: ReadonlyMap<string, string>): string {
-  const { regions, chain, memory, permit, ...rest } = world;
+  const { regions, chain, memory, lock, ...rest } = world;
   const { seats = [], lost = [], rollout, failedRollout, ...remembered } = memory ?? {};
-  const { seats: pairs = [], followed = [], unwell = [] } = rollout ?? {};
+  const { seats: pairs = [], caughtUp = [], unhealthy = [] } = rollout ?? {};
   // Time and message of a failed rollout influence no decision any more.
   const failed = failedRollout && [failedRollout.revision, failedRollout.reason];
   const global = JSON.stringify([
     rest,
     remembered,
-    rollout && { ...rollout, seats: [], followed: [], unwell: [], failure: rollout.failure?.reason },
+    rollout && { ...rollout, seats: [], caughtUp: [], unhealthy: [], failure: rollout.failure?.reason },
     failed,
-    permit,
+    lock,
     chain && [
       chain.mempool,
       chain.refused,
@@ -290,8 +290,8 @@ export function canonicalKey(world: World, roles: ReadonlyMap<string, string>): 
       seats.filter(({ seat }) => seat.includes(mark)),
       lost.filter(({ identity }) => identity.includes(mark)),
       pairs.filter(({ seat }) => seat.includes(mark)),
-      followed.filter((identity) => identity.includes(mark)),
-      unwell.filter(({ identity }) => identity.includes(mark)),
+      caughtUp.filter((identity) => identity.includes(mark)),
+      unhealthy.filter(({ identity }) => identity.includes(mark)),
       chain && [chain.genesis, chain.current, chain.pending].map((set) => set && shareOf(set, region.name)),
       chain && [chain.formerKeys, chain.predecessors].map((keys) => keys.filter((key) => key.includes(mark))),
     ]).replaceAll(region.name, "*");

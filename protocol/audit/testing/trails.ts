@@ -17,7 +17,7 @@ export type Files = Map<string, Uint8Array>;
 
 export const sampleRecord = (n: number, length = 20): AuditRecord => ({
   kind: "message",
-  direction: "taken",
+  direction: "received",
   time: 1_700_000_000_000 + n,
   party: "seat-1",
   content: Buffer.alloc(length, `record ${n} `),
@@ -90,7 +90,7 @@ export function buildTrail(
 ): { files: Files; trail: Trail } {
   const files: Files = new Map();
   const builder = createTrailBuilder(({ path, bytes }) => files.set(path, bytes), name, by);
-  const began = records[0]?.kind === "act" && parseAction(records[0])?.act === "trail-began";
+  const began = records[0]?.kind === "action" && parseAction(records[0])?.act === "trail-began";
   if (!began) builder.add(encodeRecord(createFirstRecord(name, by)));
   const entries = records.flatMap(encodeRecord);
   for (let at = 0, turn = 0; at < entries.length; turn++) {
@@ -105,7 +105,7 @@ export function buildTrail(
 /** Verifies a trail with its first key (as the auditor) or without it. Returns the verdict and the records read. */
 export function verifyFiles(
   files: Files,
-  as: "auditor" | "anybody" = "auditor",
+  as: "auditor" | "public" = "auditor",
 ): TrailVerdict & { records: AuditRecord[] } {
   const records: AuditRecord[] = [];
   const verdict = verifyTrail({

@@ -17,8 +17,9 @@ import {
 } from "../../codec/payment-message.ts";
 import type { Block, Body, Digest } from "../../consensus/types.ts";
 import { epoch, height, seatIndex, view } from "../../consensus/types.ts";
-import { createLedger, type LedgerCrypto, type SettlementLedger } from "../execute.ts";
+import { createLedger, type SettlementLedger } from "../execute.ts";
 import { type Genesis, type GenesisDocument, parseGenesis } from "../genesis.ts";
+import type { LedgerCrypto } from "../governance-execution.ts";
 import { createMemoryKeys } from "../memory-keys.ts";
 import { type RuleBook, ruleBook } from "../rules.ts";
 import { transferAll } from "../transfers.ts";

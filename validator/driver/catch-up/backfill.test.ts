@@ -102,8 +102,8 @@ test("payments stay provable after log pruning, and on a validator that started 
     reason: "an outcome that is not the certified one",
   });
   await proven(4, ["a0", "a7", "a15"]);
-  const row = await answerOf(swarm, swarm.driver(4).services.message(1, messageKey("t")));
-  expect(row).toMatchObject({ kind: "settled", outcome: { institution: 1, settled: 1, creditors: [2] } });
+  const entry = await answerOf(swarm, swarm.driver(4).services.message(1, messageKey("t")));
+  expect(entry).toMatchObject({ kind: "settled", outcome: { institution: 1, settled: 1, creditors: [2] } });
 
   swarm.crash(4);
   await swarm.start(4);

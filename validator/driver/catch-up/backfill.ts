@@ -15,7 +15,8 @@ import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { decidedMessages, decodeOutcome } from "../../../protocol/ledger/outcome.ts";
-import { type BackfilledBlock, StorageFaultError } from "../../storage/types.ts";
+import { StorageFaultError } from "../../storage/fault.ts";
+import type { BackfilledBlock } from "../../storage/types.ts";
 import type { ChainView } from "../chain-view.ts";
 import { readHistoryLeaf } from "../execution/history-eras.ts";
 import { lowestQueryableHeight } from "../execution/settlement.ts";
@@ -29,7 +30,10 @@ import { verifyOutcome } from "./outcome-verification.ts";
 import { beginTransfer, type Transfer } from "./transfer.ts";
 
 export interface BackfillOptions
-  extends Pick<DriverContext, "clock" | "inTurns" | "store" | "membership" | "ledger" | "observe" | "onFatal"> {
+  extends Pick<
+    DriverContext,
+    "clock" | "runCooperatively" | "store" | "membership" | "ledger" | "observe" | "onFatal"
+  > {
   readonly network: Pick<Network, "request">;
   readonly guard: Pick<DiskGuard, "healthy" | "report">;
   readonly chain: () => ChainView;
@@ -69,7 +73,7 @@ type Step =
 
 /** `stop` resolves when no write is under way. */
 export function createBackfill(options: BackfillOptions): { stop(): Promise<void> } {
-  const { clock, inTurns, store, guard, membership, ledger, limits } = options;
+  const { clock, runCooperatively, store, guard, membership, ledger, limits } = options;
   let stopped = false;
   const ranking = createPeerRanking<PeerName>(clock);
   /** Peers that did not help since the last one that did. */
@@ -217,13 +221,13 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
       if (stopped || pushes?.kind !== "ok" || pushes.value.length === 0) return undefined;
       for (const push of pushes.value) {
         const request = { sender: `member ${peer}` };
-        const batch = await inTurns(request, checkBatchInSteps(push.batch, sha256));
+        const batch = await runCooperatively(request, checkBatchInSteps(push.batch, sha256));
         if (batch.kind === "refused" || !missing.delete(batch.value.digest)) return "a batch that was not asked for";
         batches.set(batch.value.digest, batch.value);
         const zone = options.chain().zoneName(batch.value.zone);
         const isOurs = zone !== undefined && membership().storesZone(zone);
         const parts = isOurs
-          ? await inTurns(request, matchPrivatePayloads(batch.value, push.privates, isDecided))
+          ? await runCooperatively(request, matchPrivatePayloads(batch.value, push.privates, isDecided))
           : { parts: [], missing: false };
         if (parts === "false") return "private payloads that are not those committed to";
         if (parts.missing) peersWithoutPayloads.add(peer);

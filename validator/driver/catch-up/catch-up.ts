@@ -40,14 +40,14 @@ export function createCatchUp(options: CatchUpOptions) {
       voting.checkProtocolSupport(restored);
     },
   });
-  const successors = createMemberDiscovery({
+  const memberDiscovery = createMemberDiscovery({
     ...options,
     isConnected: (peer) => peers().isConnected(peer),
     onFound: () => peers().dial(),
   });
   const blocks = createBlockSync({
     ...options,
-    membership: successors.membership,
+    membership: memberDiscovery.membership,
     peerAt: (seat) => options.membership().others.find((other) => other.seat === seat)?.peer,
     backlog: () => executor.backlog,
     executed: () => ledger().executed.height,
@@ -57,10 +57,10 @@ export function createCatchUp(options: CatchUpOptions) {
   let backfill: { stop(): Promise<void> } | undefined;
   return {
     blocks,
-    successors,
+    memberDiscovery,
     fetchViews: createViewSync(options),
     /** Starts to fetch blocks older than those on the volume. */
-    fillBack() {
+    startBackfill() {
       const penalize = options.penalizePeer;
       backfill = createBackfill({
         ...options,
@@ -72,7 +72,7 @@ export function createCatchUp(options: CatchUpOptions) {
     },
     async stop() {
       blocks.stop();
-      successors.stop();
+      memberDiscovery.stop();
       await backfill?.stop();
     },
   };

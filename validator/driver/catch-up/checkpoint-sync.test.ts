@@ -71,7 +71,7 @@ test("an endless checkpoint delays a syncing validator for seconds only", async 
 
 /** A learner needs a checkpoint, and the first member that it asks for one sends such parts without an end. */
 async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Array) {
-  let liar: number | undefined;
+  let byzantine: number | undefined;
   const swarm = createSwarm({
     seed: 54,
     learners: 1,
@@ -80,8 +80,8 @@ async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Arra
       if (protocol === "fetch-blocks" && swarm.nodes[4]!.store) return withoutOld(truth);
       const part = protocol === "fetch-checkpoint" ? decodeCheckpointPart(truth) : undefined;
       if (part?.kind !== "ok") return truth;
-      liar ??= index;
-      if (index !== liar) return truth;
+      byzantine ??= index;
+      if (index !== byzantine) return truth;
       return encodeCheckpointPart({ ...part.value, parts: 60_000, content: partAfter(part.value.content) });
     }),
   });
@@ -97,7 +97,7 @@ async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Arra
   expect(events.filter(({ kind }) => kind === "disk")).toEqual([]);
   await expectSameRoots(swarm, [...allMembers, 4]);
   return refused(swarm).filter(
-    (event) => event.kind === "checkpoint-refused" && event.peer === swarm.nodes[liar!]!.name,
+    (event) => event.kind === "checkpoint-refused" && event.peer === swarm.nodes[byzantine!]!.name,
   );
 }
 

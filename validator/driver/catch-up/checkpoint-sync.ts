@@ -28,7 +28,7 @@ import { fastForwardCore, isExecutedOrExpired } from "./crash-recovery.ts";
 
 export interface CheckpointSyncOptions
   extends TransferOptions,
-    Pick<DriverContext, "store" | "gate" | "state" | "ledger" | "feed" | "penalizePeer" | "observe"> {
+    Pick<DriverContext, "store" | "signingGuard" | "state" | "ledger" | "feed" | "penalizePeer" | "observe"> {
   readonly guard: DiskGuard;
   readonly executor: Executor;
   readonly outbox: Outbox;
@@ -136,7 +136,9 @@ export function createCheckpointSync(
     if (before.finalized.height < height) {
       store.keep({ kind: "final", height, hash: first.hash, finalization });
       const final = { blocks, finalization };
-      options.replaceCore(fastForwardCore(before, options.gate, { finalized: final, executed: [executed], ordered }));
+      options.replaceCore(
+        fastForwardCore(before, options.signingGuard, { finalized: final, executed: [executed], ordered }),
+      );
       settlement.skipToCheckpoint(height);
       executor.resume([]);
       for (const block of withoutCarriers(blocks).slice(1)) options.commit(block, finalization);
@@ -164,7 +166,7 @@ export function createCheckpointSync(
     const fetched = await fetchCheckpoint({ ...options, staged, allowance }, peer, above).catch(reportDiskFault);
     if (fetched?.kind === "none" && clock.now().monotonic - began > allowance.maxDurationMs)
       allowance.maxDurationMs *= 2;
-    if (fetched?.kind === "dishonest") options.penalizePeer(peer, `${fetched.fault}: ${fetched.reason}`);
+    if (fetched?.kind === "byzantine") options.penalizePeer(peer, `${fetched.fault}: ${fetched.reason}`);
     const usable = fetched && checkUsable(fetched, keys(), ledger().executed.height);
     if (usable?.kind === "none") options.observe({ kind: "checkpoint-refused", peer, reason: usable.reason });
     return usable?.kind === "fetched" ? usable : undefined;

@@ -44,7 +44,7 @@ export type CheckpointFetch =
   | ({ readonly kind: "fetched" } & FetchedCheckpoint)
   | { readonly kind: "none"; readonly reason: string }
   /** No honest member causes this fault. */
-  | { readonly kind: "dishonest"; readonly fault: CheckpointFault; readonly reason: string };
+  | { readonly kind: "byzantine"; readonly fault: CheckpointFault; readonly reason: string };
 
 export interface TransferOptions extends Pick<DriverContext, "clock" | "keys" | "chain" | "store"> {
   readonly network: Pick<Network, "request">;
@@ -67,7 +67,7 @@ interface TransferTerms extends Pick<CheckpointTrust, "staged"> {
 }
 
 const none = (reason: string): CheckpointFetch => ({ kind: "none", reason });
-const dishonest = (fault: CheckpointFault, reason: string) => ({ kind: "dishonest", fault, reason }) as const;
+const byzantine = (fault: CheckpointFault, reason: string) => ({ kind: "byzantine", fault, reason }) as const;
 
 /**
  * Fetches a member's newest checkpoint above the height. Its executed keys are then verified, but only staged. Rejects
@@ -88,7 +88,7 @@ export async function fetchCheckpoint(
 
   const first = await fetchPart(toHeight(0), 0);
   if (!first) return none("no answer");
-  if (first.kind === "refused") return dishonest("malformed", first.error.reason);
+  if (first.kind === "refused") return byzantine("malformed", first.error.reason);
   const { height, parts, proof } = first.value;
   if (height <= above || !proof) return none("it has no newer checkpoint that is proven");
   if (proof.block.header.epoch < keys().config.epoch) return none("its checkpoint is of an earlier epoch");
@@ -124,7 +124,7 @@ export async function fetchCheckpoint(
   };
   const closed = (era: number, leaves: Uint8Array) => saveEra(store, era, leaves);
   const verified = await verifyCheckpointClaim({ chain, keys: keys(), store, staged, closed }, claim);
-  if (verified.kind !== "believed") return verified;
+  if (verified.kind !== "verified") return verified;
   const { checkpoint, ledger, handovers, certificate } = verified;
   const found = { kind: "fetched", checkpoint, ledger, keys: verified.keys, handovers } as const;
   // The checkpoint ends an epoch whose set is not known here. The state names its last block, and that is enough.
@@ -142,7 +142,7 @@ export async function fetchCheckpoint(
   const certified = verifyFinalization(verified.keys, blocks.at(-1), finalization);
   const linked = blocks.every((next, i) => i === 0 || next.header.parent === blocks[i - 1]?.hash);
   if (!certified || !linked)
-    return dishonest("no-chain", "blocks that are no chain, or that no finalization makes final");
+    return byzantine("no-chain", "blocks that are no chain, or that no finalization makes final");
   return { ...found, blocks, finalization: certified };
 }
 

@@ -16,7 +16,13 @@ import { followHandovers, type StoredHandover } from "./handover-transfer.ts";
  * The fault of a checkpoint, in order: its shape, the handovers to its epoch, its certificate, the state, the executed
  * keys, the blocks above it.
  */
-export type CheckpointFault = "malformed" | "no-way" | "not-certified" | "wrong-state" | "wrong-keys" | "no-chain";
+export type CheckpointFault =
+  | "malformed"
+  | "no-handover-path"
+  | "not-certified"
+  | "wrong-state"
+  | "wrong-keys"
+  | "no-chain";
 
 /** A part of the checkpoint's content, or the reason why there is none. After a reason nothing follows. */
 export type CheckpointPart =
@@ -40,7 +46,7 @@ export interface CheckpointClaim {
 
 export type CheckpointCheck =
   | {
-      readonly kind: "believed";
+      readonly kind: "verified";
       readonly checkpoint: Checkpoint;
       readonly ledger: SettlementLedger;
       /** Keys of the epoch that begins at the checkpoint, or that it is in. */
@@ -52,7 +58,7 @@ export type CheckpointCheck =
     }
   | { readonly kind: "none"; readonly reason: string }
   /** No honest member causes this fault. */
-  | { readonly kind: "dishonest"; readonly fault: CheckpointFault; readonly reason: string };
+  | { readonly kind: "byzantine"; readonly fault: CheckpointFault; readonly reason: string };
 
 export interface CheckpointTrust {
   readonly chain: Chain;
@@ -66,7 +72,7 @@ export interface CheckpointTrust {
 }
 
 const none = (reason: string) => ({ kind: "none", reason }) as const;
-const dishonest = (fault: CheckpointFault, reason: string) => ({ kind: "dishonest", fault, reason }) as const;
+const byzantine = (fault: CheckpointFault, reason: string) => ({ kind: "byzantine", fault, reason }) as const;
 
 /** Reads the parts and checks everything. Rejects with `StorageFaultError` when the disk fails. */
 export async function verifyCheckpointClaim(trust: CheckpointTrust, claim: CheckpointClaim): Promise<CheckpointCheck> {
@@ -74,12 +80,12 @@ export async function verifyCheckpointClaim(trust: CheckpointTrust, claim: Check
   const { height, proof } = claim;
   const { block, finalization } = proof;
   const path = await followHandovers(block.header.epoch, trust.keys, claim.handovers);
-  if (path.kind === "dishonest") return dishonest("no-way", path.reason);
+  if (path.kind === "byzantine") return byzantine("no-handover-path", path.reason);
   if (path.kind === "none") return none("it does not show the way to its checkpoint's epoch");
   const certificate = verifyFinalization(path.keys, block, finalization);
-  if (!certificate) return dishonest("not-certified", "a checkpoint's block that no finalization makes final");
+  if (!certificate) return byzantine("not-certified", "a checkpoint's block that no finalization makes final");
   if (block.header.rootHeight !== height || block.header.chainId !== chain.chainId)
-    return dishonest("not-certified", "a checkpoint's proof that is of another height or chain");
+    return byzantine("not-certified", "a checkpoint's proof that is of another height or chain");
 
   const state: Uint8Array[] = [];
   let stateBytes = 0;
@@ -90,14 +96,14 @@ export async function verifyCheckpointClaim(trust: CheckpointTrust, claim: Check
     const certified = ledger?.executed.height === height && ledger.executed.root === block.header.root;
     return certified ? ledger : undefined;
   };
-  const wrongState = dishonest("wrong-state", "a checkpoint whose state is not the certified one");
+  const wrongState = byzantine("wrong-state", "a checkpoint whose state is not the certified one");
   for await (const part of claim.parts) {
     if (part.kind === "missing") return none(part.reason);
-    if (part.kind === "malformed") return dishonest("malformed", part.reason);
+    if (part.kind === "malformed") return byzantine("malformed", part.reason);
     if (part.kind === "state") {
       stateBytes += part.content.length;
       if (hasKeys || stateBytes > maxStateBytes)
-        return dishonest("malformed", "more state than a ledger has, or state after keys");
+        return byzantine("malformed", "more state than a ledger has, or state after keys");
       state.push(part.content.slice());
       continue;
     }
@@ -106,19 +112,19 @@ export async function verifyCheckpointClaim(trust: CheckpointTrust, claim: Check
     if (!certified) return wrongState;
     hasKeys = true;
     if ((await staged.add(part.content, { above: certified.forgotten, height })) !== "ok")
-      return dishonest("malformed", "executed keys that are none");
+      return byzantine("malformed", "executed keys that are none");
   }
   const certified = openCertifiedLedger();
   if (!certified) return wrongState;
   const range = { history: certified.history, above: certified.forgotten };
   const keysChecked = await checkKeys({ ...range, scan: staged.parts, closed: trust.closed });
   if (keysChecked.kind === "wrong")
-    return dishonest("wrong-keys", `a checkpoint's executed keys: ${keysChecked.reason}`);
+    return byzantine("wrong-keys", `a checkpoint's executed keys: ${keysChecked.reason}`);
   if (certified.epochConfig.epoch !== block.header.epoch)
-    return dishonest("wrong-state", "a checkpoint whose state is of another epoch than its proof");
+    return byzantine("wrong-state", "a checkpoint whose state is of another epoch than its proof");
   const checkpoint: Checkpoint = { height, root: block.header.root, proof, parts: state };
   const { keys, handovers } = path;
-  return { kind: "believed", checkpoint, ledger: certified, keys, handovers, certificate };
+  return { kind: "verified", checkpoint, ledger: certified, keys, handovers, certificate };
 }
 
 /** Verifies a checkpoint and, on success, adds its executed keys to the store's. */
@@ -129,7 +135,7 @@ export async function importCheckpoint(
   const staged = trust.store.stageKeys();
   try {
     const checked = await verifyCheckpointClaim({ ...trust, staged }, claim);
-    if (checked.kind === "believed") await staged.adopt();
+    if (checked.kind === "verified") await staged.adopt();
     return checked;
   } finally {
     await staged.discard();

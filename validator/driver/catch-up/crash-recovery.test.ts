@@ -16,10 +16,10 @@ const self = seatIndex(2);
 /** Creates a core behind its signing guard, and collects the ballots that it requests. */
 function member() {
   const signers = memberSigners(blsSigner(new Uint8Array(32).fill(1)), ed25519Signer(new Uint8Array(32).fill(2)));
-  const gate = createSigningGuard(signers, { ballots: [], proposals: [], finalized: undefined });
+  const signingGuard = createSigningGuard(signers, { ballots: [], proposals: [], finalized: undefined });
   const asked: Ballot[] = [];
   const core = {
-    gate,
+    signingGuard,
     asked,
     now: 0,
     /** False while the disk still works on new ballots, which therefore have no signature. */
@@ -31,7 +31,7 @@ function member() {
       for (const effect of effects) {
         if (effect.kind !== "cast") continue;
         asked.push(effect.ballot);
-        const admission = gate.vote(config, self, effect.ballot);
+        const admission = signingGuard.vote(config, self, effect.ballot);
         const vote = admission.kind === "admitted" && core.writes ? admission.sign() : undefined;
         if (vote) core.feed({ kind: "vote", from: self, vote });
       }
@@ -84,7 +84,7 @@ test("a checkpoint within the epoch preserves own votes: a nullified view is not
 
   const finalized = { blocks: [third], finalization: certificate("finalize", 3, third.hash) };
   const executed = [{ height: height(3), root: hashOf("root 3"), coverage, sequence: 0 }];
-  core.state = fastForwardCore(core.state, core.gate, { finalized, executed, ordered: new Set() });
+  core.state = fastForwardCore(core.state, core.signingGuard, { finalized, executed, ordered: new Set() });
   core.feed({ kind: "start" });
   expect(core.asked.filter(({ view: at }) => at === 4)).toMatchObject([{ kind: "nullify" }]);
 });
@@ -101,7 +101,7 @@ test("a ballot that is still being written is remembered through a checkpoint, a
 
   const finalized = { blocks: [first], finalization: certificate("finalize", 1, first.hash) };
   const executed = [{ height: height(1), root: hashOf("root 1"), coverage, sequence: 0 }];
-  core.state = fastForwardCore(core.state, core.gate, { finalized, executed, ordered: new Set() });
+  core.state = fastForwardCore(core.state, core.signingGuard, { finalized, executed, ordered: new Set() });
   const { own, votes } = core.state.rounds.get(view(2)) ?? {};
   expect(own?.nullify).toBe(true);
   expect(votes?.nullify.size).toBe(0);

@@ -19,16 +19,16 @@ async function chainOfEpochs() {
 
 test("leads from genesis to the epoch, and keeps every step", async () => {
   const { keys, handovers } = await chainOfEpochs();
-  const way = await followHandovers(3, keys, async () => encodeHandovers(handovers));
-  expect(way).toMatchObject({ kind: "way", keys: { config: { epoch: 3 } } });
-  expect(way.kind === "way" && way.handovers.map(({ epoch }) => epoch)).toEqual([1, 2, 3]);
+  const path = await followHandovers(3, keys, async () => encodeHandovers(handovers));
+  expect(path).toMatchObject({ kind: "path", keys: { config: { epoch: 3 } } });
+  expect(path.kind === "path" && path.handovers.map(({ epoch }) => epoch)).toEqual([1, 2, 3]);
   // The handovers come in several answers, each starting where the last one ended.
   const asked: number[] = [];
   const steps = await followHandovers(3, keys, async (from) => {
     asked.push(from);
     return encodeHandovers(handovers.slice(from, from + 1));
   });
-  expect(steps).toMatchObject({ kind: "way" });
+  expect(steps).toMatchObject({ kind: "path" });
   expect(asked).toEqual([0, 1, 2]);
 });
 
@@ -47,7 +47,7 @@ test("stops when a peer has no more handovers, or sends an invalid one", async (
   expect(await from(undefined)).toEqual({ kind: "none" });
   expect(await from(encodeHandovers([]))).toEqual({ kind: "none" });
   expect(await from(encodeHandovers(handovers.slice(0, 2)))).toEqual({ kind: "none" });
-  expect(await from(Uint8Array.of(9, 0, 0, 0, 1))).toMatchObject({ kind: "dishonest" });
+  expect(await from(Uint8Array.of(9, 0, 0, 0, 1))).toMatchObject({ kind: "byzantine" });
   const whole = encodeHandovers(handovers.slice(0, 3));
   // An honest peer may lack the sets that lead from the asker's to these.
   const { members } = createSwarm({ seed: 37, members: 8 }).genesisConfig;
@@ -57,8 +57,8 @@ test("stops when a peer has no more handovers, or sends an invalid one", async (
     fc.asyncProperty(fc.nat(whole.length - 1), fc.integer({ min: 1, max: 255 }), async (at, change) => {
       const broken = whole.slice();
       broken[at]! ^= change;
-      const way = await from(broken);
-      expect(way.kind === "way" && way.keys.config.epoch === 3 ? "believed" : "refused").toBe("refused");
+      const path = await from(broken);
+      expect(path.kind === "path" && path.keys.config.epoch === 3 ? "verified" : "refused").toBe("refused");
     }),
     { numRuns: 60 },
   );

@@ -14,11 +14,11 @@ export interface StoredHandover {
 }
 
 export type HandoverPath =
-  | { readonly kind: "way"; readonly keys: MemberKeys; readonly handovers: readonly StoredHandover[] }
+  | { readonly kind: "path"; readonly keys: MemberKeys; readonly handovers: readonly StoredHandover[] }
   /** The peer has no handovers that reach so far. */
   | { readonly kind: "none" }
   /** No honest member causes this fault. */
-  | { readonly kind: "dishonest"; readonly reason: string };
+  | { readonly kind: "byzantine"; readonly reason: string };
 
 /** The first byte of a checkpoint part with handovers. The others are in `queries/peer-requests.ts`. */
 export const handoversPart = 2;
@@ -60,17 +60,17 @@ export async function followHandovers(
     const answer = await fetchHandovers(before);
     if (!answer) return { kind: "none" };
     const list = decodeHandovers(answer);
-    if (!list) return { kind: "dishonest", reason: "handovers that are no list" };
+    if (!list) return { kind: "byzantine", reason: "handovers that are no list" };
     for (const bytes of list) {
       const handover = decodeHandover(bytes);
       if (!handover || !bytesEqual(encodeHandover(handover), bytes))
-        return { kind: "dishonest", reason: "a handover that is not its layout" };
+        return { kind: "byzantine", reason: "a handover that is invalid layout" };
       if (handover.header.epoch <= trusted.epoch) continue;
       const result = verifyHandover({ config: trusted, ...crypto }, trusted, handover);
       if (result.kind === "refused") {
         // An honest peer may lack the sets between, and not know that they are needed.
         if (!selectHandoverPath(trusted, [], handover)) return { kind: "none" };
-        return { kind: "dishonest", reason: `a handover: ${result.reason}` };
+        return { kind: "byzantine", reason: `a handover: ${result.reason}` };
       }
       trusted = result.config;
       handovers.push({ epoch: trusted.epoch, bytes });
@@ -78,7 +78,7 @@ export async function followHandovers(
     }
     if (trusted.epoch === before) return { kind: "none" };
   }
-  return trusted.epoch === epoch ? { kind: "way", keys: memberKeys(trusted), handovers } : { kind: "none" };
+  return trusted.epoch === epoch ? { kind: "path", keys: memberKeys(trusted), handovers } : { kind: "none" };
 }
 
 const crypto: Omit<Parameters<typeof verifyHandover>[0], "config"> = {

@@ -28,7 +28,10 @@ export interface MemberDiscovery {
 }
 
 export interface MemberDiscoveryOptions
-  extends Pick<DriverContext, "clock" | "membership" | "keys" | "gate" | "peerName" | "addressesOf" | "penalizePeer"> {
+  extends Pick<
+    DriverContext,
+    "clock" | "membership" | "keys" | "signingGuard" | "peerName" | "addressesOf" | "penalizePeer"
+  > {
   readonly network: Pick<Network, "request" | "requestAt">;
   readonly limits: Pick<Limits, "requestTimeoutMs">;
   readonly isConnected: (peer: PeerName) => boolean;
@@ -70,8 +73,8 @@ export function createMemberDiscovery(options: MemberDiscoveryOptions): MemberDi
     const peers = [...peersAhead];
     peersAhead = new Set();
     return [
-      ...peers.map((peer) => ({ peer, ask: beginTransfer(options, peer, maxTransferMs) })),
-      ...addresses.map((address) => ({ ask: beginTransfer(byAddress, address, maxTransferMs) })),
+      ...peers.map((peer) => ({ peer, transfer: beginTransfer(options, peer, maxTransferMs) })),
+      ...addresses.map((address) => ({ transfer: beginTransfer(byAddress, address, maxTransferMs) })),
     ];
   }
 
@@ -88,12 +91,12 @@ export function createMemberDiscovery(options: MemberDiscoveryOptions): MemberDi
     const path = await followHandovers(epoch, keys(), async (from) =>
       extractHandovers(await part(newest.height, newest.parts + from)),
     );
-    if (path.kind === "dishonest" && peer !== undefined) {
+    if (path.kind === "byzantine" && peer !== undefined) {
       byzantinePeers.add(peer);
       options.penalizePeer(peer, path.reason);
     }
-    if (stopped || path.kind !== "way" || epoch <= membership().config.epoch) return;
-    later = createMembership(path.keys.config, toHex(options.gate.keys.peer), options.peerName);
+    if (stopped || path.kind !== "path" || epoch <= membership().config.epoch) return;
+    later = createMembership(path.keys.config, toHex(options.signingGuard.keys.peer), options.peerName);
     options.onFound();
   }
 

@@ -95,5 +95,5 @@ function rebuildOutcome(
   const messageKey = messageIdOf(header, messageHash);
   const outcome = { institution, messageKey, messageHash, payments: count, settled, codes, creditors: ascending };
   if (kind !== creditBundle) return outcome;
-  return { ...outcome, rows: encodeEntryOutcomes(message, recordLeaves(kind, records), codes, institutionOf) };
+  return { ...outcome, entries: encodeEntryOutcomes(message, recordLeaves(kind, records), codes, institutionOf) };
 }

@@ -48,12 +48,12 @@ describe("computed roots are compared with certified ones", () => {
   });
 
   test("the first mismatch stands, with the header that shows it", () => {
-    const told: RootMismatch[] = [];
-    const shadow = createDivergenceDetector((mismatch) => told.push(mismatch));
+    const reported: RootMismatch[] = [];
+    const shadow = createDivergenceDetector((mismatch) => reported.push(mismatch));
     for (const height of [1, 2, 3, 4]) shadow.executed(executed(height, 10, rootOf(height, height >= 3 ? 1 : 0)));
     for (const height of [2, 3, 4]) shadow.finalized(...naming(height));
     const mismatch = { height: 3, expected: rootOf(3), computed: rootOf(3, 1) };
-    expect(told).toEqual([mismatch]);
+    expect(reported).toEqual([mismatch]);
     expect(shadow.state).toEqual({ compared: { height: 2, root: rootOf(2) }, blocks: 2, payments: 20, mismatch });
     expect(shadow.evidence?.header.rootHeight).toBe(3);
   });
@@ -69,8 +69,8 @@ describe("computed roots are compared with certified ones", () => {
     );
     fc.assert(
       fc.property(events, ({ named, faultAt, ahead }) => {
-        const told: RootMismatch[] = [];
-        const shadow = createDivergenceDetector((mismatch) => told.push(mismatch));
+        const reported: RootMismatch[] = [];
+        const shadow = createDivergenceDetector((mismatch) => reported.push(mismatch));
         const waiting = [...named];
         for (let height = 1; height <= 40; height++) {
           for (const at of waiting.splice(0, ahead[height - 1])) shadow.finalized(...naming(at));
@@ -78,7 +78,7 @@ describe("computed roots are compared with certified ones", () => {
         }
         for (const at of waiting) shadow.finalized(...naming(at));
         const found = named.find((at) => at >= faultAt);
-        expect(told.map(({ height }) => height)).toEqual(found === undefined ? [] : [found]);
+        expect(reported.map(({ height }) => height)).toEqual(found === undefined ? [] : [found]);
         const good = named.filter((at) => at < faultAt).at(-1);
         expect(shadow.state.compared?.height).toBe(good);
         expect(shadow.state.payments).toBe(good ?? 0);

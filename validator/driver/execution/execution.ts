@@ -20,9 +20,9 @@ import { createSettlement, storeOutcome } from "./settlement.ts";
 export interface ExecutionOptions
   extends DriverContext,
     Pick<Signing, "guard" | "voting" | "shadow" | "governance">,
-    Pick<Mempool, "batches" | "fetching" | "index" | "submissions" | "paidFor"> {
+    Pick<Mempool, "batches" | "batchFetcher" | "index" | "submissions" | "paidFor"> {
   /** Called when the ledger has executed the last block of an epoch. */
-  readonly turnEpoch: (closing: Block, executed: ExecutedState) => Promise<void>;
+  readonly advanceEpoch: (closing: Block, executed: ExecutedState) => Promise<void>;
   /** Called after each block. */
   readonly onExecuted: () => void;
 }
@@ -38,7 +38,7 @@ async function flushKeys({ store: { keys }, guard, onFatal }: ExecutionOptions):
 /** Resolves when all final blocks that are complete on the volume have been executed. */
 export async function createExecution(options: ExecutionOptions) {
   const { store, observe, feed, state, ledger, view, membership, voting, shadow, governance, index } = options;
-  const governed = createGovernanceOutcomes();
+  const governanceOutcomes = createGovernanceOutcomes();
   const rehearsal = createRehearsal(options);
   const executor = createExecutor({
     ...options,
@@ -51,7 +51,7 @@ export async function createExecution(options: ExecutionOptions) {
       }
       options.paidFor(stored, messages);
     },
-    ended: [governed.executed, shadow.executed],
+    ended: [governanceOutcomes.executed, shadow.executed],
     executed,
   });
   const replayed = await replayBlocks(store, ledger(), async (block) => {
@@ -78,18 +78,18 @@ export async function createExecution(options: ExecutionOptions) {
     const lacking = [...state().awaitedBatches.keys()].filter((digest) => options.batches.lacks(digest) !== undefined);
     feed({ kind: "executed", height, root, coverage, sequence, lacking });
     // After a restart only reading a batch shows what is missing, so it has not been requested yet.
-    for (const batch of block.body.batches) if (lacking.includes(batch.digest)) options.fetching.fetchFinal(batch);
+    for (const batch of block.body.batches) if (lacking.includes(batch.digest)) options.batchFetcher.fetchFinal(batch);
     governance.executed(block, result);
     for (const region of new Set([...before, ...coverage.degraded])) {
       const degraded = coverage.degraded.includes(region);
       if (degraded !== before.includes(region)) observe({ kind: "region-mode", region, degraded, height });
     }
     await checkpoints.executed(block, result);
-    if (block.header.closing) await options.turnEpoch(block, { height, root, coverage, sequence });
+    if (block.header.closing) await options.advanceEpoch(block, { height, root, coverage, sequence });
     options.onExecuted();
     if (store.keys.needsFlush) await flushKeys(options);
     voting.checkProtocolSupport(ledger());
   }
 
-  return { governed, rehearsal, executor, replayed, settlement, checkpoints };
+  return { governanceOutcomes, rehearsal, executor, replayed, settlement, checkpoints };
 }

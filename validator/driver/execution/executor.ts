@@ -2,8 +2,9 @@
 import type { Block } from "../../../protocol/consensus/types.ts";
 import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { ChainView } from "../chain-view.ts";
+import type { StoredBatch } from "../mempool/batch-cache.ts";
 import type { BatchFetcher } from "../mempool/batch-fetcher.ts";
-import type { BatchStore, StoredBatch } from "../mempool/batch-store.ts";
+import type { BatchStore } from "../mempool/batch-store.ts";
 import { isAuthentic } from "../mempool/message-signatures.ts";
 import type { DriverContext } from "../options.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";
@@ -25,7 +26,7 @@ export interface Executor {
 
 export interface ExecutorOptions extends Pick<DriverContext, "clock" | "observe" | "onFatal"> {
   readonly batches: BatchStore;
-  readonly fetching: BatchFetcher;
+  readonly batchFetcher: BatchFetcher;
   readonly guard: DiskGuard;
   readonly ledger: () => ExecutingLedger;
   readonly chain: () => ChainView;
@@ -66,7 +67,7 @@ export function createTimeSlicer(clock: Pick<DriverContext["clock"], "now" | "yi
 const abandonedMarker = Symbol("abandoned");
 
 export function createExecutor(options: ExecutorOptions): Executor {
-  const { clock, batches, fetching, guard, ledger, chain, observe } = options;
+  const { clock, batches, batchFetcher, guard, ledger, chain, observe } = options;
   let queue: Block[] = [];
   let stopped = false;
   let paused = false;
@@ -81,7 +82,7 @@ export function createExecutor(options: ExecutorOptions): Executor {
     for (;;) {
       const stored = await guard.retry(() => batches.load(reference.digest));
       if (stored) return stored;
-      fetching.fetchFinal(reference);
+      batchFetcher.fetchFinal(reference);
       if ((await Promise.race([batches.whenStored(reference.digest), abandoned])) === abandonedMarker) return undefined;
     }
   }

@@ -79,7 +79,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
     for (const message of outcome.messages) {
       if (!isUndecided(message)) cacheHeight(outcome.height, message);
       // Settled entries are found by the executed keys, so only the others are cached.
-      if (message.rows && message.settled < message.payments)
+      if (message.entries && message.settled < message.payments)
         for (const entry of outcomesOf(message)) if (entry.settled === 0) cacheHeight(outcome.height, entry);
     }
   }
@@ -241,10 +241,10 @@ function createMessageHeights(
   const byHash = new BoundedMap<string, Height>(limits.rememberedMessages);
   const bundles = new BoundedMap<string, Height>(limits.rememberedBundles);
   return {
-    cacheHeight(height, { institution, messageKey, messageHash, rows, settled, payments }) {
-      (rows && settled === payments ? bundles : byKey).set(pendingKey(institution, messageKey), height);
+    cacheHeight(height, { institution, messageKey, messageHash, entries, settled, payments }) {
+      (entries && settled === payments ? bundles : byKey).set(pendingKey(institution, messageKey), height);
       // The hash locates a private payload, and that of a bundle is read only entry by entry.
-      if (!rows) byHash.set(toHex(messageHash), height);
+      if (!entries) byHash.set(toHex(messageHash), height);
     },
     heightOfMessage(institution, messageKey) {
       const key = pendingKey(institution, messageKey);

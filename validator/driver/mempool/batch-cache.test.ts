@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { createBatchCache } from "./batch-cache.ts";
-import type { StoredBatch } from "./batch-store.ts";
+import { createBatchCache, type StoredBatch } from "./batch-cache.ts";
 
 const stored = (digest: string) => ({ batch: { digest, bytes: new Uint8Array(10) } }) as StoredBatch;
 

@@ -2,10 +2,16 @@
  * Keeps batches in memory: those that wait for execution, and fewer of the executed ones. Only a question about a
  * rejected payment by its UETR needs those; everything else is answered from the log too.
  */
+import type { Batch } from "../../../protocol/codec/batch.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import type { Limits } from "../limits.ts";
-import type { StoredBatch } from "./batch-store.ts";
 import { BoundedMap } from "./bounded-map.ts";
+
+export interface StoredBatch {
+  readonly batch: Batch;
+  /** For each message the institution's key that verified its signature; undefined if unchecked or bad. */
+  readonly authenticUnder: (Uint8Array | undefined)[];
+}
 
 export interface BatchCache {
   add(stored: StoredBatch): void;

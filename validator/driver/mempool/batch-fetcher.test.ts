@@ -49,8 +49,8 @@ function lackingPrivates(answer: (peer: string) => Promise<unknown>) {
       load: async () => ({ batch, authenticUnder: [] }),
     },
     membership: () => members,
-    catchUp: () => ({ successors: { membership: () => members } }),
-    receiving: { isComing: () => false },
+    catchUp: () => ({ memberDiscovery: { membership: () => members } }),
+    batchReceiver: { isProcessing: () => false },
     state: () => ({
       finalBatches: log.isNew ? ordered : none,
       fetchingBatches: none,
@@ -61,9 +61,9 @@ function lackingPrivates(answer: (peer: string) => Promise<unknown>) {
     guard: { persist: async () => {} },
     limits: { replyBatches: 16, requestTimeoutMs: 5_000 },
   };
-  const fetching = createBatchFetcher(options as BatchFetcherOptions);
-  fetching.fetch([batch], []);
-  return { batch, config, world, fed, log, fetching };
+  const batchFetcher = createBatchFetcher(options as BatchFetcherOptions);
+  batchFetcher.fetch([batch], []);
+  return { batch, config, world, fed, log, batchFetcher };
 }
 
 const nothing = { kind: "ok", bytes: encodeBatches([]) };
@@ -71,7 +71,7 @@ const nothing = { kind: "ok", bytes: encodeBatches([]) };
 /** One of seven members in virtual time that lacks every batch. `answer`: what a peer says to a request. */
 function lackingAll(
   answer: (peer: string) => Promise<unknown>,
-  fetched: BatchReceiver["receiveFetched"],
+  receiveFetched: BatchReceiver["receiveFetched"],
   changes: object = {},
 ) {
   const config = testConfig({ powers: Array(7).fill(1) });
@@ -82,13 +82,13 @@ function lackingAll(
     network: { request: answer },
     batches: { isHeld: () => false, lacks: () => undefined },
     membership: () => members,
-    catchUp: () => ({ successors: { membership: () => members } }),
-    receiving: { isComing: () => false, fetched },
+    catchUp: () => ({ memberDiscovery: { membership: () => members } }),
+    batchReceiver: { isProcessing: () => false, receiveFetched },
     state: () => ({
       finalBatches: new Map(),
       fetchingBatches: { has: (digest: Digest) => digest !== batchOfSample.digest, get: () => undefined },
     }),
-    quotas: { hasRoom: () => true },
+    quotas: { hasCapacity: () => true },
     limits: { replyBatches: 16, requestTimeoutMs: 5_000, batchBytes: 1, batchPrivateBytes: 1 },
     ...changes,
   };
@@ -187,7 +187,7 @@ function leaderOverQuota() {
     asked.add(peer);
     return nothing;
   };
-  const quotas = { mayName: (leader: string) => leader !== "a leader" };
+  const quotas = { leaderHasCapacity: (leader: string) => leader !== "a leader" };
   const member = lackingAll(answer, async () => ({ kind: "held" }), { state, quotas });
   rounds.set(1, { proposal: { block }, votes: { notarize: votes } });
   member.fetch([{ digest: digestOf(1) }], [seatIndex(1)]);
@@ -249,7 +249,7 @@ test("a silent peer delays giving up on a notarized block's private payloads by 
 
 test("a slow or unhelpful member does not block a fetch, and is ranked lower", async () => {
   const asked: string[] = [];
-  const { batch, config, world, log, fetching } = lackingPrivates((peer) => {
+  const { batch, config, world, log, batchFetcher } = lackingPrivates((peer) => {
     asked.push(peer);
     if (asked.length === 3) log.hasAll = true;
     return asked.length === 1 ? new Promise(() => {}) : Promise.resolve(nothing);
@@ -258,7 +258,7 @@ test("a slow or unhelpful member does not block a fetch, and is ranked lower", a
   await world.runFor(1_100);
   expect(asked).toEqual([first, second, third]);
   log.hasAll = false;
-  fetching.fetch([batch], [1, 2].map(seatIndex));
+  batchFetcher.fetch([batch], [1, 2].map(seatIndex));
   await world.runFor(50);
   expect(asked[3]).toBe(third);
 });
@@ -277,19 +277,19 @@ test("private payloads are asked for as long as the core awaits them, however ma
 });
 
 test("a member that awaits lost private payloads again in a new epoch proceeds without them as before", async () => {
-  const { world, fed, log, fetching } = lackingPrivates(async () => nothing);
+  const { world, fed, log, batchFetcher } = lackingPrivates(async () => nothing);
   const given = () => fed.filter(({ kind }) => kind === "batch-held").length;
   await world.runFor(5_000);
   expect(given()).toBe(1);
   log.isNew = false;
-  fetching.begin();
+  batchFetcher.begin();
   await world.runFor(5_000);
   expect(given()).toBe(2);
 });
 
 test("private payloads that seem lost are asked for now and then, in later epochs too, until the log drops their batch", async () => {
   const asked: string[] = [];
-  const { world, log, fetching } = lackingPrivates(async (peer) => {
+  const { world, log, batchFetcher } = lackingPrivates(async (peer) => {
     asked.push(peer);
     return nothing;
   });
@@ -302,7 +302,7 @@ test("private payloads that seem lost are asked for now and then, in later epoch
   for (const _ of ["an epoch", "the next"]) {
     expect(await askedWithin(11)).toBeGreaterThan(0);
     expect(new Set(asked).size).toBe(3);
-    fetching.begin();
+    batchFetcher.begin();
   }
   log.hasBatch = false;
   expect(await askedWithin(60)).toBe(0);

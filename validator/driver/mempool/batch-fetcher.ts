@@ -43,8 +43,8 @@ export interface BatchFetcherOptions {
   readonly batches: BatchStore;
   readonly membership: () => Membership;
   /** Knows the newest members, perhaps of a later epoch. */
-  readonly catchUp: () => { readonly successors: Pick<MemberDiscovery, "membership"> };
-  readonly receiving: BatchReceiver;
+  readonly catchUp: () => { readonly memberDiscovery: Pick<MemberDiscovery, "membership"> };
+  readonly batchReceiver: BatchReceiver;
   readonly state: () => Pick<
     State,
     "rounds" | "blocks" | "finalized" | "fetchingBatches" | "finalBatches" | "awaitedBatches"
@@ -112,7 +112,7 @@ const newFetchState = (): FetchState => ({
 });
 
 export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
-  const { clock, batches, membership, receiving, quotas, state, limits } = options;
+  const { clock, batches, membership, batchReceiver, quotas, state, limits } = options;
   const ranking = createPeerRanking<SeatIndex>(clock);
   const wanted = new Map<Digest, FetchState>();
   /** Requests under way. */
@@ -169,7 +169,7 @@ export function createBatchFetcher(options: BatchFetcherOptions): BatchFetcher {
       }
       if (entry.busy) continue;
       // The batch has arrived from its author and is being verified, which takes a while for a large one.
-      const waits = receiving.isProcessing(digest) || isPostponed(options, digest, entry);
+      const waits = batchReceiver.isProcessing(digest) || isPostponed(options, digest, entry);
       const notBefore = waits ? now + initialBackoffMs : entry.notBefore;
       if (notBefore > now) {
         earliest = Math.min(earliest, notBefore);
@@ -347,7 +347,7 @@ function arePayloadsLost(
  * seat no longer exists, another of the newest members.
  */
 function peerAt({ membership, catchUp }: BatchFetcherOptions, seat: SeatIndex): PeerName | undefined {
-  const { others } = catchUp().successors.membership();
+  const { others } = catchUp().memberDiscovery.membership();
   const id = membership().seats[seat]?.member.id;
   return (others.find(({ member }) => member.id === id) ?? others[seat % others.length])?.peer;
 }
@@ -378,7 +378,7 @@ async function handleReply(
  * covers all, and is read no further.
  */
 async function receiveBatches(
-  { receiving, penalizePeer }: BatchFetcherOptions,
+  { batchReceiver, penalizePeer }: BatchFetcherOptions,
   peer: PeerName,
   digests: readonly Digest[],
   pushes: readonly BatchPush[],
@@ -390,8 +390,8 @@ async function receiveBatches(
       last = Math.max(last, digests.indexOf(digest));
       return digests.includes(digest);
     };
-    const received = await receiving.receiveFetched(push, isWanted, causes);
-    if (received.kind === "held" || !received.dishonest) continue;
+    const received = await batchReceiver.receiveFetched(push, isWanted, causes);
+    if (received.kind === "held" || !received.byzantine) continue;
     penalizePeer(peer, received.reason);
     return digests.length;
   }

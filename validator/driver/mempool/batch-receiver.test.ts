@@ -7,8 +7,8 @@ import { encodePrivatePayload } from "../../../protocol/codec/private-payload.ts
 import { samplePayments, samplePrivate } from "../../../protocol/codec/testing/samples.ts";
 import { type Digest, seatIndex } from "../../../protocol/consensus/types.ts";
 import { createSimClock, createSimWorld } from "../../simulator/ports/sim-clock.ts";
+import type { StoredBatch } from "./batch-cache.ts";
 import { type BatchReceiverOptions, createBatchReceiver, matchPrivatePayloads } from "./batch-receiver.ts";
-import type { StoredBatch } from "./batch-store.ts";
 
 const batch = buildBatch(samplePayments.header.zone, [samplePayments]);
 const pushOf = (items: typeof samplePrivate) => ({
@@ -22,42 +22,42 @@ function createTestReceiver(finalBatches = new Map(), changes: object = {}) {
   const clock = createSimClock(createSimWorld(1));
   const charged: number[] = [];
   let stored = 0;
-  let wasComing = false;
+  let wasProcessing = false;
   const options: unknown = {
     clock,
-    inTurns: createCooperativeScheduler(clock),
+    runCooperatively: createCooperativeScheduler(clock),
     batches: {
       isHeld: () => stored > 0,
       lacks: () => undefined,
       hasPrivate: () => stored > 0,
       async store() {
         stored += 1;
-        wasComing = made.isProcessing(batch.digest);
+        wasProcessing = made.isProcessing(batch.digest);
       },
       recent: () => undefined,
     },
-    membership: () => ({ keeps: () => true, peerOf: () => "a", seatOf: () => seatIndex(1) }),
+    membership: () => ({ storesZone: () => true, peerOf: () => "a", seatOf: () => seatIndex(1) }),
     chain: () => ({ zoneName: () => "", keysAt: () => [], time: 0 }),
     feed: () => {},
     observe: () => {},
     quotas: {
-      hasRoom: () => true,
+      hasCapacity: () => true,
       charge: (_member: string, _digest: string, bytes: number) => charged.push(bytes) > 0,
-      named: (_leader: string, _digest: string, bytes: number) => charged.push(bytes),
+      chargeLeader: (_leader: string, _digest: string, bytes: number) => charged.push(bytes),
     },
     state: () => ({ finalBatches }),
     ...changes,
   };
   const made = createBatchReceiver(options as BatchReceiverOptions);
-  return { ...made, stored: () => stored, wasComing: () => wasComing, charged };
+  return { ...made, stored: () => stored, wasProcessing: () => wasProcessing, charged };
 }
 
 test("a batch that comes twice at a time is checked and kept once", async () => {
-  const { receivePushed, receiveFetched, isProcessing, wasComing, stored } = createTestReceiver();
+  const { receivePushed, receiveFetched, isProcessing, wasProcessing, stored } = createTestReceiver();
   const first = receivePushed(seatIndex(1), encodeBatchPush(pushOf(samplePrivate)));
   const second = receiveFetched(pushOf(samplePrivate), () => true, ofBlock);
   expect([await first, await second]).toEqual([{ kind: "held" }, { kind: "held" }]);
-  expect([wasComing(), isProcessing(batch.digest)]).toEqual([true, false]);
+  expect([wasProcessing(), isProcessing(batch.digest)]).toEqual([true, false]);
   expect(stored()).toBe(1);
 });
 
@@ -93,10 +93,10 @@ const statingBatch = (bytes: number) => buildBatch(batch.zone, batch.messages, b
 
 test("a batch costs the same inside and outside its zone; one that does not state its private bytes costs the most", async () => {
   const { privates } = pushOf(samplePrivate);
-  const charged = async (keeps: boolean, { bytes } = statingBatch(privateLength)) => {
-    const membership = () => ({ keeps: () => keeps, peerOf: () => "a", seatOf: () => seatIndex(1) });
+  const charged = async (storesZone: boolean, { bytes } = statingBatch(privateLength)) => {
+    const membership = () => ({ storesZone: () => storesZone, peerOf: () => "a", seatOf: () => seatIndex(1) });
     const one = createTestReceiver(undefined, { ...stating, membership });
-    await one.receivePushed(seatIndex(1), encodeBatchPush({ batch: bytes, privates: keeps ? privates : [] }));
+    await one.receivePushed(seatIndex(1), encodeBatchPush({ batch: bytes, privates: storesZone ? privates : [] }));
     return one.charged;
   };
   expect(await charged(true)).toEqual([batch.bytes.length + privateLength]);
@@ -109,9 +109,9 @@ test("a batch may state its private bytes only from version 8 on, and brings no 
     const push = encodeBatchPush({ ...pushOf(samplePrivate), batch: statingBatch(bytes).bytes });
     return createTestReceiver(undefined, changes).receivePushed(seatIndex(1), push);
   };
-  expect(await pushed(privateLength)).toMatchObject({ kind: "refused", dishonest: false });
+  expect(await pushed(privateLength)).toMatchObject({ kind: "refused", byzantine: false });
   expect(await pushed(privateLength, stating)).toEqual({ kind: "held" });
-  expect(await pushed(privateLength - 1, stating)).toMatchObject({ kind: "refused", dishonest: true });
+  expect(await pushed(privateLength - 1, stating)).toMatchObject({ kind: "refused", byzantine: true });
 });
 
 test("a leader's account is not charged for a batch that comes after its block is final", async () => {
@@ -148,7 +148,7 @@ test("a batch that a block needs does not wait for signatures in others", async 
   };
   const { receiveFetched } = createTestReceiver(undefined, {
     clock,
-    inTurns: createCooperativeScheduler(clock),
+    runCooperatively: createCooperativeScheduler(clock),
     chain: () => ({ zoneName: () => "", keysAt, time: 0 }),
     batches: batchesIn(new Map()),
   });
@@ -179,7 +179,7 @@ test("whatever one member pushes, no turn of the event loop is long, and no answ
   };
   const { receivePushed } = createTestReceiver(undefined, {
     clock,
-    inTurns: createCooperativeScheduler(clock),
+    runCooperatively: createCooperativeScheduler(clock),
     chain: () => ({ zoneName: () => "", keysAt, time: 0 }),
     batches: batchesIn(new Map()),
   });

@@ -18,14 +18,15 @@ import type { Membership } from "../membership.ts";
 import type { Clock, PeerName } from "../ports.ts";
 import type { Observer } from "../services.ts";
 import { measureSteps } from "../signing/stage-timing.ts";
-import { type BatchStore, type PrivatePart, referenceOf, type StoredBatch } from "./batch-store.ts";
+import type { StoredBatch } from "./batch-cache.ts";
+import { type BatchStore, type PrivatePart, referenceOf } from "./batch-store.ts";
 import { isAuthentic } from "./message-signatures.ts";
 import type { Quotas } from "./quotas.ts";
 
 type ReceiveResult =
   | { readonly kind: "held" }
-  /** `dishonest`: no honest member sends such a batch. */
-  | { readonly kind: "refused"; readonly reason: string; readonly dishonest: boolean };
+  /** `byzantine`: no honest member sends such a batch. */
+  | { readonly kind: "refused"; readonly reason: string; readonly byzantine: boolean };
 
 /** Why batches were fetched. */
 export interface FetchCauses {
@@ -50,7 +51,7 @@ export interface BatchReceiver {
 
 export interface BatchReceiverOptions {
   readonly clock: Clock;
-  readonly inTurns: CooperativeScheduler;
+  readonly runCooperatively: CooperativeScheduler;
   readonly batches: BatchStore;
   readonly membership: () => Membership;
   readonly chain: () => ChainView;
@@ -60,8 +61,8 @@ export interface BatchReceiverOptions {
   readonly state: () => Pick<State, "finalBatches">;
 }
 
-const dishonest = (reason: string): ReceiveResult => ({ kind: "refused", reason, dishonest: true });
-const retryLater = (reason: string): ReceiveResult => ({ kind: "refused", reason, dishonest: false });
+const byzantine = (reason: string): ReceiveResult => ({ kind: "refused", reason, byzantine: true });
+const retryLater = (reason: string): ReceiveResult => ({ kind: "refused", reason, byzantine: false });
 const quotaExceeded = retryLater("too many batches of this member wait for a block");
 const payloadsMissing = retryLater("private payloads are missing");
 const notKept = retryLater("private payloads that this member does not keep in its epoch");
@@ -76,7 +77,7 @@ interface AdmittedBatch {
 }
 
 export function createBatchReceiver(options: BatchReceiverOptions): BatchReceiver {
-  const { clock, inTurns, batches, membership, feed, observe, quotas } = options;
+  const { clock, runCooperatively, batches, membership, feed, observe, quotas } = options;
   const processing = new Map<Digest, Promise<ReceiveResult>>();
 
   /**
@@ -84,7 +85,7 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
    * batches that were fetched have one share of the CPU time.
    */
   const inSteps = <Result>(from: SeatIndex | undefined, work: Generator<void, Result>) =>
-    inTurns({ sender: `member ${from}` }, measureSteps(clock, observe, "batch-verify", work));
+    runCooperatively({ sender: `member ${from}` }, measureSteps(clock, observe, "batch-verify", work));
 
   /** Checks a batch only once if it arrives twice at the same time, unless the first copy was refused. */
   async function processOnce(
@@ -107,9 +108,9 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
   ): Promise<ReceiveResult> {
     if (!read.inside) return storeBatch(read, [], from);
     if (lengthOf(payloads) > (read.batch.privateBytes ?? Number.POSITIVE_INFINITY))
-      return dishonest("more private bytes than the batch states");
+      return byzantine("more private bytes than the batch states");
     const found = await inSteps(from, matchPrivatePayloads(read.batch, payloads));
-    if (found === "false") return dishonest("private payloads that are not those committed to");
+    if (found === "false") return byzantine("private payloads that are not those committed to");
     // The author has them. It is not at fault: across epochs this member, or the author itself, may not be in the zone.
     if (found.missing && read.payer !== undefined) return payloadsMissing;
     return storeBatch(read, found.parts, from);
@@ -128,7 +129,10 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
     const storing = batches.store(stored, privates);
     const checked = checkSignatures(stored, options, () => processing.has(digest));
     // These checks are scheduled under their own sender, so they delay no batch that is being awaited.
-    void inTurns({ sender: `signatures of ${creator}` }, measureSteps(clock, observe, "batch-verify", checked));
+    void runCooperatively(
+      { sender: `signatures of ${creator}` },
+      measureSteps(clock, observe, "batch-verify", checked),
+    );
     await storing;
     const source = creator === undefined ? "fetched" : "pushed";
     if (!wasHere) observe({ kind: "batch-stored", bytes: batch.bytes.length, payments: batch.payments, source });
@@ -145,7 +149,7 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
   return {
     async receivePushed(from, bytes) {
       const push = decodeBatchPush(bytes);
-      if (push.kind === "refused") return dishonest(push.error.reason);
+      if (push.kind === "refused") return byzantine(push.error.reason);
       const payer = membership().peerOf(from);
       if (payer === undefined || !quotas.hasCapacity(payer, bytes.length)) return quotaExceeded;
       const batch = admitBatch(await inSteps(from, checkBatchInSteps(push.value.batch, sha256)), () => true, options);
@@ -176,9 +180,9 @@ function admitBatch(
   isWanted: (digest: Digest) => boolean,
   { chain, membership }: BatchReceiverOptions,
 ): AdmittedBatch | ReceiveResult {
-  if (checked.kind === "refused") return dishonest(checked.error.reason);
+  if (checked.kind === "refused") return byzantine(checked.error.reason);
   const batch = checked.value;
-  if (!isWanted(batch.digest)) return dishonest("a batch that was not asked for");
+  if (!isWanted(batch.digest)) return byzantine("a batch that was not asked for");
   const zone = chain().zoneName(batch.zone);
   // The author may have executed more blocks than this member, so this is not its fault.
   if (zone === undefined) return retryLater("a residency zone that is not known here");

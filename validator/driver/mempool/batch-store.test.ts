@@ -38,7 +38,7 @@ function createMember(isInside = () => true) {
     limits: { waitingBatchBytes: 1, executedBatchBytes: 1 },
     state: () => ({ finalBatches: new Map() }),
     view: { zoneName: () => "" },
-    membership: () => ({ keeps: isInside }),
+    membership: () => ({ storesZone: isInside }),
   };
   return createMempool(options as MempoolOptions);
 }

@@ -8,7 +8,7 @@ import type { BatchReference, Block, Digest, Height } from "../../../protocol/co
 import type { Entry, Store } from "../../storage/types.ts";
 import type { Limits } from "../limits.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";
-import { createBatchCache } from "./batch-cache.ts";
+import { createBatchCache, type StoredBatch } from "./batch-cache.ts";
 import { BoundedMap } from "./bounded-map.ts";
 
 /** A message's private payload, already checked against its commitment in the message. */
@@ -16,12 +16,6 @@ export interface PrivatePart {
   /** messageHash in hexadecimal. */
   readonly message: string;
   readonly content: Uint8Array;
-}
-
-export interface StoredBatch {
-  readonly batch: Batch;
-  /** For each message the institution's key that verified its signature; undefined if unchecked or bad. */
-  readonly authenticUnder: (Uint8Array | undefined)[];
 }
 
 export interface BatchStore {

@@ -3,7 +3,7 @@ import type { PaymentMessage } from "../../../protocol/codec/payment-message.ts"
 import { createOutcomeMatcher } from "../../../protocol/ledger/outcome.ts";
 import { consumesNoKey } from "../../../protocol/ledger/receipts.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/types.ts";
-import type { StoredBatch } from "./batch-store.ts";
+import type { StoredBatch } from "./batch-cache.ts";
 import { isForged } from "./message-signatures.ts";
 import type { BatchUsage } from "./quotas.ts";
 
@@ -28,7 +28,7 @@ export function measureBatchUsage(
 }
 
 /** Returns the fraction of a message's payments that the block decided. Only a bundle can be partly decided. */
-export function decidedFraction({ header }: PaymentMessage, { codes, rows }: MessageOutcome): number {
-  if (!rows) return consumesNoKey(codes[0] as number) ? 0 : 1;
+export function decidedFraction({ header }: PaymentMessage, { codes, entries }: MessageOutcome): number {
+  if (!entries) return consumesNoKey(codes[0] as number) ? 0 : 1;
   return codes.reduce((sum, code) => (consumesNoKey(code) ? sum : sum + 1), 0) / header.count;
 }

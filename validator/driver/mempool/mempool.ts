@@ -15,9 +15,10 @@ import type { DriverContext } from "../options.ts";
 import type { Queries } from "../queries/payment-queries.ts";
 import type { Status } from "../queries/status.ts";
 import type { Signing } from "../signing/signing.ts";
+import type { StoredBatch } from "./batch-cache.ts";
 import { type BatchFetcherOptions, createBatchFetcher } from "./batch-fetcher.ts";
 import { createBatchReceiver } from "./batch-receiver.ts";
-import { createBatchStore, type StoredBatch } from "./batch-store.ts";
+import { createBatchStore } from "./batch-store.ts";
 import { measureBatchUsage } from "./batch-usage.ts";
 import { createDissemination } from "./dissemination.ts";
 import { createMessageIndex } from "./message-index.ts";
@@ -58,8 +59,8 @@ export function createMempool(options: MempoolOptions) {
   });
   const quotas = createQuotas(options);
   const common = { ...options, batches, quotas, chain: () => view };
-  const receiving = createBatchReceiver(common);
-  const fetching = createBatchFetcher({ ...common, receiving });
+  const batchReceiver = createBatchReceiver(common);
+  const batchFetcher = createBatchFetcher({ ...common, batchReceiver });
   const dissemination = createDissemination(common);
   const payload = createSubmitHandler({
     ...common,
@@ -79,8 +80,8 @@ export function createMempool(options: MempoolOptions) {
     index,
     submissions,
     batches,
-    receiving,
-    fetching,
+    batchReceiver,
+    batchFetcher,
     dissemination,
     payload,
     /** Notifies quotas, dissemination and waiting clients that these batches are in final blocks. */
@@ -101,7 +102,7 @@ export function createMempool(options: MempoolOptions) {
       }
     },
     /** Offers the core stored batches that are in no final block. Called after a restart. */
-    async offerAgain() {
+    async reofferBatches() {
       for (const batch of await findUnorderedBatches(store, view)) {
         const stored = await batches.load(batch.digest);
         if (!stored || !batches.isHeld(batch.digest)) continue;

@@ -5,7 +5,7 @@ import { bytesEqual } from "../../../protocol/codec/bytes.ts";
 import { creditBundle, messageSignedBytes, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import type { ChainView } from "../chain-view.ts";
-import type { StoredBatch } from "./batch-store.ts";
+import type { StoredBatch } from "./batch-cache.ts";
 
 /** The keys that failed to verify a message, so that execution does not try them again. */
 const failedKeys = new WeakMap<PaymentMessage, readonly Uint8Array[]>();

@@ -27,7 +27,7 @@ export interface SubmitHandler extends Pick<ValidatorServices, "submit" | "shed"
 export interface SubmitHandlerOptions {
   readonly clock: Clock;
   readonly observe: Observer;
-  readonly inTurns: CooperativeScheduler;
+  readonly runCooperatively: CooperativeScheduler;
   readonly membership: () => Membership;
   readonly chain: () => ChainView;
   readonly submissions: SubmissionQueue;
@@ -45,7 +45,7 @@ export interface SubmitHandlerOptions {
   ) => Promise<{ readonly height: Height; readonly hash: string; readonly settled: number } | undefined>;
   /** Returns the block whose execution used up the message's id, even if it is no longer kept here. */
   readonly executedAt: (institution: number, messageKey: Uint8Array) => Height | undefined;
-  readonly noting: Pick<AuditLogger, "logBatch">;
+  readonly auditLogger: Pick<AuditLogger, "logBatch">;
   readonly state: () => Pick<State, "finalBatches">;
   /** Returns why nothing can be accepted now; "" if messages can. */
   readonly notReady: () => string;
@@ -71,7 +71,7 @@ function ingressContext({ membership, chain, clock, limits }: SubmitHandlerOptio
 }
 
 export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandler {
-  const { clock, observe, inTurns, membership, chain, submissions, index, dissemination, limits } = options;
+  const { clock, observe, runCooperatively, membership, chain, submissions, index, dissemination, limits } = options;
   const admission = createAdmission(options);
   /** Clients whose message is in another member's batch, by batch. */
   const foreignBatchWaiters = new Map<Digest, (() => void)[]>();
@@ -91,7 +91,7 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
     // Another member may have made the same batch of the same messages, and no block has one twice.
     if (options.state().finalBatches.has(digest)) sealed.entries.forEach(submissions.complete);
     else {
-      options.noting.logBatch(sealed.batch);
+      options.auditLogger.logBatch(sealed.batch);
       index.add(sealed.batch);
       await dissemination.disseminate(sealed);
     }
@@ -179,7 +179,10 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
       const free = admission.reserve(bytes, size);
       if (!free) return admission.refuse(size);
       const check = validateSubmission(bytes, privatePayload, traceparent, ingressContext(options));
-      const checked = await inTurns(queueOf(size), measureSteps(clock, observe, "ingress-check", check)).finally(free);
+      const checked = await runCooperatively(
+        queueOf(size),
+        measureSteps(clock, observe, "ingress-check", check),
+      ).finally(free);
       if (checked.kind === "refused") return checked;
       const known = await checkDuplicate(checked.submission);
       if (known) return known;

@@ -50,16 +50,16 @@ export interface ChainReportOptions {
   readonly store: Pick<Store, "finalBlock" | "history">;
   readonly proofs: Proofs;
   readonly shadow: Pick<DivergenceDetector, "state" | "evidence">;
-  readonly governed: GovernanceOutcomes;
+  readonly governanceOutcomes: GovernanceOutcomes;
   readonly rehearsal: Pick<Rehearsal, "ended">;
   readonly ledger: () => SettlementLedger;
 }
 
 export function createChainReports(options: ChainReportOptions) {
-  const { membership, store, proofs, shadow, governed, rehearsal, ledger } = options;
+  const { membership, store, proofs, shadow, governanceOutcomes, rehearsal, ledger } = options;
   /** Returns the outcome with its path to the root at `rootHeight`; undefined if that root or the block lacks it. */
   async function proveOutcome(hash: Uint8Array, rootHeight: Height): Promise<GovernanceOutcome | undefined> {
-    const known = governed.find(hash);
+    const known = governanceOutcomes.find(hash);
     if (!known || known.height > rootHeight) return undefined;
     const { height, receipt } = known;
     const final = await store.finalBlock(height);

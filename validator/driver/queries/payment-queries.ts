@@ -99,7 +99,7 @@ export function createQueries(options: QueriesOptions): Queries {
     const record = recordAt(signed, offset);
     // In keys from a peer's checkpoint only the order of positions is certified: this may be another payment.
     if (!bytesEqual(record.subarray(0, 16), uetr)) return undefined;
-    const { messageKey } = message.rows ? readEntryOutcome(message.rows, message.codes, offset) : message;
+    const { messageKey } = message.entries ? readEntryOutcome(message.entries, message.codes, offset) : message;
     if (height > settlement.height) return { kind: "ordered", height, messageKey, record };
     return { kind: "settled", height, code: message.codes[offset] ?? 0, messageKey, record };
   }
@@ -197,10 +197,10 @@ function findOutcome(
   const { institution, messageKey, name } = query;
   for (const message of messages) {
     const entry = findEntryOutcome(message, query);
-    if (message.rows && entry >= 0)
-      return { outcome: readEntryOutcome(message.rows, message.codes, entry), message, entry };
+    if (message.entries && entry >= 0)
+      return { outcome: readEntryOutcome(message.entries, message.codes, entry), message, entry };
     if (institution !== undefined && message.institution !== institution) continue;
-    if (isUndecided(message) || (message.rows && name)) continue;
+    if (isUndecided(message) || (message.entries && name)) continue;
     const matches = name
       ? bytesEqual(message.messageHash, name)
       : messageKey && bytesEqual(message.messageKey, messageKey);

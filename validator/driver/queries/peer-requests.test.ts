@@ -32,7 +32,7 @@ test.each([
   const messages = [...Array(100).fill(samplePayments), ...sampleBatch.messages];
   const batch = buildBatch(1, messages, undefined, stated);
   const options: unknown = {
-    async inTurns(_: unknown, work: Generator) {
+    async runCooperatively(_: unknown, work: Generator) {
       for (let step = work.next(); ; step = work.next()) {
         if (step.done) return step.value;
         steps += 1;

@@ -26,13 +26,13 @@ import type { PeerName, StreamProtocol } from "../ports.ts";
 import type { StaleStateCheck } from "../signing/stale-state-check.ts";
 import type { Proofs } from "./settlement-proofs.ts";
 
-export interface PeerRequestOptions extends Pick<DriverContext, "store" | "membership" | "state" | "inTurns"> {
+export interface PeerRequestOptions extends Pick<DriverContext, "store" | "membership" | "state" | "runCooperatively"> {
   readonly chain: () => ChainView;
   /** The newest settled height. */
   readonly settled: () => Height;
-  readonly receiving: BatchReceiver;
+  readonly batchReceiver: BatchReceiver;
   readonly proofs: Pick<Proofs, "handoverPath">;
-  readonly witnesses: Pick<StaleStateCheck, "signedBy">;
+  readonly staleStateCheck: Pick<StaleStateCheck, "signedBy">;
   readonly penalize: (peer: PeerName, reason: string) => void;
   readonly limits: Pick<
     Limits,
@@ -44,7 +44,7 @@ export interface PeerRequestOptions extends Pick<DriverContext, "store" | "membe
 export function createPeerRequestHandler(
   options: PeerRequestOptions,
 ): (from: PeerName, protocol: StreamProtocol, bytes: Uint8Array) => Promise<Uint8Array> {
-  const { store, membership, chain, state, receiving, penalize, limits } = options;
+  const { store, membership, chain, state, batchReceiver, penalize, limits } = options;
 
   function rejectMalformed(from: PeerName, reason: string): never {
     penalize(from, reason);
@@ -54,9 +54,9 @@ export function createPeerRequestHandler(
   async function handlePush(from: PeerName, bytes: Uint8Array): Promise<Uint8Array> {
     const seat = membership().seatOf(from);
     if (seat === undefined) throw new Error("only members make batches");
-    const received = await receiving.receivePushed(seat, bytes);
+    const received = await batchReceiver.receivePushed(seat, bytes);
     if (received.kind === "held") return new Uint8Array(0);
-    if (received.dishonest) return rejectMalformed(from, received.reason);
+    if (received.byzantine) return rejectMalformed(from, received.reason);
     throw new Error(received.reason);
   }
 
@@ -89,7 +89,7 @@ export function createPeerRequestHandler(
     of: Height | undefined,
   ): Promise<BatchPush["privates"]> {
     // A peer may send requests continuously.
-    const parsed = await options.inTurns({ sender: `member ${from}` }, parseBatchInSteps(bytes, sha256));
+    const parsed = await options.runCooperatively({ sender: `member ${from}` }, parseBatchInSteps(bytes, sha256));
     if (parsed.kind === "refused") return [];
     const seat = membership().seatOf(from);
     const zone = chain().zoneName(parsed.value.zone);
@@ -244,7 +244,7 @@ export function createPeerRequestHandler(
       case "fetch-checkpoint":
         return serveCheckpoint(from, bytes);
       case "fetch-signed":
-        return Promise.resolve(options.witnesses.signedBy(from));
+        return Promise.resolve(options.staleStateCheck.signedBy(from));
     }
   };
 }

@@ -21,9 +21,9 @@ import { createStatus } from "./status.ts";
 
 export interface QueryLayerOptions
   extends DriverContext,
-    Pick<Signing, "guard" | "voting" | "shadow" | "witnesses" | "governance">,
-    Pick<Mempool, "batches" | "index" | "submissions" | "receiving" | "dissemination" | "payload">,
-    Pick<Execution, "settlement" | "governed" | "rehearsal"> {
+    Pick<Signing, "guard" | "voting" | "shadow" | "staleStateCheck" | "governance">,
+    Pick<Mempool, "batches" | "index" | "submissions" | "batchReceiver" | "dissemination" | "payload">,
+    Pick<Execution, "settlement" | "governanceOutcomes" | "rehearsal"> {
   /** Newest final height according to other members. */
   readonly target: () => Height;
 }
@@ -31,7 +31,7 @@ export interface QueryLayerOptions
 export type QueryLayer = ReturnType<typeof createQueryLayer>;
 
 export function createQueryLayer(options: QueryLayerOptions) {
-  const { store, view, ledger, voting, witnesses, governance, dissemination, payload, settlement } = options;
+  const { store, view, ledger, voting, staleStateCheck, governance, dissemination, payload, settlement } = options;
   const proofs = createProofs(options);
   const status = createStatus({
     ...options,
@@ -39,7 +39,7 @@ export function createQueryLayer(options: QueryLayerOptions) {
     waitingSince: () => dissemination.waitingSince,
     fault: () => voting.fault,
     diverged: () => voting.diverged,
-    unheard: () => witnesses.isOverdue,
+    isStaleCheckPending: () => staleStateCheck.isOverdue,
   });
   const queries = createQueries({ ...options, chain: view });
   const services: ValidatorServices = {

@@ -50,7 +50,7 @@ export interface ReceiptsOfBlock {
 export interface ProofsOptions extends Pick<DriverContext, "store" | "ledger" | "keys" | "chain" | "onFatal"> {
   readonly batches: BatchStore;
   readonly settlement: Settlement;
-  readonly noting: Pick<AuditLogger, "logHandover">;
+  readonly auditLogger: Pick<AuditLogger, "logHandover">;
   readonly guard: Pick<DiskGuard, "report">;
 }
 
@@ -108,7 +108,7 @@ export function createProofs(options: ProofsOptions): Proofs {
     if (!state) return;
     const { set, setPath } = state;
     saving = { epoch, bytes: encodeHandover({ set, setPath, header, finalization }) };
-    options.noting.logHandover(epoch, saving.bytes);
+    options.auditLogger.logHandover(epoch, saving.bytes);
     store.saveHandover(epoch, saving.bytes).catch((error: unknown) => {
       saving = undefined;
       if (!options.guard.report(error)) options.onFatal(error);

@@ -43,7 +43,7 @@ export interface StatusOptions extends Pick<DriverContext, "clock" | "membership
   /** Monotonic time since when this member's oldest batch has waited for a block; undefined if none waits. */
   readonly waitingSince: () => number | undefined;
   /** Returns whether members are slow to report this member's earlier signatures. */
-  readonly unheard: () => boolean;
+  readonly isStaleCheckPending: () => boolean;
 }
 
 /** Blocks that a validator may be behind its peers, or in execution, and still be ready. */
@@ -80,7 +80,7 @@ export function createStatus(options: StatusOptions): Status {
     if (self === undefined) return "a learner: its key is not in the validator set";
     const power = connectedPower();
     if (power < totals.quorum) return `members with ${power} power are connected, a quorum needs ${totals.quorum}`;
-    if (options.unheard()) return "waits for members to report what its keys have signed";
+    if (options.isStaleCheckPending()) return "waits for members to report what its keys have signed";
     if (options.target() > finalized.height + maxReadyLagBlocks)
       return `catching up: block ${finalized.height} of ${options.target()}`;
     const { height } = options.executed();
@@ -150,7 +150,7 @@ export function createStatus(options: StatusOptions): Status {
           self !== undefined &&
           !isQuarantined() &&
           options.fault() === "" &&
-          !(options.unheard() && connectedPower() >= membership().totals.quorum),
+          !(options.isStaleCheckPending() && connectedPower() >= membership().totals.quorum),
         notReady: reason,
         queuedPayments: submissions.payments,
         settledPayments: settlement.payments,

@@ -2,7 +2,9 @@
  * Stands between the driver and its volume. A fault stops voting at once, is named, and is probed with backoff until
  * the volume works again. Writes wait meanwhile: nothing is lost, and nothing is signed.
  */
-import { type Entry, StorageFaultError, type Store } from "../../storage/types.ts";
+
+import { StorageFaultError } from "../../storage/fault.ts";
+import type { Entry, Store } from "../../storage/types.ts";
 import type { Clock } from "../ports.ts";
 import type { Observer } from "../services.ts";
 

@@ -19,13 +19,13 @@ import { submitUntilAccepted } from "../testing/swarm-helpers.ts";
 import { createEquivocationDetector } from "./equivocation-detector.ts";
 
 const parameters = { idleInterval: 50 };
-const liar = 3;
+const byzantine = 3;
 
 /** Sends one thing to the first two members and another to the third, so that no single member receives both. */
 function equivocate(
   say: (
     puppet: ByzantineMember,
-    tell: (to: readonly number[], kind: VoteKind, of: Ballot) => void,
+    sendVote: (to: readonly number[], kind: VoteKind, of: Ballot) => void,
   ) => ReturnType<Strategy["misbehave"]>,
 ): Strategy {
   return {
@@ -40,7 +40,7 @@ function equivocate(
 
 const lies: Record<string, Strategy> = {
   "proposes two blocks": equivocate((puppet) => ({
-    speak(message, bytes) {
+    onSend(message, bytes) {
       if (message.kind !== "proposal") return puppet.broadcast(bytes);
       const { proposal } = message;
       const other = alterProposal(puppet, proposal, { time: proposal.block.header.time + 1 });
@@ -48,18 +48,18 @@ const lies: Record<string, Strategy> = {
       puppet.send(seatIndex(2), { kind: "proposal", proposal: other });
     },
   })),
-  "votes for a block that nobody made, too": equivocate((puppet, tell) => ({
-    speak(message, bytes) {
+  "votes for a nonexistent block, too": equivocate((puppet, sendVote) => ({
+    onSend(message, bytes) {
       if (message.kind !== "vote" || message.vote.kind !== "notarize") return puppet.broadcast(bytes);
-      tell([0, 1], "notarize", message.vote);
-      tell([2], "notarize", { ...message.vote, block: puppet.config.chainId });
+      sendVote([0, 1], "notarize", message.vote);
+      sendVote([2], "notarize", { ...message.vote, block: puppet.config.chainId });
     },
   })),
-  "finalizes and nullifies": equivocate((puppet, tell) => ({
-    speak(message, bytes) {
+  "finalizes and nullifies": equivocate((puppet, sendVote) => ({
+    onSend(message, bytes) {
       if (message.kind !== "vote" || message.vote.kind !== "finalize") return puppet.broadcast(bytes);
-      tell([0, 1], "finalize", message.vote);
-      tell([2], "nullify", { ...message.vote, block: zeroDigest });
+      sendVote([0, 1], "finalize", message.vote);
+      sendVote([2], "nullify", { ...message.vote, block: zeroDigest });
     },
   })),
 };
@@ -72,7 +72,10 @@ const offenders = (swarm: Swarm) =>
 test.each(Object.keys(lies))(
   "who %s, and tells each member only one of it, is found out and loses its power",
   async (name) => {
-    const swarm = createByzantineSwarm(liar, lies[name]!, { seed: 51, parameters: { ...parameters, epochBlocks: 16 } });
+    const swarm = createByzantineSwarm(byzantine, lies[name]!, {
+      seed: 51,
+      parameters: { ...parameters, epochBlocks: 16 },
+    });
     await swarm.startAll();
     for (let i = 0; i < 3; i++) await submitUntilAccepted(swarm, i, `m${i}`);
     await swarm.until(() => offenders(swarm).length > 0, 5_000);
@@ -81,7 +84,7 @@ test.each(Object.keys(lies))(
         .driver(0)
         .services.directory()
         .members.map(({ power }) => power);
-    await swarm.until(() => powers()[liar] === 0, 10_000);
+    await swarm.until(() => powers()[byzantine] === 0, 10_000);
     expect(powers()).toEqual([1, 1, 1, 0]);
     expect(new Set(offenders(swarm))).toEqual(new Set(["seat-3"]));
   },
@@ -94,15 +97,15 @@ function createDetectors(protocolVersion = 1) {
   const { genesisConfig: config, chain, signersOf } = createSwarm({ seed: 52, protocolVersion });
   const keys = memberKeys(config);
   const at = { epoch: epoch(0), view: view(1) };
-  const said = (byte: string, kind: VoteKind = "notarize") => {
+  const signedVote = (byte: string, kind: VoteKind = "notarize") => {
     const ballot = { ...at, kind, block: digest(byte.repeat(32)) };
-    return { ...ballot, signer: seatIndex(liar), signature: signersOf(liar).bls.signBallot(config, ballot) };
+    return { ...ballot, signer: seatIndex(byzantine), signature: signersOf(byzantine).bls.signBallot(config, ballot) };
   };
   const found: string[] = [];
   const passedOn: Statement[] = [];
   const ends: (() => void)[] = [];
   const state = startEpoch(config, seatIndex(0), ledgerFromGenesis(chain, createMemoryKeys()).executed);
-  const witness = (name: string, hears: (statement: Statement) => void) =>
+  const createDetector = (name: string, onRelay: (statement: Statement) => void) =>
     createEquivocationDetector({
       clock: {
         after(_, call) {
@@ -113,7 +116,7 @@ function createDetectors(protocolVersion = 1) {
       network: {
         broadcast(bytes) {
           const gossip = decodeGossip(bytes);
-          if (gossip.kind === "ok" && gossip.value.kind === "heard") hears(gossip.value.statement);
+          if (gossip.kind === "ok" && gossip.value.kind === "heard") onRelay(gossip.value.statement);
         },
       },
       keys: () => keys,
@@ -122,20 +125,20 @@ function createDetectors(protocolVersion = 1) {
       charge: ({ first, second }) => found.push(`${name}: ${first.kind} and ${second.kind} of ${first.signer}`),
       penalize: (peer) => found.push(`${name}: ${peer} forges`),
     });
-  const other = witness("other", () => {});
-  const one = witness("one", (statement) => {
+  const other = createDetector("other", () => {});
+  const one = createDetector("one", (statement) => {
     passedOn.push(statement);
     other.receiveRelayed("one", statement);
   });
-  return { config, one, other, said, found, passedOn, ends };
+  return { config, one, other, signedVote, found, passedOn, ends };
 }
 
 test("certificates that contradict each other end the process only after members compared who signed both", () => {
-  const { one, other, said, found, ends } = createDetectors();
-  one.receiveDirect("liar", said("aa"));
-  other.receiveDirect("liar", said("bb"));
+  const { one, other, signedVote, found, ends } = createDetectors();
+  one.receiveDirect("byzantine", signedVote("aa"));
+  other.receiveDirect("byzantine", signedVote("bb"));
   expect(found).toEqual([]);
-  const certificate = { ...said("aa"), signers: [] };
+  const certificate = { ...signedVote("aa"), signers: [] };
   one.relayBeforeExit(new SafetyViolationError("two blocks", certificate), () => found.push("ended"));
   expect(found).toEqual(["other: notarize and notarize of 3"]);
   for (const end of ends) end();
@@ -145,11 +148,11 @@ test("certificates that contradict each other end the process only after members
 test.each(["before", "after"])(
   "who nullifies a view and tells others to finalize it is found out, also if the nullify vote comes %s a quorum's votes",
   (order) => {
-    const { one, other, said, found } = createDetectors();
-    other.receiveDirect("liar", said("aa", "finalize"));
+    const { one, other, signedVote, found } = createDetectors();
+    other.receiveDirect("byzantine", signedVote("aa", "finalize"));
     const steps = [
-      () => one.receiveDirect("liar", said("00", "nullify")),
-      () => one.certified({ ...said("aa"), signers: [] }),
+      () => one.receiveDirect("byzantine", signedVote("00", "nullify")),
+      () => one.certified({ ...signedVote("aa"), signers: [] }),
     ];
     for (const step of order === "before" ? steps : steps.reverse()) step();
     expect(found).toEqual(["other: finalize and nullify of 3"]);
@@ -157,16 +160,16 @@ test.each(["before", "after"])(
 );
 
 test.each(["aa", "bb"])("a forged vote for %s hides no genuine one", (byte) => {
-  const { one, other, said, found } = createDetectors();
-  const forged = { signature: said("cc").signature };
-  other.receiveDirect("liar", { ...said("aa"), ...forged });
-  other.receiveDirect("liar", said("aa"));
-  one.certified({ ...said("aa"), signers: [] });
-  one.receiveDirect("liar", { ...said(byte), ...forged });
-  one.receiveDirect("liar", said("bb"));
+  const { one, other, signedVote, found } = createDetectors();
+  const forged = { signature: signedVote("cc").signature };
+  other.receiveDirect("byzantine", { ...signedVote("aa"), ...forged });
+  other.receiveDirect("byzantine", signedVote("aa"));
+  one.certified({ ...signedVote("aa"), signers: [] });
+  one.receiveDirect("byzantine", { ...signedVote(byte), ...forged });
+  one.receiveDirect("byzantine", signedVote("bb"));
   expect(found).toEqual(["other: notarize and notarize of 3"]);
-  one.receiveDirect("liar", { ...said("bb"), ...forged });
-  expect(found.at(-1)).toBe("one: liar forges");
+  one.receiveDirect("byzantine", { ...signedVote("bb"), ...forged });
+  expect(found.at(-1)).toBe("one: byzantine forges");
 });
 
 /** Returns a genuine signature whose nonce the signer chose. Honest ones derive it from the message. */
@@ -179,11 +182,14 @@ function signedWith(nonce: bigint, seed: Uint8Array, message: Uint8Array): Uint8
 }
 
 test("a vote that its member signs repeatedly is relayed once", () => {
-  const { config, one, said, found, passedOn } = createDetectors(6);
-  one.certified({ ...said("aa"), signers: [] });
-  const message = ballotBytes(config.chainId, said("bb"));
+  const { config, one, signedVote, found, passedOn } = createDetectors(6);
+  one.certified({ ...signedVote("aa"), signers: [] });
+  const message = ballotBytes(config.chainId, signedVote("bb"));
   for (const nonce of [1n, 2n, 3n])
-    one.receiveDirect("liar", { ...said("bb"), signature: signedWith(nonce, seeded(`peer ${liar}`), message) });
+    one.receiveDirect("byzantine", {
+      ...signedVote("bb"),
+      signature: signedWith(nonce, seeded(`peer ${byzantine}`), message),
+    });
   expect(passedOn).toHaveLength(1);
-  expect(found).toEqual(["one: liar forges", "one: liar forges"]);
+  expect(found).toEqual(["one: byzantine forges", "one: byzantine forges"]);
 });

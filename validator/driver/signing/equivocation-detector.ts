@@ -8,7 +8,8 @@ import { bytesEqual } from "../../../protocol/codec/bytes.ts";
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
 import { SafetyViolationError } from "../../../protocol/consensus/certificates.ts";
 import { electLeader } from "../../../protocol/consensus/leader-election.ts";
-import { earlyViews, lateViews, type State } from "../../../protocol/consensus/state.ts";
+import { lateViews } from "../../../protocol/consensus/parameters.ts";
+import { earlyViews, type State } from "../../../protocol/consensus/state.ts";
 import type {
   Certificate,
   Digest,

@@ -23,7 +23,7 @@ const nextIteration = () => new Promise((resolve) => setImmediate(resolve));
 /**
  * A member in a view that has timed out. `taken`: the core's inputs; `checked`: transactions looked at in proposals.
  */
-function receiver(inTurns = createCooperativeScheduler(clock)) {
+function receiver(runCooperatively = createCooperativeScheduler(clock)) {
   const executed = { height: height(0), root: zeroDigest, coverage: { degraded: [], modeSeq: 0 }, sequence: 0 };
   let state = startEpoch(config, seatIndex(0), executed);
   state = { ...state, rounds: new Map([[turn, { ...roundOf(state, turn), giveUp: "timeout" }]]) };
@@ -40,10 +40,10 @@ function receiver(inTurns = createCooperativeScheduler(clock)) {
       taken.push(input.kind);
       state = step(state, input, time).state;
     },
-    inTurns,
+    runCooperatively,
     governance: () => taken.push("governance"),
-    noting: { taken: () => undefined },
-    comparing: { heard() {}, told() {} },
+    auditLogger: { logReceived: () => undefined },
+    equivocationDetector: { receiveDirect() {}, receiveRelayed() {} },
   } as unknown as GossipRouterOptions);
   return { ...createInboundQueue({ ...limits, handle }), taken, checked };
 }
@@ -62,13 +62,13 @@ function proposal(proposer: SeatIndex, at: number, number: number): Uint8Array {
 }
 
 test("of a leader's proposals only those of its turn are checked, and only until one is refused", async () => {
-  const liar = electLeader(config, turn);
-  const other = seatIndex((liar + 1) % 4);
+  const byzantine = electLeader(config, turn);
+  const other = seatIndex((byzantine + 1) % 4);
   const { push, checked, taken } = receiver();
   for (const number of [1, 2, 3]) {
     push(`${other}`, proposal(other, turn, number));
-    push(`${liar}`, proposal(liar, 1_000_000, number));
-    push(`${liar}`, proposal(liar, turn, number + 3));
+    push(`${byzantine}`, proposal(byzantine, 1_000_000, number));
+    push(`${byzantine}`, proposal(byzantine, turn, number + 3));
     await nextIteration();
   }
   expect([checked, taken]).toEqual([[4], ["invalid-proposal"]]);
@@ -89,10 +89,10 @@ test("messages that cost their sender nothing wait for its time share, and do no
 test("messages of the next epoch wait for it, however many another peer sends", async () => {
   const handled: string[] = [];
   const inbound = createInboundQueue({ ...limits, handle: async (from) => void handled.push(from) });
-  for (let i = 0; i < 100; i++) inbound.postpone("liar", Uint8Array.of(i));
+  for (let i = 0; i < 100; i++) inbound.postpone("byzantine", Uint8Array.of(i));
   inbound.postpone("honest", Uint8Array.of(1));
   expect(handled).toEqual([]);
   inbound.epochChanged();
   await nextIteration();
-  expect(handled.toSorted()).toEqual(["honest", "liar", "liar", "liar", "liar"]);
+  expect(handled.toSorted()).toEqual(["byzantine", "byzantine", "byzantine", "byzantine", "honest"]);
 });

@@ -11,11 +11,14 @@ import type { EquivocationDetector } from "./equivocation-detector.ts";
 import { measureSteps } from "./stage-timing.ts";
 
 export interface GossipRouterOptions
-  extends Pick<DriverContext, "clock" | "observe" | "membership" | "keys" | "ledger" | "state" | "feed" | "inTurns"> {
+  extends Pick<
+    DriverContext,
+    "clock" | "observe" | "membership" | "keys" | "ledger" | "state" | "feed" | "runCooperatively"
+  > {
   readonly penalize: (peer: PeerName, reason: string) => void;
   readonly governance: (from: PeerName, transaction: Uint8Array) => void;
-  readonly noting: Pick<AuditLogger, "logReceived">;
-  readonly comparing: Pick<EquivocationDetector, "receiveDirect" | "receiveRelayed">;
+  readonly auditLogger: Pick<AuditLogger, "logReceived">;
+  readonly equivocationDetector: Pick<EquivocationDetector, "receiveDirect" | "receiveRelayed">;
   readonly announced: (by: SeatIndex, digest: Digest, holders: readonly SeatIndex[]) => void;
   /** Called when a member mentions an epoch that has not begun here. */
   readonly ahead: (seat: SeatIndex) => void;
@@ -27,7 +30,7 @@ export interface GossipRouterOptions
 export type GossipRouter = (from: PeerName, bytes: Uint8Array) => Promise<void>;
 
 export function createGossipRouter(options: GossipRouterOptions): GossipRouter {
-  const { membership, feed, penalize, comparing, noting } = options;
+  const { membership, feed, penalize, equivocationDetector, auditLogger } = options;
 
   /** Runs signature checks whose failure carries no penalty within the sender's share of the cooperative scheduler. */
   function runThrottled(from: PeerName, work: () => void): Promise<void> {
@@ -35,7 +38,7 @@ export function createGossipRouter(options: GossipRouterOptions): GossipRouter {
       yield;
       work();
     };
-    return options.inTurns(schedulerKeyOf(from), steps());
+    return options.runCooperatively(schedulerKeyOf(from), steps());
   }
 
   async function route(from: PeerName, message: Gossip, bytes: Uint8Array): Promise<void> {
@@ -53,7 +56,7 @@ export function createGossipRouter(options: GossipRouterOptions): GossipRouter {
       case "region-vote":
         return handleRegionVote(options, from, seat, message, bytes);
       case "certificate": {
-        noting.logReceived(from, message, bytes);
+        auditLogger.logReceived(from, message, bytes);
         const feedCertificate = () => feed({ kind: "certificate", from: seat, certificate: message.certificate });
         return seat === undefined ? runThrottled(from, feedCertificate) : feedCertificate();
       }
@@ -65,8 +68,8 @@ export function createGossipRouter(options: GossipRouterOptions): GossipRouter {
         return feed({ kind: "batch-hinted", digest: message.batch.digest, holders: message.batch.holders });
       case "heard":
         if (seat === undefined) return;
-        noting.logReceived(from, message, bytes);
-        return comparing.receiveRelayed(from, message.statement);
+        auditLogger.logReceived(from, message, bytes);
+        return equivocationDetector.receiveRelayed(from, message.statement);
       case "governance":
         return runThrottled(from, () => options.governance(from, message.transaction));
       default:
@@ -94,22 +97,22 @@ function handleVote(
   message: GossipOf<"vote">,
   bytes: Uint8Array,
 ): void {
-  const { membership, observe, penalize, comparing, noting, feed } = options;
+  const { membership, observe, penalize, equivocationDetector, auditLogger, feed } = options;
   const { config } = membership();
   const { kind, epoch, view, block, signer } = message.vote;
   const member = signer === seat && epoch === config.epoch ? config.members[seat]?.id : undefined;
   observe({ kind: "vote-received", from, seat: member, vote: kind, epoch, view, block });
   if (seat === undefined) return;
   // The vote of an epoch that has ended here no longer counts, but is still compared with others.
-  if (epoch !== config.epoch) return comparing.receiveRelayed(from, message.vote);
+  if (epoch !== config.epoch) return equivocationDetector.receiveRelayed(from, message.vote);
   if (signer !== seat) return penalize(from, "a vote in another member's name");
-  const logAccepted = noting.logReceived(from, message, bytes);
-  comparing.receiveDirect(from, message.vote);
+  const logAccepted = auditLogger.logReceived(from, message, bytes);
+  equivocationDetector.receiveDirect(from, message.vote);
   feed({ kind: "vote", from: seat, vote: message.vote }, logAccepted);
 }
 
 function handleRegionVote(
-  { membership, penalize, noting, feed }: GossipRouterOptions,
+  { membership, penalize, auditLogger, feed }: GossipRouterOptions,
   from: PeerName,
   seat: SeatIndex | undefined,
   message: GossipOf<"region-vote">,
@@ -117,7 +120,7 @@ function handleRegionVote(
 ): void {
   if (seat === undefined || message.vote.epoch !== membership().config.epoch) return;
   if (message.vote.signer !== seat) return penalize(from, "a vote in another member's name");
-  feed({ kind: "region-vote", from: seat, vote: message.vote }, noting.logReceived(from, message, bytes));
+  feed({ kind: "region-vote", from: seat, vote: message.vote }, auditLogger.logReceived(from, message, bytes));
 }
 
 /** Verifies a proposal only if its block may count, because a Byzantine leader can sign any number of them. */
@@ -128,25 +131,25 @@ async function handleProposal(
   message: GossipOf<"proposal">,
   bytes: Uint8Array,
 ): Promise<void> {
-  const { clock, observe, membership, keys, state, comparing, noting, feed, penalize } = options;
+  const { clock, observe, membership, keys, state, equivocationDetector, auditLogger, feed, penalize } = options;
   const received = message.proposal;
   const { header, hash } = received.block;
   if (state().rounds.get(header.view)?.proposal?.block.hash === hash) return;
   if (proposalIgnoreReason(state(), header) !== undefined)
-    return comparing.receiveRelayed(from, statementOfProposal(received));
+    return equivocationDetector.receiveRelayed(from, statementOfProposal(received));
   const work = measureSteps(clock, observe, "bls-verify", verifyProposal(keys(), received, options.ledger()));
   const begun = work.next();
-  const check = begun.done === true ? begun.value : await options.inTurns(schedulerKeyOf(from), work);
+  const check = begun.done === true ? begun.value : await options.runCooperatively(schedulerKeyOf(from), work);
   if (check.kind === "forged") return penalize(from, check.reason);
   // The epoch may have ended meanwhile.
   if (header.epoch !== membership().config.epoch) return;
-  const logAccepted = noting.logReceived(from, message, bytes);
+  const logAccepted = auditLogger.logReceived(from, message, bytes);
   if (check.kind === "invalid") {
-    comparing.receiveDirect(from, received);
+    equivocationDetector.receiveDirect(from, received);
     const { proposer, view } = header;
     return feed({ kind: "invalid-proposal", from: proposer, view, reason: check.reason }, logAccepted);
   }
-  comparing.receiveDirect(from, check.proposal);
+  equivocationDetector.receiveDirect(from, check.proposal);
   feed({ kind: "proposal", from: seat, proposal: check.proposal }, logAccepted);
 }
 

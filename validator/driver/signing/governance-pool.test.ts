@@ -162,13 +162,13 @@ test("requests that a Byzantine member sends to one member only are relayed, so 
   const swarm = createSwarm({ seed: 48, protocolVersion: 6 });
   await swarm.startAll();
   await swarm.world.runFor(1_000);
-  const [lonely, liar] = [swarm.nodes[0]!, swarm.nodes[3]!];
+  const [lonely, byzantine] = [swarm.nodes[0]!, swarm.nodes[3]!];
   const { sign } = ed25519Signer(seeded("institution 0"));
   for (let i = 0; i < 10; i++) {
     const signedAt = Math.floor(lonely.clock.now().wall);
     const action = { kind: "delegate-institution", bic: "QSWADEFFXXX", signedAt } as const;
     const transaction = buildInstitutionTransaction(swarm.genesisConfig.chainId, action, sign).bytes;
-    liar.port.send(lonely.name, encodeGossip({ kind: "governance", transaction }));
+    byzantine.port.send(lonely.name, encodeGossip({ kind: "governance", transaction }));
     await swarm.world.runFor(500);
   }
   expect(swarm.driver(1).services.status().executedHeight).toBeGreaterThan(9);

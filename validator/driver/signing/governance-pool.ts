@@ -24,18 +24,12 @@ import type { ExecutedBlock } from "../../../protocol/ledger/types.ts";
 import type { AuditLogger } from "../audit-logger.ts";
 import type { DriverContext } from "../options.ts";
 import type { Network, PeerName } from "../ports.ts";
+import type { GovernanceResult } from "../services.ts";
 import type { EvidenceStore } from "./evidence-store.ts";
-
-export type GovernanceResult =
-  /** `hash`: sha256 of the transaction's bytes. It waits for a block and is gossiped to the leaders. */
-  | { readonly kind: "accepted"; readonly hash: Uint8Array }
-  | { readonly kind: "refused"; readonly reason: string }
-  /** Too many others wait for a block, and nothing was kept. Try again after the given time. */
-  | { readonly kind: "overloaded"; readonly retryAfterMs: number };
 
 export interface GovernancePoolOptions extends Pick<DriverContext, "ledger" | "state" | "feed"> {
   readonly network: Pick<Network, "broadcast">;
-  readonly noting: Pick<AuditLogger, "logGovernance">;
+  readonly auditLogger: Pick<AuditLogger, "logGovernance">;
   readonly evidence: EvidenceStore;
   readonly penalize: (peer: PeerName, reason: string) => void;
 }
@@ -70,10 +64,10 @@ const retryAfterMs = 1_000;
 /** Number of recently relayed transactions that a member remembers. */
 const relayCacheSize = 1_024;
 
-type AddResult = Exclude<GovernanceResult, { kind: "accepted" }> | { readonly kind: "taken" };
+type AddResult = Exclude<GovernanceResult, { kind: "accepted" }> | { readonly kind: "added" };
 
 export function createGovernancePool(options: GovernancePoolOptions): GovernancePool {
-  const { ledger, state, network, feed, noting, evidence, penalize } = options;
+  const { ledger, state, network, feed, auditLogger, evidence, penalize } = options;
   /** Transactions of epochs that have not begun here, and of seats in their cooldown. */
   let deferred: State["governance"] = [];
   const cooldowns = createCooldowns();
@@ -86,7 +80,7 @@ export function createGovernancePool(options: GovernancePoolOptions): Governance
   function addTransaction(transaction: GovernanceTransaction): AddResult {
     // One proof is enough, whatever else the offender signed.
     const offender = offenderOf(transaction.bytes);
-    if (offender !== "" && hasEvidenceAgainst(offender)) return { kind: "taken" };
+    if (offender !== "" && hasEvidenceAgainst(offender)) return { kind: "added" };
     const standing = ledger().admissionStatus(transaction);
     if (standing.kind === "void") return { kind: "refused", reason: standing.reason };
     const waiting = { transaction, chargedTo: standing.chargedTo };
@@ -96,7 +90,7 @@ export function createGovernancePool(options: GovernancePoolOptions): Governance
     if (isDeferred) deferred = pool;
     else feed({ kind: "governance", ...waiting });
     if (offender !== "") evidence.save(offender, transaction.bytes);
-    return { kind: "taken" };
+    return { kind: "added" };
   }
 
   function retryDeferred(): void {
@@ -110,7 +104,7 @@ export function createGovernancePool(options: GovernancePoolOptions): Governance
       const closes = closesEpochOf(bytes);
       if (closes === undefined) return { kind: "refused", reason: "not a governance transaction" };
       const added = addTransaction({ bytes, closesEpoch: closes });
-      if (added.kind !== "taken") return added;
+      if (added.kind !== "added") return added;
       return { kind: "accepted", hash: relay.broadcast(bytes) };
     },
     receive(from, bytes) {
@@ -125,7 +119,7 @@ export function createGovernancePool(options: GovernancePoolOptions): Governance
     },
     isAccused: ({ blsKey }) => isSlashedOrRemoved(blsKey, ledger().state.set) || hasEvidenceAgainst(blsKey),
     executed(block, result) {
-      noting.logGovernance(block, result);
+      auditLogger.logGovernance(block, result);
       const transactions = state()
         .governance.map(({ transaction }) => transaction)
         .filter(({ bytes }) => isObsoleteTransaction(bytes, ledger().state));

@@ -17,11 +17,11 @@ import { measureStage } from "./stage-timing.ts";
 export interface OutboxOptions
   extends Pick<
     DriverContext,
-    "clock" | "gate" | "observe" | "keys" | "membership" | "ledger" | "state" | "feed" | "onFatal"
+    "clock" | "signingGuard" | "observe" | "keys" | "membership" | "ledger" | "state" | "feed" | "onFatal"
   > {
   readonly network: Pick<Network, "broadcast">;
   readonly guard: DiskGuard;
-  readonly noting: Pick<AuditLogger, "logSent">;
+  readonly auditLogger: Pick<AuditLogger, "logSent">;
   readonly store: Pick<Store, "trail">;
 }
 
@@ -36,7 +36,8 @@ export interface Outbox {
 }
 
 export function createOutbox(options: OutboxOptions): Outbox {
-  const { clock, network, guard, gate, noting, observe, keys, membership, ledger, state, feed, store } = options;
+  const { clock, network, guard, signingGuard, auditLogger, observe, keys, membership, ledger, state, feed, store } =
+    options;
   let tail: Promise<void> = Promise.resolve();
   /** Block written with the newest ballots, so that it is not written twice. */
   let written: Digest | undefined;
@@ -52,7 +53,7 @@ export function createOutbox(options: OutboxOptions): Outbox {
 
   function send(message: Broadcast): void {
     const bytes = encodeGossip(message);
-    noting.logSent(bytes);
+    auditLogger.logSent(bytes);
     network.broadcast(bytes);
   }
 
@@ -68,14 +69,14 @@ export function createOutbox(options: OutboxOptions): Outbox {
   /** Updates the signing guard's finalized view before each request, so that it refuses signatures below that view. */
   function syncFinalizedView(): void {
     const { config, finalized } = state();
-    gate.finalized({ epoch: config.epoch, view: finalized.view });
+    signingGuard.finalized({ epoch: config.epoch, view: finalized.view });
   }
 
   function cast({ ballot, block, reason }: Extract<Effect, { kind: "cast" }>): void {
     const { self } = membership();
     if (self === undefined) return;
     syncFinalizedView();
-    const sign = unwrapAdmission(gate.vote(keys().config, self, ballot));
+    const sign = unwrapAdmission(signingGuard.vote(keys().config, self, ballot));
     if (!sign) return;
     const entries: Entry[] = [{ kind: "ballot", ballot }];
     if (block && block.hash !== written) entries.unshift({ kind: "block", block });
@@ -92,7 +93,8 @@ export function createOutbox(options: OutboxOptions): Outbox {
 
   function castRegion(ballot: RegionBallot): void {
     const { self } = membership();
-    const vote = self === undefined || state().quarantined ? undefined : gate.regionVote(keys().config, self, ballot);
+    const vote =
+      self === undefined || state().quarantined ? undefined : signingGuard.regionVote(keys().config, self, ballot);
     if (!vote) return;
     send({ kind: "region-vote", vote });
     feed({ kind: "region-vote", from: vote.signer, vote });
@@ -104,8 +106,8 @@ export function createOutbox(options: OutboxOptions): Outbox {
     syncFinalizedView();
     const trail = ledger().anchorsTrails(header.height) ? store.trail?.head : undefined;
     const anchoring = trail ? { ...header, trail } : header;
-    const block = sealBlock(anchoring, body, reveal ? gate.reveal(keys().config, header) : undefined);
-    const sign = unwrapAdmission(gate.proposal(keys(), { block, finalization }));
+    const block = sealBlock(anchoring, body, reveal ? signingGuard.reveal(keys().config, header) : undefined);
+    const sign = unwrapAdmission(signingGuard.proposal(keys(), { block, finalization }));
     if (!sign) return;
     persistThen([{ kind: "proposal", proposal: { block, finalization } }], () => {
       const current = state();

@@ -30,15 +30,15 @@ export function createSigning(options: SigningOptions) {
   const { guard, shadow } = voting;
   const evidence = createEvidenceStore(options.store, guard);
   const governance = createGovernancePool({ ...options, evidence, penalize });
-  const accusing = createEvidenceReporter({ ...options, governance });
-  const comparing = createEquivocationDetector({ ...options, ...accusing, penalize });
-  const witnesses = createStaleStateCheck({ ...options, guard, voting });
+  const evidenceReporter = createEvidenceReporter({ ...options, governance });
+  const equivocationDetector = createEquivocationDetector({ ...options, ...evidenceReporter, penalize });
+  const staleStateCheck = createStaleStateCheck({ ...options, guard, voting });
   const router = createGossipRouter({
     ...options,
-    feed: (input, onAccepted) => feed(witnesses.recordVotes(input), onAccepted),
+    feed: (input, onAccepted) => feed(staleStateCheck.recordVotes(input), onAccepted),
     penalize,
     governance: governance.receive,
-    comparing,
+    equivocationDetector,
     postpone: (from, bytes) => inbound.postpone(from, bytes),
   });
   const inbound: InboundQueue = createInboundQueue({
@@ -54,18 +54,18 @@ export function createSigning(options: SigningOptions) {
     guard,
     shadow,
     governance,
-    accusing,
-    comparing,
-    witnesses,
+    evidenceReporter,
+    equivocationDetector,
+    staleStateCheck,
     inbound,
     outbox,
     verify: createVerifier(options),
     listen() {
       network.onBroadcast(inbound.push);
-      witnesses.start();
+      staleStateCheck.start();
     },
     stop() {
-      for (const part of [guard, inbound, witnesses]) part.stop();
+      for (const part of [guard, inbound, staleStateCheck]) part.stop();
     },
   };
 }

@@ -60,12 +60,15 @@ describe("a volume that was restored from an old copy", () => {
 
 describe("an intact volume signs again", () => {
   /** Restarts the subject while the Byzantine members answer its request with `reply`. */
-  async function restarted(reply: (swarm: Swarm) => Promise<Uint8Array>, liars: readonly number[]): Promise<Swarm> {
+  async function restarted(
+    reply: (swarm: Swarm) => Promise<Uint8Array>,
+    byzantineNodes: readonly number[],
+  ): Promise<Swarm> {
     const port = (node: number, inner: Network): Network => ({
       ...inner,
       onRequest: (handler) =>
         inner.onRequest((from, protocol, bytes) =>
-          protocol === "fetch-signed" && liars.includes(node) ? reply(swarm) : handler(from, protocol, bytes),
+          protocol === "fetch-signed" && byzantineNodes.includes(node) ? reply(swarm) : handler(from, protocol, bytes),
         ),
     });
     const swarm: Swarm = createSwarm({ seed: 3, parameters, port });

@@ -37,7 +37,7 @@ export interface StaleStateCheck {
 }
 
 export interface StaleStateCheckOptions
-  extends Pick<DriverContext, "clock" | "gate" | "keys" | "membership" | "state" | "onRetired" | "onFatal"> {
+  extends Pick<DriverContext, "clock" | "signingGuard" | "keys" | "membership" | "state" | "onRetired" | "onFatal"> {
   readonly network: Pick<Network, "request">;
   readonly limits: Pick<Limits, "requestTimeoutMs">;
   readonly store: Pick<Store, "retire">;
@@ -53,12 +53,12 @@ const maxInFlight = 4;
 const overdueAfterRounds = 10;
 /**
  * Answer of the previous release, which does not know this request. It counts like an answer that holds nothing, which
- * a liar could give as well.
+ * a Byzantine member could give as well.
  */
 const notKnown = "private payloads come with their batches";
 
 export function createStaleStateCheck(options: StaleStateCheckOptions): StaleStateCheck {
-  const { clock, network, gate, keys, membership, state, store, guard, voting } = options;
+  const { clock, network, signingGuard, keys, membership, state, store, guard, voting } = options;
   /** Newest vote received from each member, by seat id. */
   const newest = new Map<string, Vote>();
   /** Requests in flight to each member: a lost one must not hold up the next. */
@@ -74,7 +74,7 @@ export function createStaleStateCheck(options: StaleStateCheckOptions): StaleSta
     if (ended) return;
     ended = true;
     cancel();
-    gate.close();
+    signingGuard.close();
     const reason = `its keys have signed what it does not know, ${describeStatement(signed)}: it was put back from an old copy`;
     voting.disablePermanently(reason);
     retire(reason).catch(options.onFatal);
@@ -114,8 +114,9 @@ export function createStaleStateCheck(options: StaleStateCheckOptions): StaleSta
   function checkVote(vote: Vote): void {
     const message = signedBytes(vote.kind, keys().config.chainId, vote);
     const isOwn = () =>
-      verifyEd25519(gate.keys.peer, message, vote.signature) || verifyBls(gate.keys.bls, message, vote.signature);
-    if (gate.lacks(vote) && isOwn()) markStale(vote);
+      verifyEd25519(signingGuard.keys.peer, message, vote.signature) ||
+      verifyBls(signingGuard.keys.bls, message, vote.signature);
+    if (signingGuard.lacks(vote) && isOwn()) markStale(vote);
   }
 
   function checkQuorum(): void {
@@ -151,7 +152,8 @@ export function createStaleStateCheck(options: StaleStateCheckOptions): StaleSta
     },
     certified(certificate) {
       const { self } = membership();
-      if (self !== undefined && certificate.signers.includes(self) && gate.lacks(certificate)) markStale(certificate);
+      if (self !== undefined && certificate.signers.includes(self) && signingGuard.lacks(certificate))
+        markStale(certificate);
     },
     signedBy(peer) {
       const seat = membership().seatOf(peer);

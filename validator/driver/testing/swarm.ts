@@ -65,7 +65,7 @@ export interface SwarmOptions {
   /** Wraps the signing keys of a node's driver. */
   readonly signers?: (node: number, signers: Signers) => Signers;
   /** Wraps a node's signing guard. */
-  readonly gate?: (node: number, gate: SigningGuard) => SigningGuard;
+  readonly signingGuard?: (node: number, signingGuard: SigningGuard) => SigningGuard;
   /** Wraps the executed keys of a node's ledger. */
   readonly keys?: (node: number, keys: Store["keys"]) => Store["keys"];
   /** Wraps the volume of a node's driver. */
@@ -263,9 +263,9 @@ export function createSwarm(options: SwarmOptions): Swarm {
       chain: { ...chain, rules: options.rules?.(index) },
       rehearseProtocol: options.rehearseProtocol,
       signers: options.signers?.(index, signers) ?? signers,
-      createGate(...made) {
-        const gate = createSigningGuard(...made);
-        return options.gate?.(index, gate) ?? gate;
+      createSigningGuard(...made) {
+        const signingGuard = createSigningGuard(...made);
+        return options.signingGuard?.(index, signingGuard) ?? signingGuard;
       },
       peerName: (peerKey) => peerKey,
       addressesOf: (id) => [`/sim/${id}`],

@@ -172,7 +172,7 @@ function outcomeOfBundle(institutions: readonly number[]): MessageOutcome {
     settled: codes.length,
     codes,
     creditors: [1],
-    rows: encodeEntryOutcomes(parsed.value, new Uint8Array(32 * codes.length), codes, () => 1),
+    entries: encodeEntryOutcomes(parsed.value, new Uint8Array(32 * codes.length), codes, () => 1),
   };
 }
 

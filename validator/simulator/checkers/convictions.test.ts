@@ -2,12 +2,15 @@ import { expect, test } from "vitest";
 import { checkConvictions, detectionBoundMs } from "./convictions.ts";
 import { type Event, history, receives, rival, second } from "./testing/histories.ts";
 
-const liar = 3;
+const byzantine = 3;
 const healed: Event = { kind: "healed", message: "fresh" };
 const final: Event = { kind: "final", node: 0, height: 2, block: second.hash };
-const proof: Event = { kind: "accused", node: 0, of: liar, why: "conflicting-votes" };
-const notarize = [receives(0, "notarize", 2, second.hash, [liar]), receives(1, "notarize", 2, rival.hash, [liar])];
-const skip = [receives(0, "finalize", 2, second.hash, [liar]), receives(1, "nullify", 2, undefined, [liar])];
+const proof: Event = { kind: "accused", node: 0, of: byzantine, why: "conflicting-votes" };
+const notarize = [
+  receives(0, "notarize", 2, second.hash, [byzantine]),
+  receives(1, "notarize", 2, rival.hash, [byzantine]),
+];
+const skip = [receives(0, "finalize", 2, second.hash, [byzantine]), receives(1, "nullify", 2, undefined, [byzantine])];
 
 function unnoticed(...events: readonly Event[]): number {
   const { facts } = history(events);
@@ -28,5 +31,5 @@ test("votes from before healing, in a view without a new final block, or without
   expect(unnoticed(...notarize, healed, final)).toBe(0);
   expect(unnoticed(final, healed, final, ...notarize)).toBe(0);
   expect(unnoticed(healed, ...notarize)).toBe(0);
-  expect(unnoticed(healed, final, receives(0, "notarize", 2, second.hash, [liar]), ...skip.slice(1))).toBe(0);
+  expect(unnoticed(healed, final, receives(0, "notarize", 2, second.hash, [byzantine]), ...skip.slice(1))).toBe(0);
 });

@@ -1,5 +1,6 @@
 /** Checks that members keep only those messages of others in memory that may still matter. */
-import { earlyViews, lateViews } from "../../../protocol/consensus/state.ts";
+import { lateViews } from "../../../protocol/consensus/parameters.ts";
+import { earlyViews } from "../../../protocol/consensus/state.ts";
 import { defaultLimits } from "../../driver/limits.ts";
 import type { History, Violation } from "../history.ts";
 

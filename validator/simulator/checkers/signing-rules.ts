@@ -14,7 +14,7 @@ interface SignedInView {
 
 interface Member {
   /** Statements by `epoch/view`. */
-  readonly said: Map<string, SignedInView>;
+  readonly signed: Map<string, SignedInView>;
   /** Signers of each ballot whose votes reached the member, including itself. */
   readonly reached: Map<string, Set<SeatIndex>>;
   /** Blocks for which a finalization reached the member. */
@@ -31,7 +31,7 @@ export function checkSigningRules(history: History): readonly Violation[] {
   const members = new Map<number, Member>();
   const memberAt = (node: number): Member => {
     const known = members.get(node) ?? {
-      said: new Map(),
+      signed: new Map(),
       reached: new Map(),
       finalized: new Set<Digest>(),
       newest: undefined,
@@ -78,8 +78,8 @@ function checkFact(history: History, member: Member, fact: Fact): readonly Breac
 
 function signedIn(member: Member, epoch: number, view: number): SignedInView {
   const key = viewKey(epoch, view);
-  const signed = member.said.get(key) ?? {};
-  member.said.set(key, signed);
+  const signed = member.signed.get(key) ?? {};
+  member.signed.set(key, signed);
   return signed;
 }
 

@@ -1,5 +1,5 @@
 /** Mutants that break what holding a batch means, and how much of one member is held. */
-import type { Mutant } from "./mutants.ts";
+import type { Mutant } from "./types.ts";
 
 export const batchMutants: readonly Mutant[] = [
   {

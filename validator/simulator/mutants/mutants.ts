@@ -2,19 +2,7 @@
 
 import type { Edit } from "../../../lib/testing/patch.ts";
 import { batchMutants } from "./batch-mutants.ts";
-import type { Property } from "./violation.ts";
-
-export interface Mutant {
-  readonly name: string;
-  /** The broken rule, and how it is broken. A rule of docs/internals/consensus.md is cited first, by number or section. */
-  readonly breaks: string;
-  readonly edits: readonly Edit[];
-  /** Name from `scenarios/all.ts`. `seeds`: maximum number of seeds that it may need. */
-  readonly scenario: string;
-  readonly seeds: number;
-  /** Properties that the scenario must then find violated. Nothing else counts. */
-  readonly violates: readonly Property[];
-}
+import type { Mutant } from "./types.ts";
 
 /** Changes with which the core forgets a rule of what it may sign. */
 const coreMutations = {

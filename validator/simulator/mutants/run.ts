@@ -7,8 +7,9 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { patch } from "../../../lib/testing/patch.ts";
-import { type Mutant, mutants } from "./mutants.ts";
+import { mutants } from "./mutants.ts";
 import type { ScenarioVerdict } from "./scenario.ts";
+import type { Mutant } from "./types.ts";
 
 const root = join(import.meta.dirname, "../../..");
 /** Ends a child whose virtual time no longer advances, ms of real time. Other bounds are in virtual time. */

@@ -23,18 +23,18 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
   const seen = new Map<number, readonly BatchReference[]>();
   const pushes: Uint8Array[] = [];
   return {
-    answer(_, protocol, request, answer) {
+    onReply(_, protocol, request, answer) {
       if (protocol === "batch" && pushes.length < maxPushes) pushes.push(request);
       return answer;
     },
-    hear(from, message) {
+    onReceive(from, message) {
       if (message.kind !== "proposal") return;
       const push = pushes[Math.floor(puppet.random() * pushes.length)];
       if (push) puppet.push(from, push);
       const { header, body } = message.proposal.block;
       if (body.batches.length > 0) seen.set(header.height, body.batches);
     },
-    speak: substituteProposals(puppet, (proposal) => {
+    onSend: substituteProposals(puppet, (proposal) => {
       const { header, body } = proposal.block;
       const old = [...seen].filter(([height]) => height + minAgeBlocks <= header.height);
       // Older batches are chosen more often.

@@ -24,11 +24,11 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
   }
 
   return {
-    speak(message, bytes) {
+    onSend(message, bytes) {
       // The driver's own votes are dropped, because they would follow the rules.
       if (message.kind !== "vote") puppet.broadcast(bytes);
     },
-    hear(_, message) {
+    onReceive(_, message) {
       if (message.kind !== "proposal") return;
       const { hash: block, header } = message.proposal.block;
       const { epoch, view } = header;

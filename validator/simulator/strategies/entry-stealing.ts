@@ -46,7 +46,7 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
   }
 
   return {
-    answer(_, protocol, request, answer) {
+    onReply(_, protocol, request, answer) {
       if (protocol === "batch") steal(request);
       const asked = protocol === "fetch-batches" ? decodeFetchBatches(request) : undefined;
       const own = asked?.kind === "ok" ? asked.value.digests.flatMap((each) => made.get(each) ?? []) : [];

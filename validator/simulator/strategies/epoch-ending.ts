@@ -13,12 +13,12 @@ export const epochEnding: Strategy = { name: "epoch-ending", misbehave };
 function misbehave(puppet: ByzantineMember): Misbehaviour {
   let old: { readonly epoch: number; readonly governance: Body["governance"] } | undefined;
   return {
-    speak: substituteProposals(puppet, (proposal) => {
+    onSend: substituteProposals(puppet, (proposal) => {
       const { header } = proposal.block;
       if (!old || old.epoch >= header.epoch || header.closing) return undefined;
       return alterProposal(puppet, proposal, { closing: true }, { governance: old.governance });
     }),
-    hear(_, message) {
+    onReceive(_, message) {
       if (message.kind !== "proposal") return;
       const { header, body } = message.proposal.block;
       if (body.governance.some((transaction) => transaction.closesEpoch))

@@ -25,7 +25,7 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
   }
 
   return {
-    speak(message, bytes) {
+    onSend(message, bytes) {
       if (message.kind !== "proposal") return puppet.broadcast(bytes);
       const { proposal } = message;
       const { time } = proposal.block.header;

@@ -7,7 +7,7 @@ import type { Misbehaviour, Strategy } from "./strategy.ts";
 export const falseHeights: Strategy = {
   name: "false-heights",
   misbehave: (puppet) => ({
-    answer: rewriteBlockReplies(({ finalizedHeight }) => ({
+    onReply: rewriteBlockReplies(({ finalizedHeight }) => ({
       ...(puppet.random() < 0.5 ? { finalizedHeight: height(finalizedHeight + 100_000) } : {}),
       ...(puppet.random() < 0.5 ? { lowestHeight: height(finalizedHeight + 1) } : {}),
     })),
@@ -17,7 +17,7 @@ export const falseHeights: Strategy = {
 /** Rewrites the Byzantine member's replies to `fetch-blocks`. */
 export function rewriteBlockReplies(
   change: (truth: FetchBlocksReply) => Partial<FetchBlocksReply>,
-): NonNullable<Misbehaviour["answer"]> {
+): NonNullable<Misbehaviour["onReply"]> {
   return (_, protocol, __, answer) => {
     const truth = protocol === "fetch-blocks" ? decodeBlocks(answer) : undefined;
     if (truth?.kind !== "ok") return answer;

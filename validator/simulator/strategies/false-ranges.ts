@@ -13,7 +13,7 @@ export const falseRanges: Strategy = {
   misbehave(puppet) {
     let made = 0;
     return {
-      answer: rewriteBlockReplies(({ blocks, finalization, finalizedHeight }) => {
+      onReply: rewriteBlockReplies(({ blocks, finalization, finalizedHeight }) => {
         const lie = puppet.random();
         if (lie < 0.3) return { blocks: blocks.slice(-1), finalization };
         if (lie < 0.4) return { blocks: [], finalization: undefined };

@@ -4,7 +4,7 @@ import type { Strategy } from "./strategy.ts";
 export const finalizeWithholding: Strategy = {
   name: "finalize-withholding",
   misbehave: (puppet) => ({
-    speak(message, bytes) {
+    onSend(message, bytes) {
       if (message.kind !== "vote" || message.vote.kind !== "finalize") puppet.broadcast(bytes);
     },
   }),

@@ -4,7 +4,7 @@ import type { Strategy } from "./strategy.ts";
 export const garbling: Strategy = {
   name: "garbling",
   misbehave: (puppet) => ({
-    speak(_, bytes) {
+    onSend(_, bytes) {
       const rate = puppet.random() < 0.5 ? 0.02 : 1 / bytes.length;
       puppet.broadcast(bytes.map((byte) => (puppet.random() < rate ? byte ^ (1 << (puppet.random() * 8)) : byte)));
     },

@@ -17,7 +17,7 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
   }
 
   return {
-    hear(from, message) {
+    onReceive(from, message) {
       // Votes by another impersonator are ignored, because the two would otherwise never stop.
       if (message.kind === "vote" && message.vote.signer === from) return forgeVotes(message.vote);
       if (message.kind !== "proposal") return;

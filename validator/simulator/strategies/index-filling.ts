@@ -13,7 +13,7 @@ export const indexFilling: Strategy = {
       return { digest: name, payments: 1, bytes: 500, zone: "" };
     };
     return {
-      speak: substituteProposals(puppet, (proposal) =>
+      onSend: substituteProposals(puppet, (proposal) =>
         proposal.block.header.closing
           ? undefined
           : alterProposal(puppet, proposal, {}, { batches: Array.from({ length: 256 }, invented) }),

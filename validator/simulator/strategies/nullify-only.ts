@@ -7,10 +7,10 @@ export const nullifyOnly: Strategy = { name: "nullify-only", misbehave };
 function misbehave(puppet: ByzantineMember): Misbehaviour {
   const fresh = createDeduplicator();
   return {
-    speak(message, bytes) {
+    onSend(message, bytes) {
       if (message.kind === "vote" && message.vote.kind === "nullify") puppet.broadcast(bytes);
     },
-    hear(_, message) {
+    onReceive(_, message) {
       if (message.kind !== "proposal") return;
       const { epoch, view } = message.proposal.block.header;
       if (!fresh(`${epoch} ${view}`)) return;

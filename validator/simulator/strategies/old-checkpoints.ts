@@ -9,7 +9,7 @@ export const oldCheckpoints: Strategy = {
     const first = new Map<string, Uint8Array>();
     const forgetful = rewriteBlockReplies(({ finalizedHeight }) => ({ lowestHeight: finalizedHeight }));
     return {
-      answer(from, protocol, request, answer) {
+      onReply(from, protocol, request, answer) {
         if (protocol !== "fetch-checkpoint") return forgetful(from, protocol, request, answer);
         const asked = toHex(request);
         if (!first.has(asked)) first.set(asked, answer);

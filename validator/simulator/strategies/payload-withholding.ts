@@ -24,7 +24,7 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
     return { digest: digest(toHex(name)), payments: 3, bytes: 500, zone: "" };
   }
 
-  const speak = substituteProposals(puppet, (proposal) => {
+  const onSend = substituteProposals(puppet, (proposal) => {
     if (puppet.random() < 0.5) return undefined;
     const batch = inventedBatch();
     puppet.broadcast({ kind: "batch", batch: { ...batch, holders: [...puppet.seats] } });
@@ -32,11 +32,11 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
   });
 
   return {
-    speak(message, bytes) {
+    onSend(message, bytes) {
       // Batches that it really has are not announced.
-      if (message.kind !== "batch") speak(message, bytes);
+      if (message.kind !== "batch") onSend(message, bytes);
     },
-    ask(_, protocol, bytes) {
+    onRequest(_, protocol, bytes) {
       if (protocol !== "batch") return undefined;
       const bare = withoutPrivates(bytes);
       if (bare) return bare;

@@ -35,7 +35,7 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
   }
 
   return {
-    speak(message, bytes) {
+    onSend(message, bytes) {
       if (message.kind === "vote" && message.vote.kind === "finalize") return collect(message.vote);
       if (message.kind === "certificate" && message.certificate.kind === "finalize" && shows(message.certificate))
         return;
@@ -44,7 +44,7 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
       if (message.kind !== "proposal" || !other) return puppet.broadcast(bytes);
       puppet.broadcast({ kind: "proposal", proposal: { ...message.proposal, finalization: other } });
     },
-    hear(_, message) {
+    onReceive(_, message) {
       if (message.kind === "vote" && message.vote.kind === "finalize") collect(message.vote);
     },
   };

@@ -4,7 +4,7 @@ import type { Strategy } from "./strategy.ts";
 export const selectiveSender: Strategy = {
   name: "selective-sender",
   misbehave: (puppet) => ({
-    speak(_, bytes) {
+    onSend(_, bytes) {
       for (const seat of puppet.seats) if (seat !== puppet.seat && puppet.random() < 0.5) puppet.send(seat, bytes);
     },
     refuse: () => (puppet.random() < 0.5 ? "no" : undefined),

@@ -9,7 +9,7 @@ export const slotFiller: Strategy = {
   misbehave(puppet) {
     let other = new Uint8Array(96).fill(7);
     return {
-      speak(message, bytes) {
+      onSend(message, bytes) {
         if (message.kind !== "vote") return puppet.broadcast(bytes);
         const { vote } = message;
         const garbage = new Uint8Array(96).fill(7);

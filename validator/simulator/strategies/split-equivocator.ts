@@ -31,7 +31,7 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
   }
 
   return {
-    speak(message, bytes) {
+    onSend(message, bytes) {
       if (message.kind === "proposal") {
         const { proposal } = message;
         const other = alterProposal(puppet, proposal, { time: proposal.block.header.time + 1 });

@@ -13,7 +13,7 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
     else heap[Math.floor(puppet.random() * maxReplayed)] = message;
   };
   return {
-    speak(message, bytes) {
+    onSend(message, bytes) {
       if (puppet.random() < 0.8) puppet.broadcast(bytes);
       for (let i = 0; i < 2 && heap.length > 0; i++) {
         const old = heap[Math.floor(puppet.random() * heap.length)];
@@ -21,7 +21,7 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
       }
       keep(message);
     },
-    hear(_, message) {
+    onReceive(_, message) {
       if (message.kind === "proposal" || message.kind === "certificate") keep(message);
     },
   };

@@ -18,7 +18,7 @@ const falseRoot = digest(toHex(sha256(new TextEncoder().encode("a state that nev
 export const wrongRootLeader: Strategy = { name: "wrong-root-leader", misbehave };
 
 function misbehave(puppet: ByzantineMember): Misbehaviour {
-  const speak = substituteProposals(puppet, (proposal) => {
+  const onSend = substituteProposals(puppet, (proposal) => {
     const { rootHeight, root } = proposal.block.header;
     const draw = puppet.random();
     // Sometimes it is honest, so that others keep following it.
@@ -27,11 +27,11 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
     return alterProposal(puppet, proposal, draw < 0.8 ? { root: falseRoot } : older);
   });
   return {
-    speak(message, bytes) {
-      speak(message, bytes);
+    onSend(message, bytes) {
+      onSend(message, bytes);
       if (message.kind !== "vote" || message.vote.kind !== "notarize") return;
       // The puppet finalizes its proposal first, whether notarized or not.
-      speak({ kind: "vote", vote: { ...message.vote, kind: "finalize" } }, bytes);
+      onSend({ kind: "vote", vote: { ...message.vote, kind: "finalize" } }, bytes);
     },
   };
 }

@@ -15,7 +15,7 @@ const root = join(import.meta.dirname, "../../../..");
 const maxStates = 20_000;
 const walks = 400;
 
-type Case = Pick<PlannerMutant, "scene" | "faults" | "changes" | "safety">;
+type Case = Pick<PlannerMutant, "scenario" | "faults" | "changes" | "safety">;
 interface Job extends Case {
   readonly title: string;
   /** Folder with this job's copy of the source. */
@@ -40,7 +40,7 @@ export async function runMutants(only: string | undefined): Promise<boolean> {
     const control = copySource(folder, "control");
     const jobs: Job[] = (only === undefined ? controls() : []).map((each) => ({
       ...each,
-      title: `control ${each.scene} ${each.faults} ${each.changes}`,
+      title: `control ${each.scenario} ${each.faults} ${each.changes}`,
       folder: control,
       mutant: undefined,
     }));
@@ -77,28 +77,21 @@ function describeResult(result: ChildResult): string {
 
 /** Every distinct case of the mutants. */
 function controls(): readonly Case[] {
-  return [...new Map(mutants.map((each) => [`${each.scene} ${each.faults} ${each.changes}`, each])).values()].map(
+  return [...new Map(mutants.map((each) => [`${each.scenario} ${each.faults} ${each.changes}`, each])).values()].map(
     (each) => ({ ...each, safety: false }),
   );
 }
 
 function copySource(folder: string, name: string): string {
   const copy = join(folder, name);
-  for (const part of [
-    "operator/analysis",
-    "operator/plan",
-    "operator/api",
-    "protocol/consensus",
-    "lib/testing/patch.ts",
-    "package.json",
-  ])
+  for (const part of ["operator/analysis", "operator/plan", "operator/api", "protocol", "lib", "package.json"])
     cpSync(join(root, part), join(copy, part), { recursive: true });
   symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
   return copy;
 }
 
-const partOf = ({ scene, faults, changes, safety = false }: Case): Part => ({
-  scene,
+const partOf = ({ scenario, faults, changes, safety = false }: Case): Part => ({
+  scenario,
   seats: 4,
   start: "running",
   faults,

@@ -13,16 +13,16 @@ const away = 3;
  * Returns options with which the member goes over to its checkpoint at the moment of its next vote, which its disk
  * writes for a second.
  */
-function adoptCheckpointOnVote(swarm: () => Swarm): Pick<HarnessOptions, "gate" | "store"> {
+function adoptCheckpointOnVote(swarm: () => Swarm): Pick<HarnessOptions, "signingGuard" | "store"> {
   let resumeAdoption: (() => void) | undefined;
   return {
-    gate(member, gate) {
-      const vote: typeof gate.vote = (config, self, ballot) => {
+    signingGuard(member, signingGuard) {
+      const vote: typeof signingGuard.vote = (config, self, ballot) => {
         // Votes of views before the checkpoint's are forgotten with it.
         if (member === away && ballot.view >= swarm().driver(0).services.status().view) resumeAdoption?.();
-        return gate.vote(config, self, ballot);
+        return signingGuard.vote(config, self, ballot);
       };
-      return { ...gate, vote };
+      return { ...signingGuard, vote };
     },
     store(member, store) {
       const stageKeys = () => {

@@ -28,7 +28,7 @@ export const staleVolume: Scenario = {
     for (const each of down) await swarm.start(each);
     await harness.runFor(3_000);
     if (votes() > before) throw new Violation("an old copy signs nothing", `member ${restored} has voted again`);
-    await harness.until(() => node.retired !== "", 10_000, "an old copy signs nothing", "it is found out");
+    await harness.until(() => node.retired !== "", 10_000, "an old copy signs nothing", "it is detected");
     harness.pay("after", 0);
     await harness.until(() => swarm.settled(0) > 0, 20_000, "liveness", "the others go on");
   },

@@ -1,0 +1,13 @@
+/** This project as a measured system. */
+import { letters } from "./figures/figure.ts";
+import { startBenchFleet } from "./fleet.ts";
+import { workingTree } from "./peers/build/checkout.ts";
+import type { System } from "./system.ts";
+import { startWithGateway } from "./with-gateway.ts";
+
+export const validatorSwarmSystem: System = {
+  name: "validator-swarm",
+  description: "four validator processes, every region required, durable votes",
+  figures: letters,
+  start: (options) => (options.withGateway ? startWithGateway(workingTree, options) : startBenchFleet(options)),
+};

@@ -1,0 +1,9 @@
+/** Result of bringing Kubernetes objects to their desired state. */
+export type EnsureResult =
+  | { readonly kind: "ensured" }
+  /** The message is for an Event: a user has to change something. */
+  | { readonly kind: "refused"; readonly message: string }
+  /** The outcome of the write is unknown; the next reconcile starts from fresh objects. */
+  | { readonly kind: "failed"; readonly retryAfterMs: number };
+
+export const ensured: EnsureResult = { kind: "ensured" };

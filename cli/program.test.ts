@@ -19,6 +19,12 @@ describe("a command line", () => {
     for (const [exit, meaning] of exitMeanings) expect(help.out).toContain(`\n  ${exit}  ${meaning}\n`);
   });
 
+  test("--version prints the release, the commit and the protocol version", async () => {
+    const { code, out } = await home.run(["--version"]);
+    expect(code).toBe(0);
+    expect(out).toMatch(/^validator-swarm \d+\.\d+\.\d+, commit [0-9a-f]{12}(-dirty)?, protocol version \d+\n$/);
+  });
+
   test.each<[string, string[], string]>([
     ["an unknown command", ["settle"], "unknown command 'settle'"],
     ["a missing argument", ["submit"], "missing required argument 'file'"],

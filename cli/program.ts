@@ -4,7 +4,7 @@ import { addAuditCommands } from "./audit/commands.ts";
 import { type ExitCode, exitCodes } from "./output/exit-codes.ts";
 import { type Output, sanitizeForTerminal } from "./output/output.ts";
 import type { OutputOptions } from "./parsing/arguments.ts";
-import { createCommandBuilder, exitCodeHelp } from "./parsing/command-builder.ts";
+import { type CommandBuilder, createCommandBuilder, exitCodeHelp } from "./parsing/command-builder.ts";
 import {
   completeCommandLine,
   completeWord,
@@ -54,6 +54,8 @@ export function createProgram(options: ProgramOptions = {}): Program {
 
   const program = new Command(name)
     .description("Manage swarms of validators, send payments and prove that they settled.")
+    .option("-V, --version", "print the release, the commit and the protocol version")
+    .enablePositionalOptions()
     .configureOutput({ writeOut: write, writeErr: writeError })
     .exitOverride()
     .addHelpText("after", exitCodeHelp);
@@ -65,32 +67,7 @@ export function createProgram(options: ProgramOptions = {}): Program {
       code = given;
     },
   });
-  const { command, run } = builder;
-  for (const add of [addSwarmCommands, addRolloutCommands, addObjectCommands, addGovernanceCommands]) add(builder);
-  command("public-key", "Print the public key of a private key, and check that the private key can sign.")
-    .argument(
-      "<file>",
-      "key file, or what a key file can contain: a pkcs11: URI or the ARN of a KMS key (docs/operations/hardware-keys.md)",
-    )
-    .action((key: string, options: OutputOptions) =>
-      run(options, async (output) => (await import("./governance/public-key.ts")).showPublicKey(key, output)),
-    );
-  for (const add of [addPaymentCommands, addProofCommands]) add(builder);
-  addAuditCommands(program, builder);
-  command(
-    "make-keys",
-    "Create trial keys for a swarm's file that names none, and print the file with them and their Secrets.",
-  )
-    .argument("<file>", "YAML file of a swarm, or - for standard input")
-    .action((file: string, options: OutputOptions) =>
-      run(options, async (output) => (await import("./governance/make-keys.ts")).makeKeys(file, output)),
-    );
-  program
-    .command("completion")
-    .description("Print a shell script that completes `swarm` commands.")
-    .addArgument(new Argument("<shell>", "name of the shell").choices(shells))
-    .addHelpText("after", completionHelp)
-    .action((shell: Shell) => write(completionScript(shell)));
+  addCommands(program, builder, write);
 
   /**
    * Prints the candidates for the last word, one per line, with a tab before the description. Resolves with whether
@@ -117,6 +94,11 @@ export function createProgram(options: ProgramOptions = {}): Program {
     completeForKubectl: async (words) => write((await printCompletions(words)) ? ":0\n" : ":4\n"),
     run: async (args) => {
       code = exitCodes.ok;
+      // Commander's own option needs the text in advance, which would run git and load the ledger for every command.
+      if (args[0] === "--version" || args[0] === "-V") {
+        write(`${(await import("./version.ts")).describeVersion()}\n`);
+        return exitCodes.ok;
+      }
       if (args[0] === completeWord) {
         if (await printCompletions(args.slice(1))) write(`${filesLine}\n`);
         return exitCodes.ok;
@@ -131,6 +113,46 @@ export function createProgram(options: ProgramOptions = {}): Program {
       return code;
     },
   };
+}
+
+/** Adds the commands, grouped by the role that uses them. */
+function addCommands(program: Command, builder: CommandBuilder, write: (text: string) => void): void {
+  const { command, run } = builder;
+  program.commandsGroup("Operating a swarm:");
+  addSwarmCommands(builder);
+  addObjectCommands(builder);
+  program.commandsGroup("Rollouts:");
+  addRolloutCommands(builder);
+  program.commandsGroup("Governance and keys:");
+  addGovernanceCommands(builder);
+  command("public-key", "Print the public key of a private key, and check that the private key can sign.")
+    .argument(
+      "<file>",
+      "key file, or what a key file can contain: a pkcs11: URI or the ARN of a KMS key (docs/operations/hardware-keys.md)",
+    )
+    .action((key: string, options: OutputOptions) =>
+      run(options, async (output) => (await import("./governance/public-key.ts")).showPublicKey(key, output)),
+    );
+  command(
+    "make-keys",
+    "Create trial keys for a swarm's file that names none, and print the file with them and their Secrets.",
+  )
+    .argument("<file>", "YAML file of a swarm, or - for standard input")
+    .action((file: string, options: OutputOptions) =>
+      run(options, async (output) => (await import("./governance/make-keys.ts")).makeKeys(file, output)),
+    );
+  program.commandsGroup("Payments:");
+  addPaymentCommands(builder);
+  program.commandsGroup("Proofs and audits:");
+  addProofCommands(builder);
+  addAuditCommands(program, builder);
+  program.commandsGroup("Other:").helpCommand(true);
+  program
+    .command("completion")
+    .description("Print a shell script that completes `swarm` commands.")
+    .addArgument(new Argument("<shell>", "name of the shell").choices(shells))
+    .addHelpText("after", completionHelp)
+    .action((shell: Shell) => write(completionScript(shell)));
 }
 
 const completionHelp = `

@@ -16,6 +16,12 @@ test("an unwritable directory gives an error message, not a crash", async () => 
   expect([code, stderr]).toEqual([1, expect.stringMatching(/^\nThe operator did not start\. ENOTDIR: [^\n]*\n$/)]);
 });
 
+test("the demo refuses a swarm that cannot lose a region", async () => {
+  const args = [program, "--demo", "--file", join(import.meta.dirname, "../manifests/trial.yaml")];
+  const { code, stderr } = await runProcess(process.execPath, args, { env: environment("/dev/null/swarm") });
+  expect([code, stderr]).toEqual([2, expect.stringMatching(/^--demo needs a region /)]);
+});
+
 test("Ctrl-C during startup is not reported as a manifest error", async () => {
   const directory = mkdtempSync(join(tmpdir(), "start-"));
   const child = spawn(process.execPath, [program, "--port-base", "30800"], {

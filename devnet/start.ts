@@ -1,4 +1,5 @@
 /** `npm start`: runs the operator and a swarm on this machine, sends first payments, and shows both live. */
+
 import { readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
@@ -10,6 +11,7 @@ import { bold, cyan, dim, green, paymentTable, red, yellow } from "../cli/client
 import { parseValidatorSwarm, type ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import { gatewayName } from "../operator/objects/names.ts";
 import { startConsole } from "./console/server.ts";
+import { type DemoPlan, planDemo, runDemo } from "./demo.ts";
 import { type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
 import { type LiveStats, startLiveStats } from "./live-stats.ts";
 import { waitUntilAwake, waitUntilReady } from "./readiness.ts";
@@ -34,6 +36,11 @@ interface StartOptions {
   readonly portBase: number;
   readonly once: boolean;
   readonly sample: boolean;
+  readonly demo: boolean;
+}
+
+interface RunOptions extends StartOptions {
+  readonly plan: DemoPlan | undefined;
 }
 
 const started = performance.now();
@@ -47,7 +54,10 @@ const command = new Command("npm start --")
   )
   .option("--port-base <port>", "first port; the others follow", parsePort, defaultPortBase)
   .option("--once", "end after the sample is settled on every validator", false)
-  .option("--no-sample", "send no payments")
+  .option("--no-sample", "do not send the sample payments")
+  .addOption(
+    new Option("--demo", "keep payments flowing while a region goes down and returns").default(false).conflicts("once"),
+  )
   .addHelpText(
     "after",
     `
@@ -76,6 +86,8 @@ async function main(options: StartOptions): Promise<number> {
     return exit.usage;
   }
   const { swarm } = parsed;
+  const plan = options.demo ? planDemo(swarm) : undefined;
+  if (plan?.kind === "impossible") return usageError(plan.reason);
   if (options.portBase > 65_535 - portRange)
     return usageError(`--port-base ${options.portBase} is too high. Use at most ${65_535 - portRange}.`);
 
@@ -102,7 +114,7 @@ async function main(options: StartOptions): Promise<number> {
   const fatal = Promise.withResolvers<never>();
   cluster.failed.catch(fatal.reject);
   try {
-    return await Promise.race([runSwarm(cluster, swarm, text, options, stopping), fatal.promise]);
+    return await Promise.race([runSwarm(cluster, swarm, text, { ...options, plan }, stopping), fatal.promise]);
   } finally {
     if (!options.once || stopping.aborted) progress("ending every process");
     await cluster.close();
@@ -113,7 +125,7 @@ async function runSwarm(
   cluster: EmbeddedCluster,
   swarm: ValidatorSwarm,
   text: string,
-  options: StartOptions,
+  options: RunOptions,
   stopping: AbortSignal,
 ): Promise<number> {
   const { namespace, directory } = cluster;
@@ -158,7 +170,7 @@ async function runSwarm(
       return exit.failed;
     }
     progress(`the console is at ${cyan(page.url)}`);
-    const code = await Promise.race([serve(opened, live, options, stopping), whenStopped(stopping)]);
+    const code = await Promise.race([serve(cluster, opened, live, options, stopping), whenStopped(stopping)]);
     source.close();
     await Promise.all([page.close(), live.close()]);
     if (!options.once || code !== exit.ok || crashes.length === 0) return code;
@@ -180,9 +192,10 @@ function reportCrashes(opened: SwarmObserver): readonly string[] {
 }
 
 async function serve(
+  cluster: EmbeddedCluster,
   opened: SwarmObserver,
   live: LiveStats,
-  { once, sample }: StartOptions,
+  { once, sample, plan }: RunOptions,
   stopping: AbortSignal,
 ): Promise<number> {
   if (sample) {
@@ -191,6 +204,7 @@ async function serve(
   } else if (once) return exit.ok;
   if (stopping.aborted) return exit.ok;
   const stop = showDashboard(opened, live);
+  if (plan) await runDemo({ plan, cluster, view: opened.view, live, progress, signal: stopping });
   await whenStopped(stopping);
   stop();
   return exit.ok;

@@ -75,7 +75,7 @@ export function createProcessTrail(options: ProcessTrailOptions): ProcessTrail {
       log("audit-trail-fault", { error: error instanceof Error ? error.message : String(error) });
     }
     if (!trail) return;
-    const { bytes, written, unarchived, dropped } = trail.status;
+    const { bytes, written, unarchived, archiveSeen, dropped } = trail.status;
     metrics.set("audit_trail_bytes", {}, bytes);
     metrics.set("audit_trail_limit_bytes", {}, options.bytes);
     metrics.count("audit_trail_written_bytes_total", {}, written - counted);
@@ -83,6 +83,7 @@ export function createProcessTrail(options: ProcessTrailOptions): ProcessTrail {
     metrics.set("audit_trail_records", {}, trail.head?.size ?? 0);
     metrics.set("audit_trail_dropped_records", {}, dropped);
     metrics.set("audit_trail_unarchived_bytes", {}, unarchived);
+    metrics.set("audit_trail_archive_seen", {}, Number(archiveSeen));
   }
 
   return {

@@ -181,6 +181,7 @@ export async function awaitSettlement(
   institution: string,
   messageId: string,
   timeoutMs: number,
+  signal?: AbortSignal,
 ): Promise<SettlementResult> {
   const deadline = performance.now() + timeoutMs;
   let status: FileStatus | undefined;
@@ -188,6 +189,7 @@ export async function awaitSettlement(
     const left = Math.ceil(deadline - performance.now());
     status = (await fetchStatus(gateway, institution, messageId, Math.min(responseTimeoutMs, left))) ?? status;
     if (status && isFinal(status)) return { kind: "final", status };
+    if (signal?.aborted) break;
     await delay(wait);
   }
   return { kind: "late", status };

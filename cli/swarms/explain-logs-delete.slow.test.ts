@@ -38,7 +38,7 @@ describe("explain", () => {
     const { code, out } = await cluster.run(["explain", "quickstart"]);
     expect(code).toBe(0);
     expect(out).toBe(`quickstart  namespace default
-Power: 3 of 4 votes, F = 1, 0 may still be taken. Epoch 3.
+Power: 3 of 4 votes available, F = 1, spare votes: 0. Epoch 3.
 Under way: restart quickstart-us-east-0.
 Next:
   delete pod quickstart-us-east-0-g1

@@ -1,4 +1,5 @@
 /** Formats a swarm for a terminal: a summary, then its regions with their seats. */
+import { countTolerableFailures } from "../../protocol/consensus/voting-power.ts";
 import { bold, cyan, dim, green, red, table, yellow } from "../client/terminal.ts";
 import type { PairReport, RegionReport, SeatReport, SwarmReport } from "../output/schemas.ts";
 
@@ -20,9 +21,12 @@ function swarmLines(swarm: SwarmReport): readonly string[] {
   return [
     swarm.deleting ? `${title}  ${red("being deleted")}` : title,
     ...(swarm.observed ? [] : [yellow("The operator has not seen the newest spec yet.")]),
-    power
-      ? `power   ${power.available} of ${power.total} votes, F = ${power.fault}, ${budget(power.faultBudgetLeft)} may still fail; seats ${replicas.inForce} of ${replicas.wanted}`
-      : `seats   ${replicas.inForce} of ${replicas.wanted}`,
+    `seats   ${replicas.inForce} of ${replicas.wanted}${power ? `; tolerates ${describeTolerance(swarm)} validators failing` : ""}`,
+    ...(power
+      ? [
+          `power   ${power.available} of ${power.total} votes available, F = ${power.fault}, spare votes: ${power.faultBudgetLeft}`,
+        ]
+      : []),
     ...activityLines(swarm),
     ...regionLines(swarm.regions),
     ...swarm.gateways.map(
@@ -32,7 +36,13 @@ function swarmLines(swarm: SwarmReport): readonly string[] {
   ];
 }
 
-const budget = (left: number) => (left === 0 ? red("nothing") : String(left));
+/** How many of the validators that have not failed yet may fail, whichever they are: `1 of 4`. */
+function describeTolerance({ regions, power }: Pick<SwarmReport, "regions" | "power">): string {
+  const running = regions.flatMap(({ seats }) => seats).filter((seat) => seat.power > 0 && seat.voting !== "no");
+  const count = countTolerableFailures(running, power?.faultBudgetLeft ?? 0);
+  return `${count === 0 ? red("0") : count} of ${running.length}`;
+}
+
 const restarts = (count: number) => (count === 0 ? "" : `  ${count} restarts`);
 
 function activityLines({
@@ -189,17 +199,17 @@ function swarmTable(swarms: readonly SwarmReport[]): readonly string[] {
       { title: "seats", right: true },
       { title: "power", right: true },
       { title: "F", right: true },
-      { title: "may fail", right: true },
+      { title: "tolerates", right: true },
       { title: "epoch", right: true },
       { title: "progress" },
     ],
-    swarms.map(({ name, ready, deleting, replicas, power, epoch, conditions }) => [
+    swarms.map(({ name, ready, deleting, replicas, regions, power, epoch, conditions }) => [
       bold(name),
       deleting ? red("deleting") : ready ? green("yes") : yellow("no"),
       `${replicas.inForce}/${replicas.wanted}`,
       power ? `${power.available}/${power.total}` : "-",
       power ? String(power.fault) : "-",
-      power ? String(power.faultBudgetLeft) : "-",
+      power ? describeTolerance({ regions, power }) : "-",
       String(epoch),
       conditions.find(({ type }) => type === "Progressing")?.message ?? "",
     ]),

@@ -83,7 +83,8 @@ test("a swarm as a tree by region", async () => {
   const { code, out, err } = await cluster.run(["status", "quickstart"]);
   expect([code, err]).toEqual([1, ""]);
   expect(out).toBe(`quickstart  namespace default  chain abababababababab…  epoch 3
-power   3 of 4 votes, F = 1, nothing may still fail; seats 4 of 4
+seats   4 of 4; tolerates 0 of 3 validators failing
+power   3 of 4 votes available, F = 1, spare votes: 0
 lock    rotate quickstart-us-east-0, membership of quickstart-us-east-0, 0 power, since 2030-01-01T00:00:00Z
 ├─ eu-west  power 1, 1 required
 │  └─ quickstart-eu-west-0   g1  power 1  validator  height 120  lag 0   healthy  Running  node-1
@@ -131,9 +132,9 @@ test("all swarms of a namespace, a line each", async () => {
   cluster.put(swarmResource, "new", { spec: { replicas: 7, regions: [] } });
   const { code, out } = await cluster.run(["status"]);
   expect(code).toBe(1);
-  expect(out).toBe(`name        ready  seats  power  F  may fail  epoch  progress
-new         no       0/7      -  -         -      0
-quickstart  yes      4/4    4/4  1         1      3  The swarm matches the spec.
+  expect(out).toBe(`name        ready  seats  power  F  tolerates  epoch  progress
+new         no       0/7      -  -          -      0
+quickstart  yes      4/4    4/4  1     1 of 4      3  The swarm matches the spec.
 `);
   const none = await cluster.run(["status", "-n", "empty"]);
   expect([none.code, none.out]).toEqual([0, expect.stringMatching(/^No swarms in namespace empty of http:/)]);

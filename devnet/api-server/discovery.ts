@@ -2,7 +2,7 @@
 import type { JsonObject } from "./json.ts";
 import { serveOpenApi } from "./openapi.ts";
 import type { Resource } from "./resources.ts";
-import { notFound, type Reply, unknownPath } from "./responses.ts";
+import { notFound, type Reply, statusError, unknownPath } from "./responses.ts";
 
 const ok = (body: JsonObject): Reply => ({ status: 200, body });
 const verbs = ["create", "delete", "get", "list", "patch", "update", "watch"];
@@ -94,3 +94,6 @@ export function namespaceReply(namespaces: readonly string[], name: string): Rep
 
 export const namespaceNotFound = (name: string) =>
   notFound({ group: "", plural: "namespaces", kind: "Namespace", name });
+
+export const namespacesFixed = (namespaces: readonly string[]) =>
+  statusError(405, "MethodNotAllowed", `the devnet's namespaces are fixed: use ${namespaces.join(" or ")}`);

@@ -89,6 +89,17 @@ describe("rejected with a message", () => {
       "application/json",
     ],
     [
+      "kubectl create namespace",
+      {
+        method: "POST",
+        path: "/api/v1/namespaces",
+        body: "k8s\0\n\x0f\n\x02v1\x12\tNamespace",
+        headers: { "content-type": "application/vnd.kubernetes.protobuf" },
+      },
+      405,
+      "the devnet's namespaces are fixed",
+    ],
+    [
       "JSON patch",
       {
         method: "PATCH",

@@ -25,6 +25,8 @@ export function readProtobuf(body: Uint8Array): JsonObject | undefined {
   try {
     const { typeMeta, raw } = fromBinary(EnvelopeSchema, body.subarray(magic.length));
     const { apiVersion = "", kind = "" } = typeMeta ?? {};
+    // The request handler refuses every write of a namespace and says why, so its fields are not needed.
+    if (kind === "Namespace") return { apiVersion, kind };
     const message = Object.hasOwn(messages, kind) ? messages[kind] : undefined;
     const object = message && toJson(message, fromBinary(message, raw));
     return isObject(object) ? { apiVersion, kind, ...object } : undefined;

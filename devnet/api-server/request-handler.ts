@@ -1,7 +1,7 @@
 /** Handles in-process and HTTPS requests: routes them, executes them, and responds once the result is durable. */
 
 import { createAliasStore } from "./alias-store.ts";
-import { namespaceNotFound, namespaceReply, serveDiscovery } from "./discovery.ts";
+import { namespaceNotFound, namespaceReply, namespacesFixed, serveDiscovery } from "./discovery.ts";
 import type { KubeletHooks } from "./kubelet-hooks.ts";
 import { evict, openLog } from "./kubelet-hooks.ts";
 import { listReply } from "./list-pagination.ts";
@@ -119,7 +119,7 @@ export function createHandler(options: HandlerOptions): Handler {
       case "namespaces":
         return {
           kind: "reply",
-          reply: request.method === "GET" ? namespaceReply(namespaces, target.name) : methodNotAllowed(),
+          reply: request.method === "GET" ? namespaceReply(namespaces, target.name) : namespacesFixed(namespaces),
         };
       case "other": {
         if (request.method !== "GET") return { kind: "reply", reply: methodNotAllowed() };

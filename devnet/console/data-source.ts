@@ -14,6 +14,8 @@ export interface ConsoleSwarm {
   readonly regions: readonly { readonly name: string; readonly power: number }[];
   /** URL to which files are sent. */
   readonly gateway: string;
+  /** Whether the swarm has a checkpoint destination, to which audit trails are archived. */
+  readonly hasArchive: boolean;
 }
 
 /** A seat as last seen. */
@@ -60,6 +62,9 @@ export interface ConsoleStats {
   readonly settledPayments: number;
   /** Voting power of the seats that vote now. */
   readonly votingPower: number;
+  readonly votingValidators: number;
+  /** How many of the voting validators may fail, whichever they are. */
+  readonly tolerableFailures: number;
   /** Regions that settlement does not wait for now. */
   readonly degradedRegions: readonly string[];
   /** Height up to which every seat reported the same state root. */
@@ -90,8 +95,8 @@ export interface ConsoleTrail {
   readonly records: number;
   /** When the page's server first saw that number, in ms since the Unix epoch. */
   readonly signedAt: number;
-  /** Bytes not yet archived; 0 if there is no archive. */
-  readonly unarchivedBytes: number;
+  /** Bytes not yet archived; `null` until an archive has read the trail. */
+  readonly unarchivedBytes: number | null;
 }
 
 export interface ConsoleAudit {

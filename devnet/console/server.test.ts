@@ -12,6 +12,7 @@ const snapshot: ConsoleSnapshot = {
     faultPower: 1,
     quorum: 3,
     regions: [],
+    hasArchive: false,
     gateway: "http://127.0.0.1:1",
   },
   seats: [],

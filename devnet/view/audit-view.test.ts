@@ -6,6 +6,7 @@ const metrics = (records: number, unarchived = 0, signedUntil = 0) =>
     `audit_trail_records ${records}`,
     `audit_trail_unarchived_bytes ${unarchived}`,
     ...(signedUntil > 0 ? [`audit_signed_until_timestamp_seconds ${signedUntil}`] : []),
+    "audit_trail_archive_seen 1",
     "consensus_view 7",
   ].join("\n");
 const nothing = { trails: [], signedUntil: null };
@@ -22,6 +23,11 @@ test("a trail's age is that of its newest records, and its last state is kept wh
   expect(describeAudit([{ seat: "a", text: "" }], first, 2_000)).toEqual(first);
   expect(describeAudit([{ seat: "a", text: metrics(11) }], first, 2_000).trails[0]?.signedAt).toBe(2_000);
   expect(describeAudit([{ seat: "b", text: "" }], first, 2_000).trails).toEqual([]);
+});
+
+test("a trail that no archive has read is not shown as archived", () => {
+  const text = metrics(10).replace("archive_seen 1", "archive_seen 0");
+  expect(describeAudit([{ seat: "a", text }], nothing, 0).trails[0]?.unarchivedBytes).toBeNull();
 });
 
 test("the last signed day is the newest that any validator reports", () => {

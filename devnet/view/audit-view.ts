@@ -5,12 +5,13 @@ import { fetchText } from "../../operator/observe/samples/source.ts";
 import type { ConsoleAudit, ConsoleTrail } from "../console/data-source.ts";
 import type { SwarmView } from "../swarm-view.ts";
 
-const [recordsMetric, unarchivedMetric, signedUntilMetric] = [
+const [recordsMetric, unarchivedMetric, archiveSeenMetric, signedUntilMetric] = [
   "audit_trail_records",
   "audit_trail_unarchived_bytes",
+  "audit_trail_archive_seen",
   "audit_signed_until_timestamp_seconds",
 ];
-const wanted = new Set([recordsMetric, unarchivedMetric, signedUntilMetric]);
+const wanted = new Set([recordsMetric, unarchivedMetric, archiveSeenMetric, signedUntilMetric]);
 
 /** Half of the interval at which trails are signed. */
 const pollIntervalMs = 2_500;
@@ -71,7 +72,8 @@ export function describeAudit(
     if (size === undefined) return known ? [known] : [];
     until = Math.max(until, 1_000 * (values.get(signedUntilMetric) ?? 0));
     const signedAt = known?.records === size ? known.signedAt : now;
-    return [{ seat, records: size, signedAt, unarchivedBytes: values.get(unarchivedMetric) ?? 0 }];
+    const unarchivedBytes = values.get(archiveSeenMetric) === 1 ? (values.get(unarchivedMetric) ?? null) : null;
+    return [{ seat, records: size, signedAt, unarchivedBytes }];
   });
   return { trails, signedUntil: until === 0 ? null : until };
 }

@@ -1,5 +1,6 @@
 /** The console's data source for a devnet swarm. */
 
+import { countTolerableFailures } from "../../protocol/consensus/voting-power.ts";
 import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type {
   ConsoleBlock,
@@ -151,6 +152,7 @@ function describeSwarm(swarmView: SwarmView, live: LiveStats): ConsoleSwarm {
     quorum,
     regions: spec.regions.map(({ name, weight }) => ({ name, power: weight })),
     gateway: swarmView.endpoints.gateway,
+    hasArchive: spec.checkpoints !== undefined,
   };
 }
 
@@ -182,6 +184,9 @@ function stateOf(status: SeatView["status"], reachable: boolean): ConsoleSeat["s
 
 function describeStats(swarmView: SwarmView, live: LiveStats): ConsoleStats {
   const stats = live.stats();
+  const voting = swarmView.state
+    .seats()
+    .flatMap(({ seat, status, reachable }) => (reachable && status?.voting ? [seat] : []));
   return {
     time: stats.time,
     height: stats.height,
@@ -191,6 +196,8 @@ function describeStats(swarmView: SwarmView, live: LiveStats): ConsoleStats {
     p99: stats.p99 ?? null,
     settledPayments: stats.settledPayments,
     votingPower: stats.votingPower,
+    votingValidators: voting.length,
+    tolerableFailures: countTolerableFailures(voting, stats.votingPower - stats.quorum),
     degradedRegions: stats.degradedRegions,
     agreedHeight: swarmView.state.agreedHeight(),
     divergedAt: swarmView.state.divergedAt() ?? null,

@@ -33,10 +33,10 @@ const samples = join(import.meta.dirname, "../../manifests/samples");
 const settleTimeoutMs = 30_000;
 const maxAttempts = 20;
 
-/** Returns the sample files, the plain one first. */
+/** Returns the files that `npm start` submits, the plain one first. `first-payment.xml` is left for the user. */
 export function sampleFiles(): readonly string[] {
   return readdirSync(samples)
-    .filter((name) => name.endsWith(".xml"))
+    .filter((name) => name.startsWith("pacs.008"))
     .sort((a, b) => a.length - b.length || a.localeCompare(b))
     .map((name) => join(samples, name));
 }

@@ -26,12 +26,21 @@ const timeoutMs = 180_000;
  * Starts the swarm and waits for the page's address; rejects with the output when it ends before. `sources` is another
  * copy of the repository.
  */
-export async function startDevnetProcess(directory: string, portBase: number, sources = root): Promise<DevnetProcess> {
-  const child = spawn("npm", ["start", "--", "--file", "manifests/quickstart.yaml", "--port-base", String(portBase)], {
-    cwd: sources,
-    env: { ...process.env, SWARM_DIR: directory, NO_COLOR: "1" },
-    stdio: ["ignore", "pipe", "pipe"],
-  });
+export async function startDevnetProcess(
+  directory: string,
+  portBase: number,
+  sources = root,
+  args: readonly string[] = [],
+): Promise<DevnetProcess> {
+  const child = spawn(
+    "npm",
+    ["start", "--", "--file", "manifests/quickstart.yaml", "--port-base", String(portBase), ...args],
+    {
+      cwd: sources,
+      env: { ...process.env, SWARM_DIR: directory, NO_COLOR: "1" },
+      stdio: ["ignore", "pipe", "pipe"],
+    },
+  );
   const lines: string[] = [];
   const waiting = new Set<(line: string) => void>();
   for (const stream of [child.stdout, child.stderr])

@@ -52,7 +52,7 @@ export function formatExplanation({ power, epoch, underWay, next, waits }: Expla
   const { total, available, fault, budgetLeft } = power;
   const blocked = waits.map(({ topic, reason, message }) => `  ${topic}, ${reason}\n    ${message}`);
   return [
-    `Power: ${available} of ${total} votes, F = ${fault}, ${budgetLeft} may still be taken. Epoch ${epoch}.`,
+    `Power: ${available} of ${total} votes available, F = ${fault}, spare votes: ${budgetLeft}. Epoch ${epoch}.`,
     ...(underWay === "" ? [] : [`Under way: ${underWay}.`]),
     next.length > 0 ? "Next:" : `Next: nothing. ${idle}`.trimEnd(),
     ...next.map(({ what, reason, message }) => `  ${what}\n    ${reason}: ${message}`),

@@ -428,7 +428,7 @@ describe("explain", () => {
   test("says what comes next, why, and what waits", () => {
     expect(explainPlan(planFor(revised, base))).toBe(
       [
-        "Power: 8 of 8 votes, F = 2, 2 may still be taken. Epoch 0.",
+        "Power: 8 of 8 votes available, F = 2, spare votes: 2. Epoch 0.",
         "Next:",
         '  acquire lock for "restart s-r0-0-g1 s-r0-0-g1 p0", 2 power',
         "    RevisionOutdated: s-r0-0-g1 runs another revision than the spec's.",

@@ -1,5 +1,9 @@
 /** Quorum arithmetic (internals/consensus.md, Model). */
-import type { EpochConfig, FaultModel, Member, SeatIndex } from "./types.ts";
+import type { EpochConfig, FaultModel, SeatIndex } from "./types.ts";
+
+interface Weighted {
+  readonly power: number;
+}
 
 export interface PowerThresholds {
   /** W, all voting power. */
@@ -10,7 +14,7 @@ export interface PowerThresholds {
   readonly quorum: number;
 }
 
-export function computeThresholds(members: readonly Pick<Member, "power">[], faultModel: FaultModel): PowerThresholds {
+export function computeThresholds(members: readonly Weighted[], faultModel: FaultModel): PowerThresholds {
   const total = members.reduce((sum, member) => sum + member.power, 0);
   const fault = Math.floor((total - 1) / (faultModel === "Byzantine" ? 3 : 2));
   return { total, fault, quorum: total - fault };
@@ -40,10 +44,21 @@ export function highestCorroborated(
 }
 
 /** Returns whether a quorum can be reached without any one member: none holds more than F. */
-export function isRotatable(members: readonly Pick<Member, "power">[], faultModel: FaultModel): boolean {
+export function isRotatable(members: readonly Weighted[], faultModel: FaultModel): boolean {
   const { fault } = computeThresholds(members, faultModel);
   return members.every((member) => member.power <= fault);
 }
 
 /** Returns whether more than 2/3 of a zone's power signed. A zone without power is never covered. */
 export const coversResidency = (signed: number, total: number): boolean => total > 0 && 3 * signed > 2 * total;
+
+/** Returns how many of these validators may fail within `budget` voting power, whichever they are. */
+export function countTolerableFailures(validators: readonly Weighted[], budget: number): number {
+  const powers = validators.map(({ power }) => power).filter((power) => power > 0);
+  let lost = 0;
+  for (const [count, power] of powers.sort((a, b) => b - a).entries()) {
+    lost += power;
+    if (lost > budget) return count;
+  }
+  return powers.length;
+}

@@ -193,7 +193,7 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
   {
     alert: "AuditTrailNotArchived",
     severity: "warning",
-    expr: `${secondsUntilTrailFull(series)} and on (swarm, seat) ${of("audit_trail_unarchived_bytes")} > 0.5 * ${of("audit_trail_limit_bytes")}`,
+    expr: `${secondsUntilTrailFull(series)} and on (swarm, seat) ${of("audit_trail_unarchived_bytes")} > 0.5 * ${of("audit_trail_limit_bytes")} unless on (swarm, seat) ${of("audit_trail_archive_seen")} == 0`,
     forMinutes: 15,
     summary: `The audit trail of {{ $labels.seat }} of ${swarm} is not archived`,
     description:

@@ -2,6 +2,7 @@
  * Builds the kubectl plugin as one executable: Node with cli/ and its native modules. It needs neither Node nor
  * packages on the target machine. Node 24 can embed only a single CommonJS file.
  */
+
 import { execFileSync } from "node:child_process";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,6 +11,7 @@ import { gzipSync } from "node:zlib";
 import { build, type Plugin } from "esbuild";
 import { inject } from "postject";
 import { stringify } from "yaml";
+import { readCommit } from "../../cli/version.ts";
 import { deviceSubcommand } from "../../lib/keys/device.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { koffi, packagesOf, root } from "../image/bundle.ts";
@@ -87,6 +89,7 @@ export async function buildKubectlPlugin(): Promise<PluginFiles> {
     write: false,
     metafile: true,
     logLevel: "silent",
+    define: { RELEASE_COMMIT: JSON.stringify(readCommit()) },
     plugins: [nativeModulesPlugin(assets), koffi, kubeConfig],
   });
   const packages = packagesOf(metafile);

@@ -329,7 +329,14 @@ export const metricTable = {
     labels: {},
     unit: "bytes",
     owner: "storage",
-    help: "Approximate bytes of the audit trail that no archive has. 0 until an archive has asked since the start.",
+    help: "Approximate bytes of the audit trail that no archive has.",
+  },
+  audit_trail_archive_seen: {
+    type: "gauge",
+    labels: {},
+    unit: "",
+    owner: "storage",
+    help: "1 if an archive has ever read this volume's audit trail, else 0.",
   },
   audit_trail_records: {
     type: "gauge",

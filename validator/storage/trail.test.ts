@@ -216,9 +216,9 @@ test("a trail reports its unarchived bytes", async () => {
   };
   const file = (from: number) => Array.fromAsync(store.trail!.read({ trail: "000001", from }));
   await grow();
-  expect(store.trail!.status.unarchived).toBe(0);
+  expect(store.trail!.status).toMatchObject({ unarchived: store.trail!.status.bytes, archiveSeen: false });
   await file(0);
-  expect(store.trail!.status.unarchived).toBe(0);
+  expect(store.trail!.status).toMatchObject({ unarchived: 0, archiveSeen: true });
   await grow();
   const { bytes, unarchived } = store.trail!.status;
   expect(unarchived / bytes).toBeCloseTo(0.5);

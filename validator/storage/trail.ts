@@ -80,8 +80,10 @@ export interface AuditTrail {
     readonly bytes: number;
     /** Bytes of the files that became full since the trail was opened. */
     readonly written: number;
-    /** Approximate bytes of this trail that no archive has; 0 if none ever read the volume's trails. */
+    /** Approximate bytes of this trail that no archive has. */
     readonly unarchived: number;
+    /** Whether an archive has ever read the volume's trails. */
+    readonly archiveSeen: boolean;
     /** Number of entries dropped for space since the trail was opened. */
     readonly dropped: number;
   };
@@ -302,8 +304,9 @@ export function createTrail(
       return signed;
     },
     get status() {
-      const lacking = trail.bundles - Math.max(lowest, firstUnarchived ?? trail.bundles);
-      return { bytes, written, unarchived: (bytes * lacking) / Math.max(1, trail.bundles - lowest), dropped };
+      const lacking = trail.bundles - Math.max(lowest, firstUnarchived ?? 0);
+      const unarchived = (bytes * lacking) / Math.max(1, trail.bundles - lowest);
+      return { bytes, written, unarchived, archiveSeen: firstUnarchived !== undefined, dropped };
     },
   };
 }

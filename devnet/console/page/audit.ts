@@ -28,22 +28,27 @@ export function createAudit(swarm: ConsoleSwarm): AuditView {
     show(audit) {
       ({ trails } = audit);
       section.hidden = trails.every(({ records }) => records === 0);
-      body.replaceChildren(...trails.map((trail) => renderRow(shortName(swarm, trail.seat), trail)));
+      body.replaceChildren(...trails.map((trail) => renderRow(swarm, trail)));
       setText(signed, signedText(audit));
       tick(time);
     },
   };
 }
 
-function renderRow(seat: string, { records, unarchivedBytes }: ConsoleTrail): HTMLTableRowElement {
+function renderRow(swarm: ConsoleSwarm, { seat, records, unarchivedBytes }: ConsoleTrail): HTMLTableRowElement {
   return html(
     "tr",
     {},
-    html("th", { scope: "row" }, seat),
+    html("th", { scope: "row" }, shortName(swarm, seat)),
     html("td", { class: "number" }, formatCount(records)),
     html("td", { class: "number" }),
-    html("td", { class: "number" }, unarchivedBytes === 0 ? "nothing" : `${formatKilobytes(unarchivedBytes)} kB`),
+    html("td", { class: "number" }, describeBacklog(swarm, unarchivedBytes)),
   );
+}
+
+function describeBacklog({ hasArchive }: ConsoleSwarm, bytes: number | null): string {
+  if (bytes === null) return hasArchive ? "all records" : "no archive configured";
+  return bytes === 0 ? "nothing" : `${formatKilobytes(bytes)} kB`;
 }
 
 /** `signedUntil` is the midnight after the day. */

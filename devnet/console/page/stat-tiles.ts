@@ -38,12 +38,12 @@ const tiles: readonly Tile[] = [
   },
   {
     label: "Voting power",
-    unit: "",
+    unit: "votes",
     value: ({ votingPower }, { totalPower }) => `${formatCount(votingPower)} of ${formatCount(totalPower)}`,
-    detail: ({ votingPower }, { quorum }) =>
+    detail: ({ votingPower, votingValidators, tolerableFailures }, { quorum }) =>
       votingPower < quorum
-        ? `${formatCount(quorum - votingPower)} short of a quorum`
-        : `${formatCount(votingPower - quorum)} more may fail`,
+        ? `${formatCount(quorum - votingPower)} votes short of a quorum`
+        : `tolerates ${tolerableFailures} of ${votingValidators} validators failing`,
   },
 ];
 

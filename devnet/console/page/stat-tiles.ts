@@ -43,7 +43,7 @@ const tiles: readonly Tile[] = [
     detail: ({ votingPower, votingValidators, tolerableFailures }, { quorum }) =>
       votingPower < quorum
         ? `${formatCount(quorum - votingPower)} votes short of a quorum`
-        : `tolerates ${tolerableFailures} of ${votingValidators} validators failing`,
+        : `tolerates ${tolerableFailures} of ${votingValidators} validators`,
   },
 ];
 

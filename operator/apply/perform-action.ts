@@ -14,6 +14,7 @@ import {
   swarmCheckpoints,
   validatorSwarms,
 } from "../kube/kinds.ts";
+import { buildManifest } from "../kube/manifest.ts";
 import { isRecord, type Kind, type KubeObject, keyOf, type StoredObject } from "../kube/objects.ts";
 import type { RemoveOptions, RemoveResult, WriteResult, Writer } from "../kube/writer.ts";
 import { budgetObject } from "../objects/disruption-budget.ts";
@@ -287,11 +288,9 @@ function annotationPatch(
   annotations: Readonly<Record<string, string>>,
 ): KubeObject {
   const { namespace } = swarm.metadata;
-  return {
-    apiVersion: "v1",
-    kind: "PersistentVolumeClaim",
+  return buildManifest("PersistentVolumeClaim", {
     metadata: { name, ...(namespace === undefined ? {} : { namespace }), uid, annotations },
-  };
+  });
 }
 
 function fromCallResult(result: Awaited<ReturnType<Validators["submit"]>>): ActionResult {

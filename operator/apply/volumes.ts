@@ -5,6 +5,7 @@
 import { compareQuantities } from "../api/rules/quantities.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { persistentVolumeClaims } from "../kube/kinds.ts";
+import { buildManifest } from "../kube/manifest.ts";
 import { isRecord, type KubeObject, keyOf, type ObjectKey, type StoredObject, textAt } from "../kube/objects.ts";
 import type { Writer } from "../kube/writer.ts";
 import { componentOf } from "../objects/names.ts";
@@ -29,14 +30,11 @@ export async function expandVolumes({ claims, spec, key, writer, writes }: Volum
     const wanted = desiredClaim(claim, spec);
     if (!wanted || claim.metadata.deletionTimestamp !== undefined || !isSmaller(claim, wanted.size)) continue;
     const { size, annotations } = wanted;
-    const { apiVersion, kind, metadata } = claim;
-    const { name, namespace, uid } = metadata;
-    const object = {
-      apiVersion,
-      kind,
+    const { name, namespace, uid } = claim.metadata;
+    const object = buildManifest("PersistentVolumeClaim", {
       metadata: { name, ...(namespace === undefined ? {} : { namespace }), uid, annotations },
       spec: { resources: { requests: { storage: size } } },
-    };
+    });
     // The field manager of the creation owns the original size, so the apply has to take it over.
     const result = await writer.apply(persistentVolumeClaims, object, { force: true });
     if (result.kind === "unavailable") return { kind: "failed", retryAfterMs: result.retryAfterMs };

@@ -9,6 +9,7 @@ import { type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import type { ApiClient } from "../kube/api-client.ts";
 import type { Clock } from "../kube/clock.ts";
 import { secrets } from "../kube/kinds.ts";
+import { buildManifest } from "../kube/manifest.ts";
 import {
   type KubeObject,
   keyOf,
@@ -174,13 +175,11 @@ export function createCertificates({ api, clock, signal, secret, files }: Certif
     }
     if (found.failure.status !== 404) return `Secret ${namespace}/${name} cannot be read: ${found.failure.message}.`;
     const made = await createAuthority(options);
-    const value = {
-      apiVersion: "v1",
-      kind: "Secret",
+    const value = buildManifest("Secret", {
       metadata: { name, namespace, labels: { "app.kubernetes.io/name": operatorApp } },
       type: "Opaque",
       data: { "ca.key": base64(made.key) },
-    };
+    });
     const body = { type: "application/json", value } as const;
     const created = await api.request({ method: "POST", path: pathOf(secrets, namespace), body, signal, deadlineMs });
     if (created.kind === "ok") return made;
@@ -198,9 +197,7 @@ interface SecretRequest extends DesiredCertificate {
 
 function secretObject({ swarm, secret, issuer }: SecretRequest, issued: IssuedCertificate): KubeObject {
   const { name, namespace = "default" } = swarm.metadata;
-  return {
-    apiVersion: "v1",
-    kind: "Secret",
+  return buildManifest("Secret", {
     metadata: {
       name: secret,
       namespace,
@@ -213,7 +210,7 @@ function secretObject({ swarm, secret, issuer }: SecretRequest, issued: IssuedCe
       "tls.crt": base64(issued.certificate),
       "tls.key": base64(issued.key),
     },
-  };
+  });
 }
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");

@@ -2,6 +2,8 @@
  * Has the API server record in each swarm and checkpoint which user made each change, so that audit trails can name the
  * user. A mutating admission policy does this for every client, and overwrites names that a client sets itself.
  */
+import { buildManifest } from "../kube/manifest.ts";
+import type { ObjectMeta } from "../kube/objects.ts";
 import { orderedByAnnotation } from "../objects/names.ts";
 import { commandAnnotations } from "../objects/user-commands.ts";
 import { editorRequests } from "./editor-policy.ts";
@@ -52,10 +54,9 @@ export const attributionPolicySpec = {
 };
 
 /** The policy and its binding, for swarms in all namespaces. Kubernetes has such policies from version 1.36 on. */
-export function attributionPolicy(metadata: { readonly name: string; readonly labels: object }): readonly object[] {
-  const apiVersion = "admissionregistration.k8s.io/v1";
+export function attributionPolicy(metadata: ObjectMeta): readonly object[] {
   return [
-    { apiVersion, kind: "MutatingAdmissionPolicy", metadata, spec: attributionPolicySpec },
-    { apiVersion, kind: "MutatingAdmissionPolicyBinding", metadata, spec: { policyName: metadata.name } },
+    buildManifest("MutatingAdmissionPolicy", { metadata, spec: attributionPolicySpec }),
+    buildManifest("MutatingAdmissionPolicyBinding", { metadata, spec: { policyName: metadata.name } }),
   ];
 }

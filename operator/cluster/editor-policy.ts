@@ -3,6 +3,8 @@
  * Existing values are exempt, so no installation or upgrade disrupts a swarm.
  */
 import { validatorSwarms } from "../kube/kinds.ts";
+import { buildManifest } from "../kube/manifest.ts";
+import type { ObjectMeta } from "../kube/objects.ts";
 
 /** `resourceRules` that match every request that changes a swarm or requests a checkpoint. */
 export const editorRequests = [
@@ -87,18 +89,11 @@ export const allowlistValidations = allowlistRules.map(({ list, value, why }) =>
 }));
 
 /** The policy and its binding, for swarms in one namespace or in all. */
-export function editorPolicy(
-  { name, labels }: { readonly name: string; readonly labels: object },
-  lists: Allowlists,
-  namespace?: string,
-): readonly object[] {
-  const apiVersion = "admissionregistration.k8s.io/v1";
-  const here = { key: "kubernetes.io/metadata.name", operator: "In", values: [namespace] };
+export function editorPolicy(metadata: ObjectMeta, lists: Allowlists, namespace?: string): readonly object[] {
+  const here = { key: "kubernetes.io/metadata.name", operator: "In", values: [namespace ?? ""] };
   return [
-    {
-      apiVersion,
-      kind: "ValidatingAdmissionPolicy",
-      metadata: { name, labels },
+    buildManifest("ValidatingAdmissionPolicy", {
+      metadata,
       spec: {
         failurePolicy: "Fail",
         matchConstraints: {
@@ -110,16 +105,14 @@ export function editorPolicy(
         ],
         validations: allowlistValidations,
       },
-    },
-    {
-      apiVersion,
-      kind: "ValidatingAdmissionPolicyBinding",
-      metadata: { name, labels },
+    }),
+    buildManifest("ValidatingAdmissionPolicyBinding", {
+      metadata,
       spec: {
-        policyName: name,
+        policyName: metadata.name,
         validationActions: ["Deny"],
         ...(namespace === undefined ? {} : { matchResources: { namespaceSelector: { matchExpressions: [here] } } }),
       },
-    },
+    }),
   ];
 }

@@ -3,11 +3,13 @@
  * reporting never blocks, never fails the caller and never floods the server. Repeated reports become a series in one
  * Event.
  */
+import type { EventsV1Event } from "@kubernetes/client-node";
 import type { ApiClient } from "./api-client.ts";
 import { type Clock, sleep } from "./clock.ts";
 import { events } from "./kinds.ts";
 import { microTime } from "./lease.ts";
-import { apiVersionOf, pathOf, type StoredObject } from "./objects.ts";
+import { buildManifest, type Manifest } from "./manifest.ts";
+import { pathOf, type StoredObject } from "./objects.ts";
 import { createTokenBucket, type Rate, type TokenBucket } from "./token-bucket.ts";
 
 export interface Report {
@@ -68,6 +70,8 @@ const defaultLimits: EventLimits = {
   quietMs: 360_000,
 };
 
+type EventPatch = Manifest<Pick<EventsV1Event, "series">>;
+
 interface Series {
   readonly name: string;
   readonly namespace: string;
@@ -115,9 +119,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
     const { name, namespace = "default", uid, resourceVersion } = regarding.metadata;
     // The object's name is cut to leave room for the unique part; each part must end in a letter or digit.
     const eventName = `${name.slice(0, 200).replace(/[^a-z0-9]+$/, "")}.${uniqueId()}`;
-    const body = {
-      apiVersion: apiVersionOf(events),
-      kind: events.kind,
+    const body = buildManifest("Event", {
       metadata: { name: eventName, namespace },
       eventTime: microTime(clock.wall()),
       reportingController: controller,
@@ -134,7 +136,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
         uid,
         resourceVersion,
       },
-    };
+    });
     return {
       name: eventName,
       namespace,
@@ -169,7 +171,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
   async function patch(series: Series): Promise<void> {
     series.pending = false;
     series.writtenAt = clock.monotonic();
-    const value = { series: { count: series.count, lastObservedTime: microTime(series.lastWall) } };
+    const value: EventPatch = { series: { count: series.count, lastObservedTime: microTime(series.lastWall) } };
     const path = pathOf(events, series.namespace, series.name);
     const answer = await request("PATCH", path, "application/merge-patch+json", value);
     // Servers delete Events after an hour, so the series continues in a new Event of the same name.

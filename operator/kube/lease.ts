@@ -1,6 +1,7 @@
 /** Reads and writes the Lease object of a leader election. */
 import { leases } from "./kinds.ts";
-import { apiVersionOf, isRecord, type KubeObject, numberAt, readObject, type StoredObject, textAt } from "./objects.ts";
+import { buildManifest } from "./manifest.ts";
+import { isRecord, type KubeObject, numberAt, readObject, type StoredObject, textAt } from "./objects.ts";
 
 export interface Lease {
   readonly object: StoredObject;
@@ -46,9 +47,7 @@ export interface LeaseClaim {
  * without, it can only be created.
  */
 export function leaseObject(namespace: string, name: string, claim: LeaseClaim, over?: Lease): KubeObject {
-  return {
-    apiVersion: apiVersionOf(leases),
-    kind: leases.kind,
+  return buildManifest("Lease", {
     metadata: over ? over.object.metadata : { name, namespace },
     spec: {
       holderIdentity: claim.holder,
@@ -57,7 +56,7 @@ export function leaseObject(namespace: string, name: string, claim: LeaseClaim, 
       acquireTime: claim.acquireTime,
       renewTime: claim.renewTime,
     },
-  };
+  });
 }
 
 /** Formats a time as the API's `MicroTime`: RFC 3339 with six decimals. */

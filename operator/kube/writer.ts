@@ -2,7 +2,9 @@
  * Writes to a Kubernetes API server. Every failure that a healthy cluster can produce is a value with a `kind`. Writes
  * are never retried here: the work queue runs the reconciliation again, which reads the current state first.
  */
+import type { V1DeleteOptions } from "@kubernetes/client-node";
 import type { ApiClient, ApiFailure, ContentType } from "./api-client.ts";
+import type { Manifest } from "./manifest.ts";
 import {
   type JsonRecord,
   type Kind,
@@ -210,10 +212,10 @@ export function createWriter(options: WriterOptions): Writer {
           value: {
             apiVersion: "v1",
             kind: "DeleteOptions",
-            preconditions: { uid, ...(resourceVersion === undefined ? {} : { resourceVersion }) },
-            ...(propagation === undefined ? {} : { propagationPolicy: propagation }),
-            ...(gracePeriodSeconds === undefined ? {} : { gracePeriodSeconds }),
-          },
+            preconditions: { uid, resourceVersion },
+            propagationPolicy: propagation,
+            gracePeriodSeconds,
+          } satisfies Manifest<V1DeleteOptions>,
         },
         signal,
         deadlineMs,

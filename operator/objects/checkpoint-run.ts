@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, persistentVolumeClaims, pods } from "../kube/kinds.ts";
+import { buildManifest } from "../kube/manifest.ts";
 import {
   arrayAt,
   isRecord,
@@ -79,9 +80,7 @@ function buildMetadata({ swarm, name, owner, labels }: RunInput) {
 function buildVolume({ swarm, destination, claim }: RunInput): KubeObject {
   const { name, namespace } = swarm.metadata;
   const { size = "50Gi", storageClassName } = destination.pvc ?? {};
-  return {
-    apiVersion: "v1",
-    kind: "PersistentVolumeClaim",
+  return buildManifest("PersistentVolumeClaim", {
     metadata: {
       name: claim,
       ...(namespace === undefined ? {} : { namespace }),
@@ -92,7 +91,7 @@ function buildVolume({ swarm, destination, claim }: RunInput): KubeObject {
       resources: { requests: { storage: size } },
       ...(storageClassName === undefined ? {} : { storageClassName }),
     },
-  };
+  });
 }
 
 function buildConfigMap(input: RunInput, platform: Platform): KubeObject {
@@ -109,12 +108,10 @@ function buildConfigMap(input: RunInput, platform: Platform): KubeObject {
     scratch: `${relativePath("data")}/scratch`,
     result: `${relativePath("data")}/result`,
   };
-  return {
-    apiVersion: "v1",
-    kind: "ConfigMap",
+  return buildManifest("ConfigMap", {
     metadata: buildMetadata(input),
     data: { "config.json": `${JSON.stringify(config, undefined, 2)}\n` },
-  };
+  });
 }
 
 function destinationConfig({ s3 }: Pick<Destination, "s3">): JsonRecord {
@@ -139,9 +136,7 @@ function buildPod(input: RunInput, platform: Platform): KubeObject {
   const tls = secretMount("tls", platform.tlsSecret(name) === undefined ? undefined : checkpointTlsSecret(name));
   const keys = secretMount("store-keys", destination.s3?.credentialsSecret);
   const kept = destination.pvc ? [{ name: "checkpoints", mountPath: mountPath("checkpoints") }] : [];
-  return {
-    apiVersion: "v1",
-    kind: "Pod",
+  return buildManifest("Pod", {
     metadata: buildMetadata(input),
     spec: {
       ...restrictedPod(spec, spec.podTemplate.serviceAccountName),
@@ -178,7 +173,7 @@ function buildPod(input: RunInput, platform: Platform): KubeObject {
         ...tls.volumes,
       ],
     },
-  };
+  });
 }
 
 /** End of the pod: its time in ms since the Unix epoch, and its last message; undefined while the pod runs. */

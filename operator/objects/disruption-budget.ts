@@ -3,6 +3,7 @@
  * others.
  */
 
+import { buildManifest } from "../kube/manifest.ts";
 import { arrayAt, isRecord, type KubeObject, numberAt, type StoredObject, textAt } from "../kube/objects.ts";
 import { controllerReference } from "../kube/owner-reference.ts";
 import type { Budget } from "../plan/snapshot.ts";
@@ -12,9 +13,7 @@ export function budgetObject(swarm: StoredObject, { budget, version, held, minAv
   const { name, namespace } = swarm.metadata;
   const labels = swarmLabels(name, "validator");
   const operator = budget === name ? "NotIn" : "In";
-  return {
-    apiVersion: "policy/v1",
-    kind: "PodDisruptionBudget",
+  return buildManifest("PodDisruptionBudget", {
     metadata: {
       name: budget,
       ...(namespace === undefined ? {} : { namespace }),
@@ -29,7 +28,7 @@ export function budgetObject(swarm: StoredObject, { budget, version, held, minAv
         ...(held.length > 0 ? { matchExpressions: [{ key: seatLabel, operator, values: held }] } : {}),
       },
     },
-  };
+  });
 }
 
 export function readBudget({ metadata, spec }: StoredObject): Budget {

@@ -6,6 +6,7 @@ import { createHash } from "node:crypto";
 import { toMillionths } from "../api/rules/quantities.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, podDisruptionBudgets, services, statefulSets } from "../kube/kinds.ts";
+import { buildManifest } from "../kube/manifest.ts";
 import type { Kind, KubeObject, StoredObject } from "../kube/objects.ts";
 import { controllerReference } from "../kube/owner-reference.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
@@ -102,16 +103,10 @@ export function gatewayPods(
         deletionTimestamp === undefined &&
         own.some((wanted) => wanted.every(([label, value]) => labels?.[label] === value)),
     )
-    .map(({ apiVersion, kind, metadata: { name, namespace, uid } }) => ({
-      apiVersion,
-      kind,
-      metadata: {
-        name,
-        ...(namespace === undefined ? {} : { namespace }),
-        uid,
-        annotations: { [configAnnotation]: config },
-      },
-    }));
+    .map(({ metadata: { name, namespace, uid } }) => {
+      const target = { name, ...(namespace === undefined ? {} : { namespace }), uid };
+      return buildManifest("Pod", { metadata: { ...target, annotations: { [configAnnotation]: config } } });
+    });
 }
 
 const digestOf = (value: unknown) => createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 16);
@@ -125,16 +120,14 @@ function buildConfigMap(input: GatewayInput, platform: Platform): KubeObject {
   const { swarm } = input;
   const roles = [servingRole(input, platform), ...(input.green ? [greenRole(input, platform)] : [])];
   const text = ({ ports }: Role) => `${JSON.stringify(configOf(input, ports, platform), undefined, 2)}\n`;
-  return {
-    apiVersion: "v1",
-    kind: "ConfigMap",
+  return buildManifest("ConfigMap", {
     metadata: {
       ...metadata(swarm),
       name: gatewayName(swarm.metadata.name),
       ownerReferences: [controllerReference(swarm)],
     },
     data: Object.fromEntries(roles.map((role) => [role.file, text(role)])),
-  };
+  });
 }
 
 function configOf(input: GatewayInput, ports: Role["ports"], platform: Platform) {
@@ -210,9 +203,7 @@ function buildService(input: GatewayInput, platform: Platform): KubeObject {
   const { swarm, spec } = input;
   const { name } = swarm.metadata;
   const { ports } = servingRole(input, platform);
-  return {
-    apiVersion: "v1",
-    kind: "Service",
+  return buildManifest("Service", {
     metadata: {
       ...metadata(swarm),
       name: gatewayName(name),
@@ -224,18 +215,16 @@ function buildService(input: GatewayInput, platform: Platform): KubeObject {
       selector: swarmLabels(name, "gateway"),
       ports: [{ name: "clients", port: ports.clients, targetPort: "clients" }],
     },
-  };
+  });
 }
 
 /** Lets a drain evict one gateway at a time, even if it is the only one: otherwise the drain would never end. */
 function buildDisruptionBudget({ swarm }: GatewayInput): KubeObject {
   const { name } = swarm.metadata;
-  return {
-    apiVersion: "policy/v1",
-    kind: "PodDisruptionBudget",
+  return buildManifest("PodDisruptionBudget", {
     metadata: { ...metadata(swarm), name: gatewayName(name), ownerReferences: [controllerReference(swarm)] },
     spec: { maxUnavailable: 1, selector: { matchLabels: swarmLabels(name, "gateway") } },
-  };
+  });
 }
 
 /** Spreads gateways over zones and nodes, so that the loss of one does not take all of them. */
@@ -255,9 +244,7 @@ function buildStatefulSet(input: GatewayInput, platform: Platform): KubeObject {
   const { gateway, storage } = serving.spec;
   const { size, storageClassName = storage.storageClassName } = gateway.storage;
   const labels = swarmLabels(swarm.metadata.name, role.component);
-  return {
-    apiVersion: "apps/v1",
-    kind: "StatefulSet",
+  return buildManifest("StatefulSet", {
     metadata: workloadMetadata(input, serving, role),
     spec: {
       replicas: input.spec.hibernate ? 0 : gateway.replicas,
@@ -280,23 +267,21 @@ function buildStatefulSet(input: GatewayInput, platform: Platform): KubeObject {
         },
       ],
     },
-  };
+  });
 }
 
 /** The gateway of a release that is being proven. It takes no payments, so it has nothing to keep. */
 function buildGreenDeployment(input: GatewayInput, green: GatewayRelease, platform: Platform): KubeObject {
   const role = greenRole(input, platform);
   const { spec, ...template } = podTemplate(input, green, role, platform);
-  return {
-    apiVersion: "apps/v1",
-    kind: "Deployment",
+  return buildManifest("Deployment", {
     metadata: workloadMetadata(input, green, role),
     spec: {
       replicas: input.spec.hibernate ? 0 : 1,
       selector: { matchLabels: swarmLabels(input.swarm.metadata.name, role.component) },
       template: { ...template, spec: { ...spec, volumes: [{ name: "data", emptyDir: {} }, ...spec.volumes] } },
     },
-  };
+  });
 }
 
 const workloadMetadata = ({ swarm }: GatewayInput, { revision }: GatewayRelease, { component, name }: Role) => ({

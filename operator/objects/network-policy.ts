@@ -3,6 +3,7 @@
  * others from calling at all.
  */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { buildManifest } from "../kube/manifest.ts";
 import type { KubeObject, StoredObject } from "../kube/objects.ts";
 import { controllerReference } from "../kube/owner-reference.ts";
 import { gatewaysLabel, operatorApp, swarmLabels } from "./names.ts";
@@ -36,9 +37,7 @@ export function networkPolicyObject(
       ...podsOf({ "app.kubernetes.io/name": operatorApp }),
     },
   ];
-  return {
-    apiVersion: "networking.k8s.io/v1",
-    kind: "NetworkPolicy",
+  return buildManifest("NetworkPolicy", {
     metadata: {
       name: `${name}-validators`,
       ...(namespace === undefined ? {} : { namespace }),
@@ -57,5 +56,5 @@ export function networkPolicyObject(
           ]
         : [{}],
     },
-  };
+  });
 }

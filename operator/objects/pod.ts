@@ -1,15 +1,9 @@
 /** Builds the pod of an identity, and reads it for the planner. */
+import type { V1PodSpec, V1PreferredSchedulingTerm } from "@kubernetes/client-node";
 import { announcedAddresses } from "../api/rules/seat-names.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import {
-  arrayAt,
-  isRecord,
-  type JsonRecord,
-  type KubeObject,
-  numberAt,
-  type StoredObject,
-  textAt,
-} from "../kube/objects.ts";
+import { buildManifest, type Manifest } from "../kube/manifest.ts";
+import { arrayAt, isRecord, type KubeObject, numberAt, type StoredObject, textAt } from "../kube/objects.ts";
 import { controllerReference } from "../kube/owner-reference.ts";
 import type { PodLocation } from "../plan/actions.ts";
 import { placingsOf, resourcesOf } from "../plan/revision.ts";
@@ -74,9 +68,7 @@ export function podObject(
     timeoutSeconds: 2,
     failureThreshold,
   });
-  return {
-    apiVersion: "v1",
-    kind: "Pod",
+  return buildManifest("Pod", {
     metadata: {
       name: identity.name,
       ...(namespace === undefined ? {} : { namespace }),
@@ -146,7 +138,7 @@ export function podObject(
         ...(podTemplate.volumes ?? []),
       ],
     },
-  };
+  });
 }
 
 /** Keeps the last variable of each name, because a server refuses duplicates; those of the spec come last. */
@@ -171,15 +163,20 @@ const headersFrom = (name: string) => ({
   valueFrom: { secretKeyRef: { name, key: "headers" } },
 });
 
+type Placement = Manifest<Pick<V1PodSpec, "nodeSelector" | "affinity">>;
+type Preference = Manifest<V1PreferredSchedulingTerm>;
+
 /** Node selector and affinity: the region and zone are required, the node is preferred. */
-function placement(spec: ValidatorSwarmSpec, place: PodLocation): JsonRecord {
+function placement(spec: ValidatorSwarmSpec, place: PodLocation): Placement {
   const region = spec.regions.find((each) => each.name === place.region);
   const affinity = region?.affinity ?? {};
   const nodeAffinity = isRecord(affinity["nodeAffinity"]) ? affinity["nodeAffinity"] : {};
   const field = "preferredDuringSchedulingIgnoredDuringExecution";
-  const preferred = {
+  // The API server validates the terms that come from the spec.
+  const given = arrayAt(nodeAffinity, field) as readonly Preference[];
+  const preferred: Preference = {
     weight: 100,
-    preference: { matchFields: [{ key: "metadata.name", operator: "In", values: [place.node] }] },
+    preference: { matchFields: [{ key: "metadata.name", operator: "In", values: [place.node ?? ""] }] },
   };
   return {
     nodeSelector: {
@@ -189,7 +186,7 @@ function placement(spec: ValidatorSwarmSpec, place: PodLocation): JsonRecord {
     affinity:
       place.node === undefined
         ? affinity
-        : { ...affinity, nodeAffinity: { ...nodeAffinity, [field]: [...arrayAt(nodeAffinity, field), preferred] } },
+        : { ...affinity, nodeAffinity: { ...nodeAffinity, [field]: [...given, preferred] } },
   };
 }
 

@@ -1,12 +1,11 @@
 /** Restrictions of every pod of a swarm: the `restricted` Pod Security Standard, and no service-account token. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
-import type { JsonRecord } from "../kube/objects.ts";
 
 /** Fields of a pod's spec. The account is the one of the namespace that is called `default` when it is undefined. */
 export function restrictedPod(
   { podTemplate, imagePullSecrets, security }: ValidatorSwarmSpec,
   serviceAccountName: string | undefined,
-): JsonRecord {
+) {
   const { priorityClassName } = podTemplate;
   const { runAsUser, fsGroup } = security;
   return {
@@ -30,14 +29,14 @@ export const schedulingFields = ({
   nodeSelector,
   affinity,
   tolerations,
-}: Pick<ValidatorSwarmSpec["gateway"], "nodeSelector" | "affinity" | "tolerations">): JsonRecord => ({
+}: Pick<ValidatorSwarmSpec["gateway"], "nodeSelector" | "affinity" | "tolerations">) => ({
   nodeSelector,
   ...(affinity === undefined ? {} : { affinity }),
   tolerations,
 });
 
 /** A container's `securityContext`. */
-export const restrictedContainer: JsonRecord = {
+export const restrictedContainer = {
   allowPrivilegeEscalation: false,
   readOnlyRootFilesystem: true,
   capabilities: { drop: ["ALL"] },

@@ -4,6 +4,7 @@
  */
 
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { buildManifest } from "../kube/manifest.ts";
 import type { KubeObject, StoredObject } from "../kube/objects.ts";
 import { controllerReference } from "../kube/owner-reference.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
@@ -17,9 +18,7 @@ export function serviceObject(
 ): KubeObject {
   const { name, namespace } = swarm.metadata;
   const port = (port: "p2p" | "rpc" | "metrics", number: number) => ({ name: port, port: number, targetPort: port });
-  return {
-    apiVersion: "v1",
-    kind: "Service",
+  return buildManifest("Service", {
     metadata: {
       name: service,
       ...(namespace === undefined ? {} : { namespace }),
@@ -33,7 +32,7 @@ export function serviceObject(
       ports:
         role === "peers" ? [port("p2p", exposure.port), port("rpc", 7101)] : [port("rpc", 7101), port("metrics", 7102)],
     },
-  };
+  });
 }
 
 /**
@@ -46,9 +45,7 @@ export function seatServiceObject(
   { seat, generation }: Pick<IdentityLabels, "seat" | "generation">,
 ): KubeObject {
   const { name, namespace } = swarm.metadata;
-  return {
-    apiVersion: "v1",
-    kind: "Service",
+  return buildManifest("Service", {
     metadata: {
       name: seat,
       ...(namespace === undefined ? {} : { namespace }),
@@ -63,5 +60,5 @@ export function seatServiceObject(
       publishNotReadyAddresses: true,
       ports: [{ name: "p2p", port: exposure.port, targetPort: "p2p" }],
     },
-  };
+  });
 }

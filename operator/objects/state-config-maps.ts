@@ -7,6 +7,7 @@ import { z } from "zod";
 import { parseStored } from "../api/common.ts";
 import { type Explanation, explanationData, explanationName } from "../api/explanation.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { buildManifest } from "../kube/manifest.ts";
 import { arrayAt, isRecord, type KubeObject, numberAt, type StoredObject, textAt } from "../kube/objects.ts";
 import { controllerReference } from "../kube/owner-reference.ts";
 import { revisionOf, revisionText } from "../plan/revision.ts";
@@ -97,16 +98,14 @@ function parseEntry(object: StoredObject, key: string): unknown {
 
 function buildConfigMap(swarm: StoredObject, name: string, data: Readonly<Record<string, string>>): KubeObject {
   const { namespace } = swarm.metadata;
-  return {
-    apiVersion: "v1",
-    kind: "ConfigMap",
+  return buildManifest("ConfigMap", {
     metadata: {
       name,
       ...(namespace === undefined ? {} : { namespace }),
       labels: swarmLabels(swarm.metadata.name, "validator"),
     },
     data,
-  };
+  });
 }
 
 /**
@@ -119,7 +118,8 @@ export function genesisObject(swarm: StoredObject, document: Uint8Array, record:
   const { protocol: _, ...first } = record.set;
   const set = { ...first, members: first.members.map(({ zones: __, ...member }) => member) };
   const data = { "genesis.json": Buffer.from(document).toString("utf8"), "set.json": JSON.stringify(set) };
-  return { ...buildConfigMap(swarm, genesisName(swarm.metadata.name), data), immutable: true };
+  const { metadata } = buildConfigMap(swarm, genesisName(swarm.metadata.name), data);
+  return buildManifest("ConfigMap", { metadata, data, immutable: true });
 }
 
 /** Reads the planner's record and the document's bytes. */

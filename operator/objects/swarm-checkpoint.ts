@@ -1,5 +1,6 @@
 /** Builds requests for checkpoints outside the volumes. */
 import { apiVersion } from "../api/common.ts";
+import type { SwarmCheckpoint } from "../api/swarm-checkpoint.ts";
 import type { KubeObject, StoredObject } from "../kube/objects.ts";
 import { scheduledLabel, swarmLabels } from "./names.ts";
 
@@ -17,6 +18,6 @@ export function scheduledCheckpoint(
       ...(namespace === undefined ? {} : { namespace }),
       labels: { ...swarmLabels(swarm.metadata.name, "checkpoint"), [scheduledLabel]: "true" },
     },
-    spec: { swarm: swarm.metadata.name, verifyByRestore: verify },
+    spec: { swarm: swarm.metadata.name, verifyByRestore: verify } satisfies Partial<SwarmCheckpoint["spec"]>,
   };
 }

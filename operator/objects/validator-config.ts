@@ -8,6 +8,7 @@ import { parseStored } from "../api/common.ts";
 import { announcedAddresses } from "../api/rules/seat-names.ts";
 import { region as regionSchema } from "../api/spec/regions.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { buildManifest } from "../kube/manifest.ts";
 import { isRecord, type KubeObject, type StoredObject } from "../kube/objects.ts";
 import { controllerReference } from "../kube/owner-reference.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
@@ -29,9 +30,7 @@ export interface ConfigInput {
 export function configObject(input: ConfigInput, platform: Platform): KubeObject {
   const { swarm, spec, identity, region } = input;
   const { name, namespace } = swarm.metadata;
-  return {
-    apiVersion: "v1",
-    kind: "ConfigMap",
+  return buildManifest("ConfigMap", {
     metadata: {
       name: identity.name,
       ...(namespace === undefined ? {} : { namespace }),
@@ -40,7 +39,7 @@ export function configObject(input: ConfigInput, platform: Platform): KubeObject
       ownerReferences: [controllerReference(swarm)],
     },
     data: { "config.json": `${JSON.stringify(validatorConfig(input, platform), undefined, 2)}\n` },
-  };
+  });
 }
 
 /**

@@ -1,5 +1,6 @@
 /** The volume of an identity. Its keys are created on it, and their public halves recorded in its annotations. */
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { buildManifest } from "../kube/manifest.ts";
 import type { KubeObject, StoredObject } from "../kube/objects.ts";
 import { textAt } from "../kube/objects.ts";
 import type { IdentityLabels, Volume } from "../plan/snapshot.ts";
@@ -16,9 +17,7 @@ export function volumeObject(
   identity: IdentityLabels,
 ): KubeObject {
   const { name, namespace } = swarm.metadata;
-  return {
-    apiVersion: "v1",
-    kind: "PersistentVolumeClaim",
+  return buildManifest("PersistentVolumeClaim", {
     metadata: {
       name: identity.name,
       ...(namespace === undefined ? {} : { namespace }),
@@ -29,7 +28,7 @@ export function volumeObject(
       resources: { requests: { storage: storage.size } },
       ...(storage.storageClassName === undefined ? {} : { storageClassName: storage.storageClassName }),
     },
-  };
+  });
 }
 
 /** Annotations that record an identity's public keys. */

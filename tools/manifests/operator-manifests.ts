@@ -13,6 +13,8 @@ import {
   toPolicyRules,
 } from "../../operator/cluster/rbac.ts";
 import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
+import { buildManifest } from "../../operator/kube/manifest.ts";
+import type { ObjectMeta } from "../../operator/kube/objects.ts";
 import { operatorApp as name } from "../../operator/objects/names.ts";
 import { imageName } from "../image/config.ts";
 import { chartValues, generateChartFiles, operatorResources } from "./chart.ts";
@@ -39,9 +41,7 @@ export function generateOperatorFiles(): readonly { readonly path: string; reado
 }
 
 /** Aggregates into the built-in `view` role, which otherwise covers only built-in kinds. */
-const viewer = {
-  apiVersion: "rbac.authorization.k8s.io/v1",
-  kind: "ClusterRole",
+const viewer = buildManifest("ClusterRole", {
   metadata: {
     name: `view.${validatorSwarms.group}`,
     labels: { "rbac.authorization.k8s.io/aggregate-to-view": "true" },
@@ -55,7 +55,7 @@ const viewer = {
       verbs: ["get", "list", "watch"],
     },
   ],
-};
+});
 
 const manifest = (objects: readonly object[]) =>
   `# ${generatedNotice}\n${objects.map((object) => stringify(object, { lineWidth: 120, aliasDuplicateObjects: false, compat: "yaml-1.1" })).join("---\n")}`;
@@ -64,8 +64,8 @@ const manifest = (objects: readonly object[]) =>
 function clusterScopedObjects(): readonly object[] {
   const metadata = { name, namespace: ownNamespace, labels };
   return [
-    { apiVersion: "v1", kind: "Namespace", metadata: { name: ownNamespace, labels: restricted } },
-    { apiVersion: "v1", kind: "ServiceAccount", metadata },
+    buildManifest("Namespace", { metadata: { name: ownNamespace, labels: restricted } }),
+    buildManifest("ServiceAccount", { metadata }),
     role("ClusterRole", { name, labels }, [...swarmPermissions, ...clusterPermissions]),
     binding("ClusterRole", { name, labels }, ownNamespace),
     role("Role", metadata, ownNamespacePermissions),
@@ -80,7 +80,7 @@ function namespaceScopedObjects(): readonly object[] {
   const metadata = { name, namespace: swarmNamespace, labels };
   const swarms = { ...metadata, name: `${name}-swarms` };
   return [
-    { apiVersion: "v1", kind: "ServiceAccount", metadata },
+    buildManifest("ServiceAccount", { metadata }),
     role("Role", swarms, swarmPermissions),
     binding("Role", swarms, swarmNamespace),
     role("Role", metadata, ownNamespacePermissions),
@@ -99,22 +99,16 @@ function policy(namespace: string, swarms?: string): readonly object[] {
 
 const restricted = { "pod-security.kubernetes.io/enforce": "restricted" };
 
-function role(kind: "Role" | "ClusterRole", metadata: object, wanted: readonly Permission[]): object {
-  return { apiVersion: "rbac.authorization.k8s.io/v1", kind, metadata, rules: toPolicyRules(wanted) };
+function role(kind: "Role" | "ClusterRole", metadata: ObjectMeta, wanted: readonly Permission[]): object {
+  return buildManifest(kind, { metadata, rules: toPolicyRules(wanted) });
 }
 
-function binding(
-  of: "Role" | "ClusterRole",
-  metadata: { readonly name: string; readonly labels: object },
-  namespace: string,
-): object {
-  return {
-    apiVersion: "rbac.authorization.k8s.io/v1",
-    kind: `${of}Binding`,
+function binding(of: "Role" | "ClusterRole", metadata: ObjectMeta, namespace: string): object {
+  return buildManifest(`${of}Binding` as const, {
     metadata,
     roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: of, name: metadata.name },
     subjects: [{ kind: "ServiceAccount", name, namespace }],
-  };
+  });
 }
 
 /** The operator's workload. Two replicas run, so that the second takes over within seconds. */
@@ -123,25 +117,19 @@ function workloadObjects(namespace: string, args: readonly string[]): readonly o
   const probe = (path: string) => ({ httpGet: { path, port: "health" }, periodSeconds: 5, timeoutSeconds: 2 });
   const metadata = { name, namespace, labels };
   return [
-    {
-      apiVersion: "policy/v1",
-      kind: "PodDisruptionBudget",
+    buildManifest("PodDisruptionBudget", {
       metadata,
       spec: { minAvailable: 1, selector: { matchLabels: labels } },
-    },
-    {
-      apiVersion: "networking.k8s.io/v1",
-      kind: "NetworkPolicy",
+    }),
+    buildManifest("NetworkPolicy", {
       metadata,
       spec: {
         podSelector: { matchLabels: labels },
         policyTypes: ["Ingress"],
         ingress: [{ ports: [{ port: "health" }] }],
       },
-    },
-    {
-      apiVersion: "apps/v1",
-      kind: "Deployment",
+    }),
+    buildManifest("Deployment", {
       metadata,
       spec: {
         replicas: 2,
@@ -181,7 +169,7 @@ function workloadObjects(namespace: string, args: readonly string[]): readonly o
           },
         },
       },
-    },
+    }),
   ];
 }
 

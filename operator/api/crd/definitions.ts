@@ -1,5 +1,7 @@
 /** Builds the CustomResourceDefinitions: schemas, rules, columns, subresources. */
 
+import type { V1CustomResourceSubresources } from "@kubernetes/client-node";
+import { buildManifest, type Manifest } from "../../kube/manifest.ts";
 import { checkpointChangeRules, checkpointRules } from "../rules/checkpoint-rules.ts";
 import type { ChangeRule, Rule } from "../rules/rule.ts";
 import { changeRules, objectChangeRules, objectRules, specRules } from "../rules/swarm-rules.ts";
@@ -25,7 +27,7 @@ interface Kind {
   readonly description: string;
   readonly schema: StructuralSchema;
   readonly columns: readonly Column[];
-  readonly subresources: Readonly<Record<string, object>>;
+  readonly subresources: Manifest<V1CustomResourceSubresources>;
 }
 
 const group = "validatorswarm.io";
@@ -176,9 +178,7 @@ export const kinds: readonly Kind[] = [swarm, checkpoint];
 
 /** Builds a CustomResourceDefinition in the API server's form. */
 export function buildCrd({ kind, plural, shortName, description, schema, columns, subresources }: Kind) {
-  return {
-    apiVersion: "apiextensions.k8s.io/v1",
-    kind: "CustomResourceDefinition",
+  return buildManifest("CustomResourceDefinition", {
     metadata: {
       name: `${plural}.${group}`,
       // Deleting a definition deletes its objects, and uninstalling the chart must not delete a ledger. Argo CD
@@ -218,7 +218,7 @@ export function buildCrd({ kind, plural, shortName, description, schema, columns
         },
       ],
     },
-  };
+  });
 }
 
 function toValidation<Subject>({ cel, sentence, field }: Rule<Subject>): Validation {

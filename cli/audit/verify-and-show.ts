@@ -2,11 +2,11 @@
 import { constants, createPrivateKey, type KeyObject, privateDecrypt } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { createCache } from "../../lib/cache.ts";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import type { AnchorResult } from "../../protocol/audit/anchoring.ts";
 import { type Contradiction, createTrailCrossCheck } from "../../protocol/audit/cross-check.ts";
 import { type Gap, mergeTrails, type RecordWithOrigin, readAll } from "../../protocol/audit/reader.ts";
-import { createRecentMap } from "../../protocol/audit/recent-map.ts";
 import type { AuditRecord } from "../../protocol/audit/record.ts";
 import { keyLength } from "../../protocol/audit/seal.ts";
 import { extractSearchFields, type SearchFields } from "../../protocol/audit/search-fields.ts";
@@ -213,7 +213,7 @@ interface Trace {
 }
 
 /** Maximum batches whose blocks are remembered: by its validator's clock, a batch may be received after its block. */
-const maxBatches = 65_536;
+const maxBatches = 131_072;
 
 /** Finds what to show before anything is shown: the batch may be in another trail than its blocks. */
 function createPaymentTracer(payment: string): {
@@ -223,19 +223,19 @@ function createPaymentTracer(payment: string): {
   const uetr = payment.replaceAll("-", "").toLowerCase();
   const batches = new Set<string>();
   const blocks = new Set<string>();
-  const blocksOf = createRecentMap<readonly string[]>(maxBatches);
+  const blocksOf = createCache<string, readonly string[]>(maxBatches);
   return {
     ingest({ record }) {
       const facts = extractSearchFields(record);
       if (facts.what === "batch" && facts.payments?.includes(uetr))
         for (const each of facts.batches ?? []) {
           batches.add(each);
-          for (const block of blocksOf.get(each) ?? []) blocks.add(block);
+          for (const block of blocksOf.peek(each) ?? []) blocks.add(block);
         }
       const { block } = facts;
       if (facts.what !== "proposal" || block === undefined) return;
       for (const each of facts.batches ?? []) {
-        const known = blocksOf.get(each) ?? [];
+        const known = blocksOf.peek(each) ?? [];
         if (batches.has(each)) blocks.add(block);
         else if (!known.includes(block)) blocksOf.set(each, [...known, block]);
       }

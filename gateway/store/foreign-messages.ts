@@ -1,7 +1,8 @@
 /** Index of messages that other gateways submitted: their payment references, and rejections. */
 
+import type { LRUCache } from "lru-cache";
+import { createCache } from "../../lib/cache.ts";
 import { agentName } from "../iso20022/fields.ts";
-import { createRecentMap, type RecentMap } from "../runtime/recent-map.ts";
 import { keyOf } from "./file-states.ts";
 import type { FilePayment, ForeignMessage } from "./records.ts";
 
@@ -11,16 +12,16 @@ const referenceKey = (institution: number, transactionId: string, debtorAgent: s
 
 export class ForeignMessages {
   /** UETRs by institution, debtor's agent and TxId. */
-  private readonly references: RecentMap<string>;
+  private readonly references: LRUCache<string, string>;
   /**
    * Outcomes by institution and message key, starting with the first that rejected all payments. The chain does not
    * keep such a message's id, so it would execute the payments on a retry.
    */
-  private readonly rejected: RecentMap<NonNullable<ForeignMessage["outcome"]>>;
+  private readonly rejected: LRUCache<string, NonNullable<ForeignMessage["outcome"]>>;
 
   constructor(maxRetained: number) {
-    this.references = createRecentMap(maxRetained);
-    this.rejected = createRecentMap(maxRetained);
+    this.references = createCache(maxRetained);
+    this.rejected = createCache(maxRetained);
   }
 
   *add({ institution, payments, outcome }: ForeignMessage): Generator<void, void> {
@@ -34,13 +35,13 @@ export class ForeignMessages {
   }
 
   findUetr(institution: number, transactionId: string, debtorAgent?: string): string | undefined {
-    const uetr = this.references.get(referenceKey(institution, transactionId, debtorAgent));
+    const uetr = this.references.peek(referenceKey(institution, transactionId, debtorAgent));
     // A payment recorded without an agent may belong to any agent, and must not be paid twice.
-    return uetr ?? this.references.get(referenceKey(institution, transactionId, undefined));
+    return uetr ?? this.references.peek(referenceKey(institution, transactionId, undefined));
   }
 
   /** Returns the newest outcome of a message whose payments were all rejected before, or are now. */
   outcome(institution: number, messageKey: string): ForeignMessage["outcome"] {
-    return this.rejected.get(keyOf(institution, messageKey));
+    return this.rejected.peek(keyOf(institution, messageKey));
   }
 }

@@ -1,8 +1,9 @@
 /** The store, backed by a journal. Files without an outcome and the newest payments are also cached in memory. */
 import { join } from "node:path";
+import type { LRUCache } from "lru-cache";
+import { createCache } from "../../lib/cache.ts";
 import { toHex } from "../../protocol/codec/bytes.ts";
 import { messageKey } from "../../protocol/codec/payment-message.ts";
-import { createRecentMap, type RecentMap } from "../runtime/recent-map.ts";
 import { encodeChunks, runCooperatively } from "../runtime/scheduler.ts";
 import {
   type FilePart,
@@ -35,6 +36,8 @@ const RETENTION_MS = 7 * 24 * 60 * 60 * 1000;
 const MAX_CACHED_FILES = 50_000;
 /** Other gateways' settled messages to cache. A bank retries soon; later, validators detect the duplicate. */
 const MAX_SETTLED_ELSEWHERE = 100_000;
+/** Payment references kept beyond the configured number, so that a small limit still covers recent messages. */
+const SPARE_REFERENCES = 16_384;
 /** Blocks without outcomes are recorded once per this many. */
 const EMPTY_BLOCK_INTERVAL = 256;
 
@@ -71,9 +74,9 @@ class JournalStore implements Store {
    * undefined while a file is being added.
    */
   private readonly open = new Map<number, MutableFileState | undefined>();
-  private readonly uetrs: RecentMap<{ institution: number; messageId: string; payment: number }>;
+  private readonly uetrs: LRUCache<string, { institution: number; messageId: string; payment: number }>;
   /** Messages that settled through other gateways, by institution and message key, with their block. */
-  private readonly settledElsewhere = createRecentMap<{ height: number; time: number; message: SettledMessage }>(
+  private readonly settledElsewhere = createCache<string, { height: number; time: number; message: SettledMessage }>(
     MAX_SETTLED_ELSEWHERE,
   );
   private readonly foreign: ForeignMessages;
@@ -94,8 +97,8 @@ class JournalStore implements Store {
     this.reload = createReloader(journal, index, scanBytes);
     this.maxRetained = maxRetained;
     this.scanBytes = scanBytes;
-    this.uetrs = createRecentMap(maxRetained);
-    this.foreign = new ForeignMessages(maxRetained);
+    this.uetrs = createCache(maxRetained + SPARE_REFERENCES);
+    this.foreign = new ForeignMessages(maxRetained + SPARE_REFERENCES);
   }
 
   async replay(): Promise<void> {
@@ -153,7 +156,7 @@ class JournalStore implements Store {
   }
 
   findByUetr(uetr: string): { institution: number; messageId: string; payment: number } | undefined {
-    return this.uetrs.get(uetr);
+    return this.uetrs.peek(uetr);
   }
 
   findUetr(institution: number, transactionId: string, debtorAgent?: string): string | undefined {
@@ -183,7 +186,7 @@ class JournalStore implements Store {
   }
 
   isSettledElsewhere(institution: number, key: string): boolean {
-    const known = this.settledElsewhere.get(keyOf(institution, key));
+    const known = this.settledElsewhere.peek(keyOf(institution, key));
     return known !== undefined && this.isRecent(known.time);
   }
 
@@ -194,7 +197,7 @@ class JournalStore implements Store {
     );
     const { institution } = record;
     for (const { key, hash, paid } of record.messages) {
-      const known = this.settledElsewhere.get(keyOf(institution, key));
+      const known = this.settledElsewhere.peek(keyOf(institution, key));
       const foreign = this.foreign.outcome(institution, key);
       if (known?.message.hash === hash) await this.adoptOutcome(known.height, known.time, known.message.outcome);
       else if (foreign !== undefined && paid?.startsWith(foreign.paid) && this.isRecent(foreign.time))

@@ -1,5 +1,6 @@
 /** ed25519 with raw keys: seeds and public keys of 32 bytes, signatures of 64 (RFC 8032). */
 import { createPrivateKey, createPublicKey, type KeyObject, sign as nodeSign, verify as nodeVerify } from "node:crypto";
+import { createCache } from "../cache.ts";
 
 // DER prefixes of PKCS #8 and SubjectPublicKeyInfo for Ed25519 (RFC 8410 §7, §4), without which Node takes no raw keys.
 const privatePrefix = Buffer.from("302e020100300506032b657004220420", "hex");
@@ -18,9 +19,8 @@ export function ed25519Signer(seed: Uint8Array): Ed25519Signer {
   return { publicKey, sign: (message) => nodeSign(null, message, key) };
 }
 
-const parsedKeys = new Map<string, KeyObject>();
-/** Number of parsed keys kept: more than the members and institutions in use. The oldest are dropped. */
-const maxParsedKeys = 4_096;
+/** Holds more keys than the members and institutions in use. */
+const parsedKeys = createCache<string, KeyObject>(4_096);
 
 /** Returns the parsed key from a cache, because parsing costs a tenth of a verification. */
 function publicKeyObject(key: Uint8Array): KeyObject {
@@ -28,7 +28,6 @@ function publicKeyObject(key: Uint8Array): KeyObject {
   const known = parsedKeys.get(name);
   if (known) return known;
   const parsed = createPublicKey({ key: Buffer.concat([publicPrefix, key]), format: "der", type: "spki" });
-  if (parsedKeys.size >= maxParsedKeys) parsedKeys.delete(parsedKeys.keys().next().value ?? "");
   parsedKeys.set(name, parsed);
   return parsed;
 }

@@ -4,6 +4,7 @@
  * Event.
  */
 import type { EventsV1Event } from "@kubernetes/client-node";
+import { createCache } from "../../lib/cache.ts";
 import type { ApiClient } from "./api-client.ts";
 import { type Clock, sleep } from "./clock.ts";
 import { events } from "./kinds.ts";
@@ -87,9 +88,9 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
   const { api, clock, signal, controller, instance, uniqueId } = options;
   const limits = { ...defaultLimits, ...options.limits };
   const overall = createTokenBucket(clock, limits.overall);
-  /** Series by report, least recently used first. */
-  const known = new Map<string, Series>();
-  const buckets = new Map<string, TokenBucket>();
+  /** Series by report. */
+  const known = createCache<string, Series>(limits.remembered);
+  const buckets = createCache<string, TokenBucket>(limits.remembered);
   const waiting: (() => Promise<void>)[] = [];
   let sending: Promise<void> | undefined;
   let dropped = 0;
@@ -97,21 +98,21 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
   function report(regarding: StoredObject, event: Report): void {
     if (signal.aborted) return void dropped++;
     const key = JSON.stringify([regarding.metadata.uid, event.type, event.reason, event.action, event.note]);
-    const series = known.get(key);
+    const series = known.peek(key);
     const now = clock.monotonic();
     if (series && now - series.lastAt < limits.quietMs) {
       series.count++;
       series.lastAt = now;
       series.lastWall = clock.wall();
-      setRecentlyUsed(known, key, series, limits.remembered);
+      known.set(key, series);
       return continueSeries(series);
     }
     const uid = regarding.metadata.uid;
-    const bucket = buckets.get(uid) ?? createTokenBucket(clock, limits.perObject);
-    setRecentlyUsed(buckets, uid, bucket, limits.remembered);
+    const bucket = buckets.peek(uid) ?? createTokenBucket(clock, limits.perObject);
+    buckets.set(uid, bucket);
     if (!bucket.take()) return void dropped++;
     const fresh = newSeries(regarding, event, now);
-    setRecentlyUsed(known, key, fresh, limits.remembered);
+    known.set(key, fresh);
     enqueue(() => create(fresh));
   }
 
@@ -213,14 +214,6 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
     },
     dropped: () => dropped,
   };
-}
-
-/** Sets a key and marks it as the most recently used one; removes the least recently used key above the bound. */
-function setRecentlyUsed<V>(map: Map<string, V>, key: string, value: V, bound: number): void {
-  map.delete(key);
-  map.set(key, value);
-  const [oldest] = map.keys();
-  if (map.size > bound && oldest !== undefined) map.delete(oldest);
 }
 
 /** Cuts a text to the given number of UTF-8 bytes without splitting a character. */

@@ -4,13 +4,13 @@
  */
 import { hash } from "node:crypto";
 import { fromBinary } from "@bufbuild/protobuf";
+import { createCache } from "../../lib/cache.ts";
 import { decodeHeader } from "../codec/block.ts";
 import { decodeCertificate, voteKindCode } from "../codec/certificate.ts";
 import type { EpochConfig, Header, TrailHead } from "../consensus/types.ts";
 import { finalizes, type TrustAnchor, verifyHandover } from "../ledger/handover.ts";
 import { decodeHandover } from "../ledger/proof-codec.ts";
 import { BroadcastSchema } from "../proto/validator/v1/peer_pb.js";
-import { createRecentMap } from "./recent-map.ts";
 import { type AuditAction, type AuditRecord, isProposal, parseAction } from "./record.ts";
 
 /** The head of a trail, as named in a final header. */
@@ -71,7 +71,8 @@ export const maxHeaders = 2_048;
  * times, it may come twice.
  */
 export function createChainReader(anchor: TrustAnchor, onFinal: (blocks: readonly FinalBlock[]) => void): ChainReader {
-  const headers = createRecentMap<ObservedHeader>(maxHeaders);
+  const headers = createCache<string, ObservedHeader>(2 * maxHeaders);
+  let added = 0;
   /** Validator sets that can be trusted from genesis on, by epoch. */
   const sets = new Map<number, EpochConfig>([[anchor.config.epoch, anchor.config]]);
   /**
@@ -85,23 +86,24 @@ export function createChainReader(anchor: TrustAnchor, onFinal: (blocks: readonl
     const bytes = proposal?.block?.header;
     if (!proposal || !bytes) return;
     const name = hash("sha256", bytes);
-    if (headers.get(name)) return;
+    if (headers.peek(name)) return;
     const header = decodeHeader(bytes);
     if (header.kind === "refused") return;
     // Copied, since a slice would keep the whole record in memory.
     const finalization = Uint8Array.from(proposal.finalization);
     const observed = { hash: name, header: header.value, finalization, isFinal: false, isReported: false };
-    if (headers.set(name, observed)) emitFinalBlocks();
+    headers.set(name, observed);
+    if (++added % maxHeaders === 0) emitFinalBlocks();
   }
 
   /** One certificate proves a block and all its ancestors in memory. */
   function finalizeFrom(block: ObservedHeader | undefined): void {
-    for (let at = block; at && !at.isFinal; at = headers.get(at.header.parent)) at.isFinal = true;
+    for (let at = block; at && !at.isFinal; at = headers.peek(at.header.parent)) at.isFinal = true;
   }
 
   function applyFinalization(finalization: Uint8Array): void {
     const certificate = decodeCertificate(finalization);
-    const block = certificate.kind === "ok" ? headers.get(certificate.value.block) : undefined;
+    const block = certificate.kind === "ok" ? headers.peek(certificate.value.block) : undefined;
     const set = block && sets.get(block.header.epoch);
     if (certificate.kind === "refused" || !block || block.isFinal || !set) return;
     const { value } = certificate;
@@ -109,11 +111,11 @@ export function createChainReader(anchor: TrustAnchor, onFinal: (blocks: readonl
   }
 
   function emitFinalBlocks(): void {
-    const newestFirst = headers.values().sort((a, b) => order(b.header, a.header));
+    const newestFirst = [...headers.values()].reverse().sort((a, b) => order(b.header, a.header));
     for (const finalization of last.values()) applyFinalization(finalization);
     for (const { header, finalization, isFinal } of newestFirst) {
       // The parent may have come later than the certificate.
-      if (isFinal) finalizeFrom(headers.get(header.parent));
+      if (isFinal) finalizeFrom(headers.peek(header.parent));
       applyFinalization(finalization);
     }
     const proven = newestFirst.reverse().flatMap((observed) => {
@@ -134,7 +136,7 @@ export function createChainReader(anchor: TrustAnchor, onFinal: (blocks: readonl
     },
     end: emitFinalBlocks,
     get held() {
-      return headers.values().length;
+      return headers.size;
     },
   };
 }

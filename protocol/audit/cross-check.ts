@@ -3,8 +3,9 @@
  * reveals a trail that its own validator has rewritten.
  */
 import { hash } from "node:crypto";
+import type { LRUCache } from "lru-cache";
+import { createCache } from "../../lib/cache.ts";
 import type { RecordWithOrigin } from "./reader.ts";
-import { createRecentMap, type RecentMap } from "./recent-map.ts";
 
 export interface Contradiction {
   /** Origin of the trail that lacks the message. */
@@ -33,7 +34,7 @@ const maxMessages = 16_384;
 
 /** Sent messages in memory, with the number of their part of the trail. Parts end at gaps. */
 interface Sent {
-  readonly parts: RecentMap<number>;
+  readonly parts: LRUCache<string, number>;
   part: number;
 }
 
@@ -62,7 +63,7 @@ export function createTrailCrossCheck(): TrailCrossCheck {
 
   return {
     addRecord({ origin: by, record: { kind, direction, party, content }, entry, isAfterGap }) {
-      const own = sent.get(by) ?? { parts: createRecentMap<number>(maxMessages), part: 0 };
+      const own = sent.get(by) ?? { parts: createCache<string, number>(2 * maxMessages), part: 0 };
       sent.set(by, own);
       if (isAfterGap) own.part += 1;
       if (kind !== "message" || !isSigned(content)) return;
@@ -85,7 +86,7 @@ export function createTrailCrossCheck(): TrailCrossCheck {
 /** Looks between messages that the same part of the sender's trail has. Later ones may not be read yet. */
 function comparePair(pair: Pair, sent: Sent | undefined): void {
   const { origin, by, waiting, found } = pair;
-  const parts = waiting.map(({ name }) => sent?.parts.get(name));
+  const parts = waiting.map(({ name }) => sent?.parts.peek(name));
   const end = Math.max(0, parts.findLastIndex((part) => part !== undefined) - reordered);
   /** By position: the part that has the next message found from there on. */
   const next = [...parts];
@@ -95,7 +96,7 @@ function comparePair(pair: Pair, sent: Sent | undefined): void {
     if (part === undefined) {
       const [first = ""] = found.length === reordered && next[i + reordered] === pair.part ? found : [];
       // While this one is in memory, so is everything that was sent after it.
-      if (sent?.parts.get(first) !== undefined) pair.contradiction ??= { origin, by, entry };
+      if (sent?.parts.peek(first) !== undefined) pair.contradiction ??= { origin, by, entry };
       continue;
     }
     if (part !== pair.part) found.length = 0;

@@ -2,10 +2,10 @@
  * The part of an incident report that the chain can prove: payments that became final late, members that were silent,
  * regions that settlement did not wait for, and what validators and people did in that time.
  */
+import { createCache } from "../../lib/cache.ts";
 import { decodeGossip } from "../codec/gossip.ts";
 import type { Block } from "../consensus/types.ts";
 import { type FinalBlock, maxHeaders } from "./chain-reader.ts";
-import { createRecentMap } from "./recent-map.ts";
 import { type AuditAction, type AuditRecord, parseAction } from "./record.ts";
 import { extractSearchFields } from "./search-fields.ts";
 
@@ -66,7 +66,7 @@ const routine = /^(trail-|handover$|epoch$|more(-messages)?$)/;
 export function createIncidentAnalyzer(options: IncidentOptions): IncidentAnalyzer {
   const waits = createDelayTracker(options);
   const silences = createSilenceTracker();
-  const bodies = createRecentMap<Block["body"]>(2 * maxHeaders);
+  const bodies = createCache<string, Block["body"]>(4 * maxHeaders);
   const degraded: Incident["degraded"][number][] = [];
   let acts: Incident["acts"][number][] = [];
   /** Times of the newest block at the last two calls of `addFinalBlocks`. */
@@ -89,7 +89,7 @@ export function createIncidentAnalyzer(options: IncidentOptions): IncidentAnalyz
       const message = decoded.value;
       if (message.kind === "proposal") {
         const { hash, body } = message.proposal.block;
-        if (!bodies.get(hash)) bodies.set(hash, body);
+        if (!bodies.peek(hash)) bodies.set(hash, body);
       }
       if (message.kind !== "vote" && message.kind !== "region-vote") return;
       silences.recordVote(direction === "sent" ? seat : party, Math.floor(time / 1_000));
@@ -99,7 +99,7 @@ export function createIncidentAnalyzer(options: IncidentOptions): IncidentAnalyz
       // Payments accepted before then were not delayed.
       if (waits.isEmpty()) acts = acts.filter(({ time }) => time >= since - lookbackMs);
       for (const { hash, header } of blocks) {
-        const { batches, coverage } = bodies.get(hash) ?? { batches: [], coverage: [] };
+        const { batches, coverage } = bodies.peek(hash) ?? { batches: [], coverage: [] };
         for (const { digest } of batches) waits.settle(digest, header.time);
         for (const change of coverage) applyCoverageChange(degraded, change, header.time);
       }
@@ -161,7 +161,7 @@ interface Wait {
 }
 
 /** Maximum number of finalization times kept: by its validator's clock, a batch may be accepted after its block. */
-const maxEndTimes = 65_536;
+const maxEndTimes = 131_072;
 
 /**
  * Finds the payments that wait, and forgets the others. One payment may be in several batches, because its gateway sends
@@ -178,7 +178,7 @@ function createDelayTracker({ from, until, late }: IncidentOptions) {
   ] as const;
   /** Batches that were not final when they were evaluated. */
   const open = new Map<string, AcceptedBatch>();
-  const ends = createRecentMap<number>(maxEndTimes);
+  const ends = createCache<string, number>(maxEndTimes);
 
   const find = (batch: string) => [open, ...generations].find((each) => each.has(batch))?.get(batch);
   const mayWait = ({ time, end }: AcceptedBatch) =>
@@ -216,10 +216,10 @@ function createDelayTracker({ from, until, late }: IncidentOptions) {
       const copy = { ...record, content: Uint8Array.from(record.content) };
       // Two validators that take the same messages make the same batch.
       if (known) known.time = Math.min(known.time, time);
-      else generations[2].set(batch, { record: copy, time, end: ends.get(batch) });
+      else generations[2].set(batch, { record: copy, time, end: ends.peek(batch) });
     },
     settle(batch: string, time: number): void {
-      if (ends.get(batch) === undefined) ends.set(batch, time);
+      if (ends.peek(batch) === undefined) ends.set(batch, time);
       const accepted = find(batch);
       if (!accepted || accepted.end !== undefined) return;
       accepted.end = time;

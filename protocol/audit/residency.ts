@@ -3,12 +3,12 @@
  * finalizations. A member signs a block only when it holds the payload, and private payloads are sent only to members
  * of the zone.
  */
+import { createCache } from "../../lib/cache.ts";
 import { decodeGossip } from "../codec/gossip.ts";
 import { coversZone } from "../consensus/coverage.ts";
 import type { BatchReference, Certificate, SeatIndex } from "../consensus/types.ts";
 import { finalizes, type TrustAnchor } from "../ledger/handover.ts";
 import { type FinalBlock, maxHeaders } from "./chain-reader.ts";
-import { createRecentMap } from "./recent-map.ts";
 import type { AuditRecord } from "./record.ts";
 import { extractSearchFields } from "./search-fields.ts";
 
@@ -49,7 +49,7 @@ export interface ResidencyAnalyzer {
 /** Number of later blocks searched for the zone's signatures: settlement waits for them. */
 const maxLookaheadBlocks = 256;
 /** Newest blocks whose finalizations are in memory: more than are read until the zone's signatures are looked for. */
-const maxFinalizations = 6 * maxHeaders;
+const maxFinalizations = 12 * maxHeaders;
 /** Age after which a batch's block can no longer be reported: three times `maxHeaders`, at one idle block a minute. */
 const maxBatchAgeMs = 5 * 86_400_000;
 
@@ -60,7 +60,7 @@ interface BlockWithBatches extends FinalBlock {
 export function createResidencyAnalyzer(
   isWanted: (batch: Pick<ZonedBatch, "zone" | "payments">) => boolean,
 ): ResidencyAnalyzer {
-  const bodies = createRecentMap<readonly BatchReference[]>(2 * maxHeaders);
+  const bodies = createCache<string, readonly BatchReference[]>(4 * maxHeaders);
   const finalizations = createFinalizations();
   /** Records of batches by digest, the oldest first, until their blocks are shown. */
   const batchRecords = new Map<string, AuditRecord>();
@@ -109,13 +109,13 @@ export function createResidencyAnalyzer(
       if (message.kind !== "proposal") return;
       const { block, finalization } = message.proposal;
       finalizations.add(finalization);
-      if (!bodies.get(block.hash)) bodies.set(block.hash, block.body.batches);
+      if (!bodies.peek(block.hash)) bodies.set(block.hash, block.body.batches);
     },
     addFinalBlocks(blocks, anchor) {
       // Of the blocks that come now, finalizations may still follow.
       const known = waiting.get(anchor) ?? [];
       const limit = Math.max(0, known.length - maxLookaheadBlocks);
-      const settled = blocks.map((block) => ({ ...block, batches: bodies.get(block.hash) ?? [] }));
+      const settled = blocks.map((block) => ({ ...block, batches: bodies.peek(block.hash) ?? [] }));
       waiting.set(anchor, [...known.slice(limit), ...settled]);
       return reportBatches(anchor, known, limit);
     },
@@ -128,11 +128,11 @@ export function createResidencyAnalyzer(
 
 /** Remembers the newest blocks' finalizations. */
 function createFinalizations() {
-  const certificates = createRecentMap<readonly Certificate[]>(maxFinalizations);
+  const certificates = createCache<string, readonly Certificate[]>(maxFinalizations);
   return {
     add(certificate: Certificate | undefined): void {
       if (certificate?.kind !== "finalize") return;
-      const known = certificates.get(certificate.block) ?? [];
+      const known = certificates.peek(certificate.block) ?? [];
       // Late votes extend a certificate, so one block can have several with different signers.
       if (known.some(({ signers }) => String(signers) === String(certificate.signers))) return;
       certificates.set(certificate.block, [...known, certificate]);
@@ -142,7 +142,7 @@ function createFinalizations() {
       const epoch = blocks[0]?.header.epoch;
       for (const { hash, header, set } of blocks) {
         if (header.epoch !== epoch) return [];
-        for (const certificate of certificates.get(hash) ?? [])
+        for (const certificate of certificates.peek(hash) ?? [])
           if (
             coversZone(set, zone, certificate.signers) &&
             finalizes(header, certificate) &&

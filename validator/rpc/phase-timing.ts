@@ -1,4 +1,5 @@
 /** Times the phases of each view from the driver's events. Memory is bounded by a fixed number of views and heights. */
+import { createCache } from "../../lib/cache.ts";
 import type { DriverEvent } from "../driver/services.ts";
 
 type Phase = "propose" | "prepare" | "commit" | "settle";
@@ -17,15 +18,14 @@ const maxTracked = 256;
 
 /** Returns a function that takes each event with its monotonic time, and returns the phases that it ended. */
 export function createPhaseClock(): (event: DriverEvent, now: number) => readonly PhaseTiming[] {
-  const views = new Map<number, ViewTimes>();
-  const finals = new Map<number, number>();
+  const views = createCache<number, ViewTimes>(maxTracked);
+  const finals = createCache<number, number>(maxTracked);
 
   const timesOf = (view: number): ViewTimes => {
-    const known = views.get(view);
+    const known = views.peek(view);
     if (known) return known;
     const times: ViewTimes = {};
     views.set(view, times);
-    dropOldest(views);
     return times;
   };
   const propose = (view: number, now: number): readonly PhaseTiming[] => {
@@ -48,11 +48,10 @@ export function createPhaseClock(): (event: DriverEvent, now: number) => readonl
         return event.vote === "notarize" ? propose(event.view, now) : [];
       case "block-final":
         finals.set(event.height, now);
-        dropOldest(finals);
         return [];
       case "block-settled": {
         // One settlement covers every height up to its own.
-        const timings = [...finals].filter(([height]) => height <= event.height);
+        const timings = [...finals].reverse().filter(([height]) => height <= event.height);
         for (const [height] of timings) finals.delete(height);
         return timings.map(([, since]) => ({ phase: "settle", milliseconds: now - since }));
       }
@@ -81,10 +80,4 @@ export function createPhaseClock(): (event: DriverEvent, now: number) => readonl
         return [];
     }
   };
-}
-
-function dropOldest<Value>(map: Map<number, Value>): void {
-  if (map.size <= maxTracked) return;
-  const [oldest] = map.keys();
-  if (oldest !== undefined) map.delete(oldest);
 }

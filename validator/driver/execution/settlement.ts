@@ -2,6 +2,7 @@
  * Tracks which final and executed blocks are settled, for streams, queries and latencies. Outcomes are kept in the log,
  * so a slow reader costs only a cursor.
  */
+import { createCache } from "../../../lib/cache.ts";
 import { toHex } from "../../../protocol/codec/bytes.ts";
 import type { Block, Certificate, Height } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
@@ -12,7 +13,6 @@ import type { ExecutedBlock, MessageOutcome } from "../../../protocol/ledger/typ
 import type { Store } from "../../storage/types.ts";
 import type { Limits } from "../limits.ts";
 import { decidedFraction } from "../mempool/batch-usage.ts";
-import { BoundedMap } from "../mempool/bounded-map.ts";
 import { type PendingSubmission, pendingKey, type SubmissionQueue } from "../mempool/submission-queue.ts";
 import type { DriverContext } from "../options.ts";
 import { BlockPrunedError, type SettledBlock } from "../services.ts";
@@ -57,10 +57,10 @@ export function createSettlement(options: SettlementOptions): Settlement {
   const { clock, store, observe, submissions, ledger, limits } = options;
   const { settled } = store.recovered;
   // A small block counts like an average one, which bounds their number too.
-  const outcomes = new BoundedMap<Height, BlockOutcome>(limits.rememberedPayments, (outcome) =>
+  const outcomes = createCache<Height, BlockOutcome>(limits.rememberedPayments, (outcome) =>
     Math.max(paymentsOf(outcome), Math.ceil(limits.rememberedPayments / limits.rememberedBlocks)),
   );
-  const headers = new BoundedMap<Height, Pick<Block, "hash" | "header">>(limits.rememberedBlocks);
+  const headers = createCache<Height, Pick<Block, "hash" | "header">>(limits.rememberedBlocks);
   const { cacheHeight, heightOfMessage, heightOfHash } = createMessageHeights(limits);
   const acceptedIn = new Map<Height, PendingSubmission[]>();
   /** Payments settled since genesis up to each executed block that is not settled yet. */
@@ -136,7 +136,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
   }
 
   async function outcome(height: Height): Promise<BlockOutcome | undefined> {
-    const known = outcomes.get(height);
+    const known = outcomes.peek(height);
     if (known) return known;
     const bytes = await store.outcome(height);
     if (!bytes) return undefined;
@@ -147,7 +147,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
 
   /** Returns undefined if the block is not kept here. */
   async function settledBlock(height: Height): Promise<SettledBlock | undefined> {
-    const block = headers.get(height) ?? (await store.finalBlock(height))?.block;
+    const block = headers.peek(height) ?? (await store.finalBlock(height))?.block;
     const result = await outcome(height);
     if (!block || !result) return undefined;
     const { view, epoch, time } = block.header;
@@ -237,9 +237,9 @@ export function createSettlement(options: SettlementOptions): Settlement {
 function createMessageHeights(
   limits: SettlementOptions["limits"],
 ): Pick<Settlement, "cacheHeight" | "heightOfMessage" | "heightOfHash"> {
-  const byKey = new BoundedMap<string, Height>(limits.rememberedMessages);
-  const byHash = new BoundedMap<string, Height>(limits.rememberedMessages);
-  const bundles = new BoundedMap<string, Height>(limits.rememberedBundles);
+  const byKey = createCache<string, Height>(limits.rememberedMessages);
+  const byHash = createCache<string, Height>(limits.rememberedMessages);
+  const bundles = createCache<string, Height>(limits.rememberedBundles);
   return {
     cacheHeight(height, { institution, messageKey, messageHash, entries, settled, payments }) {
       (entries && settled === payments ? bundles : byKey).set(pendingKey(institution, messageKey), height);
@@ -248,9 +248,9 @@ function createMessageHeights(
     },
     heightOfMessage(institution, messageKey) {
       const key = pendingKey(institution, messageKey);
-      return bundles.get(key) ?? byKey.get(key);
+      return bundles.peek(key) ?? byKey.peek(key);
     },
-    heightOfHash: (hash) => byHash.get(toHex(hash)),
+    heightOfHash: (hash) => byHash.peek(toHex(hash)),
   };
 }
 

@@ -2,10 +2,10 @@
  * Keeps batches in memory: those that wait for execution, and fewer of the executed ones. Only a question about a
  * rejected payment by its UETR needs those; everything else is answered from the log too.
  */
+import { createCache } from "../../../lib/cache.ts";
 import type { Batch } from "../../../protocol/codec/batch.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import type { Limits } from "../limits.ts";
-import { BoundedMap } from "./bounded-map.ts";
 
 export interface StoredBatch {
   readonly batch: Batch;
@@ -24,20 +24,20 @@ export interface BatchCache {
 
 export function createBatchCache(limits: Pick<Limits, "waitingBatchBytes" | "executedBatchBytes">): BatchCache {
   const sizeOf = ({ batch }: StoredBatch) => batch.bytes.length;
-  const waiting = new BoundedMap<Digest, StoredBatch>(limits.waitingBatchBytes, sizeOf);
-  const executed = new BoundedMap<Digest, StoredBatch>(limits.executedBatchBytes, sizeOf);
-  const get = (digest: Digest) => waiting.get(digest) ?? executed.get(digest);
+  const waiting = createCache<Digest, StoredBatch>(limits.waitingBatchBytes, sizeOf);
+  const executed = createCache<Digest, StoredBatch>(limits.executedBatchBytes, sizeOf);
+  const get = (digest: Digest) => waiting.peek(digest) ?? executed.peek(digest);
   return {
     add(stored) {
       if (!get(stored.batch.digest)) waiting.set(stored.batch.digest, stored);
     },
     executed(digest) {
-      const stored = waiting.get(digest);
+      const stored = waiting.peek(digest);
       if (!stored) return;
       waiting.delete(digest);
       executed.set(digest, stored);
     },
     get,
-    digests: () => [...executed.keys(), ...waiting.keys()],
+    digests: () => [...executed.rkeys(), ...waiting.rkeys()],
   };
 }

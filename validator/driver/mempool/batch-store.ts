@@ -1,4 +1,5 @@
 /** Stores this validator's batches by digest. Recent ones are also in memory, with their signature checks. */
+import { createCache } from "../../../lib/cache.ts";
 import { type Batch, parseBatch } from "../../../protocol/codec/batch.ts";
 import { toHex } from "../../../protocol/codec/bytes.ts";
 import { hasPrivatePayload } from "../../../protocol/codec/private-payload.ts";
@@ -9,7 +10,6 @@ import type { Entry, Store } from "../../storage/types.ts";
 import type { Limits } from "../limits.ts";
 import type { DiskGuard } from "../signing/disk-guard.ts";
 import { createBatchCache, type StoredBatch } from "./batch-cache.ts";
-import { BoundedMap } from "./bounded-map.ts";
 
 /** A message's private payload, already checked against its commitment in the message. */
 export interface PrivatePart {
@@ -60,12 +60,12 @@ export function createBatchStore({ store, guard, limits, ownZone, held }: BatchS
   const storing = new Map<Digest, Promise<void>>();
   const waiting = new Map<Digest, (() => void)[]>();
   /** Zones of batches that are here without all of their private parts. Another epoch may ask this member for them. */
-  const partial = new BoundedMap<Digest, number>(maxPartialBatches);
+  const partial = createCache<Digest, number>(maxPartialBatches);
 
   const isStored = (digest: Digest) => store.hasBatch(digest) && !storing.has(digest);
 
   function lacks(digest: Digest): string | undefined {
-    const zone = partial.get(digest);
+    const zone = partial.peek(digest);
     return zone === undefined ? undefined : ownZone(zone);
   }
 

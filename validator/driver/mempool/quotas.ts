@@ -1,10 +1,10 @@
 /** Bounds the storage of each member's batches until a final block has them, however they arrive. */
+import { createCache } from "../../../lib/cache.ts";
 import { maxIndexedBatches } from "../../../protocol/consensus/state.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { type Limits, maxBatchesPerMember } from "../limits.ts";
 import type { Membership } from "../membership.ts";
 import type { Clock, PeerName } from "../ports.ts";
-import { BoundedMap } from "./bounded-map.ts";
 
 export interface Quotas {
   /** Returns whether a batch with this many bytes, private payloads included, would be taken now. */
@@ -95,7 +95,7 @@ function createAllowances(maxBytes: number, clock: Pick<Clock, "now">) {
 
 export function createQuotas({ clock, membership, limits }: QuotasOptions): Quotas {
   const charged = new Map<Digest, Charge>();
-  const payers = new BoundedMap<Digest, Charge>(maxPayers);
+  const payers = createCache<Digest, Charge>(maxPayers);
   const used = new Map<string, { readonly count: number; readonly bytes: number }>();
   const usedBy = (account: string) => used.get(account) ?? { count: 0, bytes: 0 };
   const accountOf = (member: PeerName): string =>
@@ -146,12 +146,12 @@ export function createQuotas({ clock, membership, limits }: QuotasOptions): Quot
       const { count, bytes } = usedBy(leaderAccount(leader));
       return count < maxIndexedBatches && bytes < limits.pendingBytesPerPeer * membership().seats.length;
     },
-    payerOf: (digest) => payers.get(digest)?.member,
+    payerOf: (digest) => payers.peek(digest)?.member,
     release,
     chargeWaste(batches) {
       for (const usage of batches) allowances.decided(usage.decided);
       for (const { digest, ...usage } of batches) {
-        const charge = payers.get(digest);
+        const charge = payers.peek(digest);
         const useless = charge ? usage.forged + allowances.excess(charge.account, usage.repeated) : 0;
         if (!charge || useless === 0) continue;
         release([digest]);

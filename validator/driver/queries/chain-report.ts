@@ -1,5 +1,6 @@
 /** The chain report for operators: the newest final header, the handovers to its set, outcomes of governance. */
 import { bytesToHex } from "@noble/hashes/utils.js";
+import { createCache } from "../../../lib/cache.ts";
 import { bytesEqual } from "../../../protocol/codec/bytes.ts";
 import type { Block, Height } from "../../../protocol/consensus/types.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
@@ -29,19 +30,17 @@ export interface GovernanceOutcomes {
 }
 
 export function createGovernanceOutcomes(): GovernanceOutcomes {
-  const found = new Map<string, Executed>();
+  const found = createCache<string, Executed>(maxCachedOutcomes);
   return {
     executed({ height, governance }) {
       for (const receipt of governance) {
         const key = bytesToHex(receipt.hash);
         // A transaction stays granted although a later block refuses its repetition.
-        if (found.get(key)?.receipt.granted) continue;
-        found.delete(key);
+        if (found.peek(key)?.receipt.granted) continue;
         found.set(key, { height, receipt });
-        if (found.size > maxCachedOutcomes) found.delete(found.keys().next().value ?? "");
       }
     },
-    find: (hash) => found.get(bytesToHex(hash)),
+    find: (hash) => found.peek(bytesToHex(hash)),
   };
 }
 

@@ -1,11 +1,11 @@
 /** Reads messages of final blocks as they were signed, with their private payloads. */
+import { createCache } from "../../../lib/cache.ts";
 import { bytesEqual, toHex } from "../../../protocol/codec/bytes.ts";
 import { creditBundle, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, type PrivateItem } from "../../../protocol/codec/private-payload.ts";
 import type { Height } from "../../../protocol/consensus/types.ts";
 import type { Store } from "../../storage/types.ts";
 import type { BatchStore } from "../mempool/batch-store.ts";
-import { BoundedMap } from "../mempool/bounded-map.ts";
 
 interface MessageWithPayload {
   readonly signed: PaymentMessage;
@@ -26,7 +26,7 @@ export interface MessageReader {
 const maxCachedBundles = 8;
 
 export function createMessageReader(store: Store, batches: BatchStore): MessageReader {
-  const bundles = new BoundedMap<string, MessageWithPayload>(maxCachedBundles);
+  const bundles = createCache<string, MessageWithPayload>(maxCachedBundles);
 
   async function readSigned(height: Height, hash: Uint8Array): Promise<PaymentMessage | undefined> {
     const final = await store.finalBlock(height);
@@ -42,7 +42,7 @@ export function createMessageReader(store: Store, batches: BatchStore): MessageR
     readSigned,
     async readWithPayload(height, hash) {
       const name = toHex(hash);
-      const known = bundles.get(name);
+      const known = bundles.peek(name);
       if (known) return known;
       const message = await readSigned(height, hash);
       if (!message) return undefined;

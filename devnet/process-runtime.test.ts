@@ -14,7 +14,7 @@ import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { createInterface } from "node:readline";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { backoffDelayMs } from "./backoff.ts";
+import { backoffDelayMs } from "../lib/async/backoff.ts";
 import { acquireLock } from "./lock-file.ts";
 import { rotateWhenLarge } from "./log-rotation.ts";
 import { killOrphans, writePidFile } from "./pid-files.ts";

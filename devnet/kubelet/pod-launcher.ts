@@ -2,8 +2,9 @@
  * Brings a pod to a running process, or reports what it waits for: a node, the exit of an earlier pod of the same name,
  * a back-off, its image, its ports, its volumes.
  */
+import { backoffDelayMs } from "../../lib/async/backoff.ts";
 import type { StoredObject } from "../../operator/kube/objects.ts";
-import { type Backoff, backoffDelayMs } from "../backoff.ts";
+import type { Backoff } from "../backoff.ts";
 import { isPortFree } from "../port-allocator.ts";
 import { resolveCommand } from "./environment.ts";
 import { mountVolumes, preparePod, type VolumeSources } from "./mounts.ts";

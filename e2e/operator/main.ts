@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs, promisify } from "node:util";
 import { lastVotes, votesAfter } from "../../chaos/runner/vote-log.ts";
+import { createRandom } from "../../lib/random.ts";
 import { scaledNow, scaleInterval, sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
-import { createRandom as randomFrom } from "../../operator/plan/model-checker/random-walks.ts";
 import { createScenarios } from "../scenario-runner.ts";
 import {
   createDevnetHarness,
@@ -33,7 +33,7 @@ const maxLastVoteDelayMs = 5_000;
 
 const { values } = parseArgs({ options: { seed: { type: "string" } } });
 const seed = Number(values.seed ?? Date.now() % 1_000_000);
-const random = randomFrom(seed);
+const random = createRandom(seed);
 const directory = mkdtempSync(join(tmpdir(), "e2e-operator-"));
 const harness = createDevnetHarness(join(directory, "swarm"), portBase);
 const { scenario, verdict, end } = createScenarios();

@@ -1,6 +1,7 @@
 /** Error rates and power of the verdict, and data that must never count as success. Seeds are fixed. */
 import { describe, expect, test } from "vitest";
-import { createRandom, type Random, sampleBinomial, sampleLatencies, sampleNormal } from "./testing/samples.ts";
+import { createRandom } from "../../lib/random.ts";
+import { type Random, sampleBinomial, sampleLatencies, sampleNormal } from "./testing/samples.ts";
 import { evaluateAnalysis, type Tally, withWindow } from "./verdict.ts";
 import type { Analysis, SeatWindow } from "./window.ts";
 

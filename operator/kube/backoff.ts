@@ -1,4 +1,5 @@
 /** Exponential backoff for requests to an API server. */
+import { backoffDelayMs } from "../../lib/async/backoff.ts";
 
 /** Limits of the waits, in ms. */
 export interface Backoff {
@@ -19,7 +20,5 @@ export const defaultBackoff: Backoff = { initialMs: 500, maxMs: 60_000, floorMs:
  * together. `retryAfterMs`, the wait that the server asked for, is added on top.
  */
 export function backoffDelay(backoff: Backoff, failures: number, random: () => number, retryAfterMs = 0): number {
-  // The exponent is bounded, so that the wait never overflows to Infinity.
-  const bound = Math.min(backoff.maxMs, backoff.initialMs * 2 ** Math.min(30, Math.max(0, failures - 1)));
-  return retryAfterMs + Math.max(backoff.floorMs, random() * bound);
+  return retryAfterMs + Math.max(backoff.floorMs, random() * backoffDelayMs(backoff, failures));
 }

@@ -1,7 +1,8 @@
 import { describe, expect, test } from "vitest";
+import { createRandom } from "../../lib/random.ts";
 import { lateViews } from "./parameters.ts";
 import type { State } from "./state.ts";
-import { assertAgreement, type Cluster, createCluster, createRandom, hashOf } from "./testing/cluster.ts";
+import { assertAgreement, type Cluster, createCluster, hashOf } from "./testing/cluster.ts";
 import { type Broadcast, height, type SeatIndex } from "./types.ts";
 
 const four = { powers: [1, 1, 1, 1], regions: ["eu-west", "us-east", "ap-south", "eu-north"] };

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { createRandom } from "../../lib/random.ts";
 import { sealBlock } from "../codec/block.ts";
 import type { Certificate } from "../consensus/types.ts";
 import { epoch, height, seatIndex, view } from "../consensus/types.ts";
@@ -11,17 +12,6 @@ import { batchOf, message, testChain } from "./testing/chain.ts";
 
 /** Set `FUZZ_FRAMES=100000` for the long run. */
 const frames = Number(process.env["FUZZ_FRAMES"] ?? "5000");
-
-/** Returns a seeded generator. The frames are the same in every run, so a failure names its frame by number. */
-function random(seed: number): () => number {
-  let state = seed;
-  return () => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), state | 1);
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-  };
-}
 
 /** Returns a good frame with bytes changed, cut, repeated or inserted, or pure noise. */
 function mutated(good: Uint8Array, next: () => number): Uint8Array {
@@ -82,7 +72,7 @@ function proof(handovers: number): Uint8Array {
 
 describe("hostile frames", () => {
   test("proofs: refused, or the very bytes that were read", () => {
-    const next = random(1);
+    const next = createRandom(1);
     for (const [handovers, share] of [
       [0, 0.9],
       [2, 0.1],
@@ -108,7 +98,7 @@ describe("hostile frames", () => {
     const credulous = { verifyCertificate: ({ signature }: Certificate) => signature.every((byte) => byte === 1) };
     const anchor = genesisAnchor(chain.genesis, chain.chainId, credulous);
     expect(verifyProof(good, anchor).kind).toBe("settled");
-    const next = random(2);
+    const next = createRandom(2);
     for (let i = 0; i < frames; i++) {
       const bytes = mutated(good, next);
       if (Buffer.compare(bytes, good) === 0) continue;
@@ -126,7 +116,7 @@ describe("hostile frames", () => {
       [0, 2].map((key) => ({ key, sign: () => new Uint8Array(64).fill(key) })),
     ).bytes;
     expect(parseTransaction(good).kind).toBe("ok");
-    const next = random(3);
+    const next = createRandom(3);
     let refused = 0;
     for (let i = 0; i < frames; i++) if (parseTransaction(mutated(good, next)).kind === "refused") refused += 1;
     expect(refused).toBeGreaterThan(frames / 10);
@@ -135,7 +125,7 @@ describe("hostile frames", () => {
   test("snapshots: none of them is the state that was asked for", () => {
     const [part] = chain.ledger.snapshot();
     if (!part) throw new Error("no part");
-    const next = random(4);
+    const next = createRandom(4);
     const crypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => true };
     const options = { genesis: chain.genesis, chainId: chain.chainId, keys: createMemoryKeys(), crypto };
     for (let i = 0; i < frames / 5; i++) {

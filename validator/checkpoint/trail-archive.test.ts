@@ -6,13 +6,13 @@ import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { createRandom } from "../../lib/random.ts";
 import { type TrailVerdict, verifyTrail } from "../../protocol/audit/verify.ts";
 import { type Failure, StoreError } from "../../protocol/checkpoint/errors.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import type { Disk } from "../storage/disk.ts";
 import { createNodeDisk } from "../storage/node-disk.ts";
 import { openStore } from "../storage/store.ts";
-import { seeded } from "../storage/testing.ts";
 import type { Store } from "../storage/types.ts";
 import { openDirectoryStore } from "./directory-store.ts";
 import { type ObjectStore, writeAndVerify } from "./object-store.ts";
@@ -127,7 +127,7 @@ test("archiving that fails at any file is completed by the next run", async () =
 });
 
 test("records that a volume deleted before they were stored are a gap, and all others can be verified", async () => {
-  const volume = await openOn(createSimDisk(seeded(1)), "/v", 200_000);
+  const volume = await openOn(createSimDisk(createRandom(1)), "/v", 200_000);
   const [early, late] = ["early", "late"].map((name) => openDirectoryStore(join(root, name)));
   await grow(volume, 1_000);
   await runArchival(early!, trailSourceOf(volume));

@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
+import { createRandom } from "../../lib/random.ts";
 import { epoch, height, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { openStore } from "../storage/store.ts";
-import { bytesFrom, seeded, testBlock, testCertificate, unwrapStore } from "../storage/testing.ts";
+import { bytesFrom, testBlock, testCertificate, unwrapStore } from "../storage/testing.ts";
 import {
   evaluateStatement,
   restoreSigningRecord,
@@ -28,7 +29,7 @@ const kinds = ["proposal", "notarize", "nullify", "finalize"] as const;
 test("through final blocks, pruning, checkpoints and power cuts the log keeps what the record needs", async () => {
   let pruned = 0;
   for (let seed = 1; seed <= 12; seed++) {
-    const draw = seeded(seed);
+    const draw = createRandom(seed);
     const disk = createSimDisk(draw);
     let { store, record } = await reopen(disk, draw);
     const everything: Statement[] = [];

@@ -2,10 +2,11 @@
  * The scenario of a seed, drawn before anything runs: the validator set, the faulty members and their strategies,
  * clocks, disks, parameters.
  */
+import { createRandom } from "../../lib/random.ts";
 import type { FaultModel } from "../../protocol/consensus/types.ts";
 import { coversResidency } from "../../protocol/consensus/voting-power.ts";
 import { faultPower } from "./electorate.ts";
-import { createRandom, type SimClockOptions } from "./ports/sim-clock.ts";
+import type { SimClockOptions } from "./ports/sim-clock.ts";
 import { strategies } from "./strategies/all.ts";
 import { payloadWithholding } from "./strategies/payload-withholding.ts";
 import type { Strategy } from "./strategies/strategy.ts";

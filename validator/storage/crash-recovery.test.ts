@@ -1,13 +1,14 @@
 import { expect, test } from "vitest";
+import { createRandom } from "../../lib/random.ts";
 import { sealBlock } from "../../protocol/codec/block.ts";
 import { height, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { openStore } from "./store.ts";
-import { bytesFrom, seeded, testBlock, testCertificate, unwrapStore } from "./testing.ts";
+import { bytesFrom, testBlock, testCertificate, unwrapStore } from "./testing.ts";
 
 test("final blocks that are not durable yet are not reported as missing", async () => {
-  const disk = createSimDisk(seeded(1));
-  const store = unwrapStore(await openStore(disk, "/v", { random: bytesFrom(seeded(1)) }));
+  const disk = createSimDisk(createRandom(1));
+  const store = unwrapStore(await openStore(disk, "/v", { random: bytesFrom(createRandom(1)) }));
   expect(store.lowestHeight).toBe(0);
   for (const block of [testBlock(1), testBlock(2)]) {
     const { height: at } = block.header;
@@ -25,8 +26,8 @@ test("final blocks that are not durable yet are not reported as missing", async 
 });
 
 test("a peer's checkpoint on the disk counts, although the process died before the log called its block final", async () => {
-  const disk = createSimDisk(seeded(1));
-  const open = async (seed: number) => unwrapStore(await openStore(disk, "/v", { random: bytesFrom(seeded(seed)) }));
+  const disk = createSimDisk(createRandom(1));
+  const open = async (seed: number) => unwrapStore(await openStore(disk, "/v", { random: bytesFrom(createRandom(seed)) }));
   const [own, first, after] = [testBlock(1), testBlock(7), testBlock(8)];
   const last = sealBlock({ ...after.header, parent: first.hash }, after.body, undefined);
   const finalization = testCertificate("finalize", 8, last.hash);
@@ -38,12 +39,12 @@ test("a peer's checkpoint on the disk counts, although the process died before t
     { kind: "block", block: last },
     { kind: "certificate", certificate: finalization },
   ]);
-  disk.crash(seeded(2));
+  disk.crash(createRandom(2));
   const before = await open(2);
   expect(before.recovered.finalized?.block).toEqual(own);
   await before.saveCheckpoint({ height: height(7), root: zeroDigest, proof: undefined, parts: [] });
   for (const seed of [3, 4]) {
-    disk.crash(seeded(seed));
+    disk.crash(createRandom(seed));
     const { recovered, lowestHeight } = await open(seed);
     expect(recovered).toMatchObject({ finalized: { block: first, finalization }, blocks: [last] });
     expect(lowestHeight).toBe(7);
@@ -51,8 +52,8 @@ test("a peer's checkpoint on the disk counts, although the process died before t
 });
 
 test("nothing that waits for a failing volume is dropped: when it is too much the process ends, and starts again", async () => {
-  const disk = createSimDisk(seeded(1));
-  const open = async (seed: number) => unwrapStore(await openStore(disk, "/v", { random: bytesFrom(seeded(seed)) }));
+  const disk = createSimDisk(createRandom(1));
+  const open = async (seed: number) => unwrapStore(await openStore(disk, "/v", { random: bytesFrom(createRandom(seed)) }));
   const store = await open(1);
   await store.persist([]);
   disk.failing = "no-space";
@@ -69,7 +70,7 @@ test("nothing that waits for a failing volume is dropped: when it is too much th
   expect(follow).toThrow("too much waits");
   disk.failing = undefined;
   expect(await store.probe()).toBe(true);
-  disk.crash(seeded(2));
+  disk.crash(createRandom(2));
   const again = await open(2);
   const newest = again.recovered.finalized!.block.header.height;
   expect(newest).toBeGreaterThan(60);

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
+import { createRandom } from "../../lib/random.ts";
 import { viewOf } from "../../protocol/codec/bytes.ts";
 import { openLedger } from "../../protocol/ledger/execute.ts";
 import { decodeSnapshot } from "../../protocol/ledger/snapshot.ts";
@@ -11,9 +12,9 @@ import { openExecutedKeys } from "./executed-keys.ts";
 import { loadLookupKey } from "./key-prefetch.ts";
 import { readEntries, writeSegment } from "./key-segment.ts";
 import { addToFilter, createFilter, createTable, findSlot, hashSeed, mayContain, slotWords } from "./key-table.ts";
-import { bytesFrom, seeded } from "./testing.ts";
+import { bytesFrom } from "./testing.ts";
 
-const options = { random: bytesFrom(seeded(1)), keysInMemory: 64, runKeys: 1024 };
+const options = { random: bytesFrom(createRandom(1)), keysInMemory: 64, runKeys: 1024 };
 
 function keyOf(n: number): Uint8Array {
   const key = new Uint8Array(24);
@@ -31,7 +32,7 @@ function find(keys: DurableExecutedKeys, n: number) {
 
 test("every key is executed once, whatever flushes, merges, forgetting and restarts do in between", async () => {
   for (let seed = 1; seed <= 12; seed++) {
-    const draw = seeded(seed);
+    const draw = createRandom(seed);
     const disk = createSimDisk(draw);
     let keys = await openExecutedKeys(disk, "/k", options);
     let model = new Map<number, number>();
@@ -84,7 +85,7 @@ const salaries = (chain: TestChain, id: number, height: number) =>
 test("before version 7 a message id can be used again once its file is deleted, from then on once the window has passed", async () => {
   const settled: unknown[] = [];
   for (const protocolVersion of [6, 7]) {
-    const keys = await openExecutedKeys(createSimDisk(seeded(2)), "/k", options);
+    const keys = await openExecutedKeys(createSimDisk(createRandom(2)), "/k", options);
     const chain = testChain({ expiryWindow: 60_000, protocolVersion }, { keys });
     const pay = (id: number) => {
       const { messages } = chain.execute([salaries(chain, id, chain.ledger.executed.height + 1)]);
@@ -103,7 +104,7 @@ test("before version 7 a message id can be used again once its file is deleted, 
 });
 
 test("a member that has restarted executes messages from before the window like the others", async () => {
-  const disk = createSimDisk(seeded(2));
+  const disk = createSimDisk(createRandom(2));
   const keys = await openExecutedKeys(disk, "/k", options);
   const chain = testChain({ expiryWindow: 60_000, protocolVersion: 7 }, { keys });
   const old = salaries(chain, 1, 1);
@@ -133,8 +134,8 @@ test("a member that has restarted executes messages from before the window like 
 });
 
 test("a peer's keys replace those of the same name that it has forgotten", async () => {
-  const here = await openExecutedKeys(createSimDisk(seeded(4)), "/k", options);
-  const there = await openExecutedKeys(createSimDisk(seeded(5)), "/k", options);
+  const here = await openExecutedKeys(createSimDisk(createRandom(4)), "/k", options);
+  const there = await openExecutedKeys(createSimDisk(createRandom(5)), "/k", options);
   for (const keys of [here, there]) add(keys, 1, 1);
   here.forget(2, true);
   add(here, 1, 3);
@@ -147,7 +148,7 @@ test("a peer's keys replace those of the same name that it has forgotten", async
 });
 
 test("a file holds a table's keys in hash order, also those that found the table's end full", async () => {
-  const draw = seeded(9);
+  const draw = createRandom(9);
   const seed = hashSeed(bytesFrom(draw)(48));
   let wrapped = 0;
   for (const slots of [...new Array<number>(200).fill(16), 1 << 10, 1 << 16]) {
@@ -177,7 +178,7 @@ test("a file holds a table's keys in hash order, also those that found the table
 
 test("keys that come while the table is written are kept, however many they are", async () => {
   for (const during of [1, 40, 300]) {
-    const disk = createSimDisk(seeded(during));
+    const disk = createSimDisk(createRandom(during));
     let meanwhile = () => {};
     const open: Disk["open"] = (...given) => {
       meanwhile();
@@ -196,7 +197,7 @@ test("keys that come while the table is written are kept, however many they are"
 });
 
 test("the keys of a column are added and found like single ones, wherever they are and in any order", async () => {
-  const draw = seeded(2);
+  const draw = createRandom(2);
   const disk = createSimDisk(draw);
   const keys = await openExecutedKeys(disk, "/k", options);
   const model = new Map<number, number>();
@@ -220,7 +221,7 @@ test("the keys of a column are added and found like single ones, wherever they a
 });
 
 test("a column may name institutions that no key can have, as long as nothing is added for them", async () => {
-  const keys = await openExecutedKeys(createSimDisk(seeded(8)), "/k", options);
+  const keys = await openExecutedKeys(createSimDisk(createRandom(8)), "/k", options);
   expect(keys.add(0x81, 5, keyOf(1), 3, 1, 0)).toBe(true);
   // Without a check, the lowest bit of the kind would come from the institution.
   const column = keys.column?.({
@@ -235,7 +236,7 @@ test("a column may name institutions that no key can have, as long as nothing is
 });
 
 test("unreferenced files are removed, and pruning bounds the disk", async () => {
-  const disk = createSimDisk(seeded(3));
+  const disk = createSimDisk(createRandom(3));
   const keys = await openExecutedKeys(disk, "/k", options);
   let most = 0;
   for (let at = 1; at <= 400; at++) {
@@ -253,7 +254,7 @@ test("unreferenced files are removed, and pruning bounds the disk", async () => 
 });
 
 test("however many keys come and go, looking up a new one seldom reads a file", async () => {
-  const disk = createSimDisk(seeded(11));
+  const disk = createSimDisk(createRandom(11));
   let reads = 0;
   const counting: Disk = {
     ...disk,
@@ -282,7 +283,7 @@ test("however many keys come and go, looking up a new one seldom reads a file", 
 test("a filter as full as a run's has at most one false positive in 280", () => {
   const [known, others] = [40 << 12, 280_000];
   const filter = createFilter(known);
-  const random = seeded(1);
+  const random = createRandom(1);
   const hash = () => Math.floor(random() * 2 ** 32);
   for (let n = 0; n < known; n++) addToFilter(filter, hash(), hash());
   let mistaken = 0;
@@ -291,7 +292,7 @@ test("a filter as full as a run's has at most one false positive in 280", () => 
 });
 
 test("a peer gets the keys of a quiet chain in few parts, though each checkpoint writes a file", async () => {
-  const keys = await openExecutedKeys(createSimDisk(seeded(12)), "/k", options);
+  const keys = await openExecutedKeys(createSimDisk(createRandom(12)), "/k", options);
   for (let at = 1; at <= 200; at++) {
     add(keys, at, at);
     await keys.checkpoint(at);
@@ -302,14 +303,14 @@ test("a peer gets the keys of a quiet chain in few parts, though each checkpoint
 });
 
 test("a checkpoint's keys travel to a peer in parts, without those of later blocks", async () => {
-  const here = await openExecutedKeys(createSimDisk(seeded(4)), "/k", options);
+  const here = await openExecutedKeys(createSimDisk(createRandom(4)), "/k", options);
   for (let n = 0; n < 5_000; n++) {
     add(here, n, 1 + Math.floor(n / 1000));
     if (here.needsFlush) await here.flush().then(here.merge);
   }
   await here.checkpoint(3);
   const exported = here.export(3)!;
-  const there = await openExecutedKeys(createSimDisk(seeded(5)), "/k", options);
+  const there = await openExecutedKeys(createSimDisk(createRandom(5)), "/k", options);
   for (let part = 0; part < exported.parts; part++) expect(await there.import(await exported.part(part), 3)).toBe("ok");
   for (let n = 0; n < 5_000; n++) expect(find(there, n) !== undefined).toBe(n < 3_000);
   expect(await there.import(new Uint8Array(27), 3)).toBe("malformed");
@@ -318,7 +319,7 @@ test("a checkpoint's keys travel to a peer in parts, without those of later bloc
 });
 
 test("a lookup reports the damaged page that it reads", async () => {
-  const disk = createSimDisk(seeded(6));
+  const disk = createSimDisk(createRandom(6));
   const keys = await openExecutedKeys(disk, "/k", options);
   for (let n = 0; n < 64; n++) add(keys, n, 1);
   await keys.flush().then(keys.merge);
@@ -330,7 +331,7 @@ test("a lookup reports the damaged page that it reads", async () => {
 });
 
 test("a damaged file that cannot be merged does not keep new keys from the disk", async () => {
-  const disk = createSimDisk(seeded(10));
+  const disk = createSimDisk(createRandom(10));
   const keys = await openExecutedKeys(disk, "/k", options);
   for (let n = 0; n < 960; n++) {
     add(keys, n, 1);
@@ -342,7 +343,7 @@ test("a damaged file that cannot be merged does not keep new keys from the disk"
 });
 
 test("a full disk keeps the keys in memory until it has room", async () => {
-  const disk = createSimDisk(seeded(7));
+  const disk = createSimDisk(createRandom(7));
   const keys = await openExecutedKeys(disk, "/k", options);
   for (let n = 0; n < 100; n++) add(keys, n, 1);
   disk.failing = "no-space";
@@ -356,7 +357,7 @@ test("a full disk keeps the keys in memory until it has room", async () => {
 });
 
 test("keys whose sync failed are written again before a checkpoint names them", async () => {
-  const disk = createSimDisk(seeded(4));
+  const disk = createSimDisk(createRandom(4));
   const keys = await openExecutedKeys(disk, "/k", options);
   for (let n = 0; n < 500; n++) {
     add(keys, n, 1);

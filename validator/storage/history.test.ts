@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
+import { createRandom } from "../../lib/random.ts";
 import { height, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
 import { openHistory } from "./history.ts";
 import { openStore } from "./store.ts";
-import { bytesFrom, digestOf, seeded, testBlock, testCertificate, testOutcome, unwrapStore } from "./testing.ts";
+import { bytesFrom, digestOf, testBlock, testCertificate, testOutcome, unwrapStore } from "./testing.ts";
 import type { Store } from "./types.ts";
 
 const contentOf = (at: number) => Buffer.from(`batch ${at} `.repeat(30));
@@ -11,7 +12,7 @@ const digestAt = (at: number) => digestOf(contentOf(at));
 const small = { segmentBytes: 4096, minFreeBytes: 0, batchGrace: 2, keysInMemory: 64 };
 
 async function openAt(disk: SimDisk, seed: number, historyBytes = 1 << 20): Promise<Store> {
-  const random = bytesFrom(seeded(seed));
+  const random = bytesFrom(createRandom(seed));
   return unwrapStore(await openStore(disk, "/v", { ...small, random, historyBytes }));
 }
 
@@ -50,13 +51,13 @@ async function answer(store: Store, at: number) {
 }
 
 test("blocks pruned from the log are still served, after restarts too", async () => {
-  const disk = createSimDisk(seeded(1));
+  const disk = createSimDisk(createRandom(1));
   let store = await openAt(disk, 1);
   for (let at = 1; at <= 60; at++) {
     await settle(store, at);
     if (at % 10 === 0) await prune(store, at);
     if (at % 25 === 0) {
-      disk.crash(seeded(at));
+      disk.crash(createRandom(at));
       store = await openAt(disk, at);
     }
   }
@@ -68,7 +69,7 @@ test("blocks pruned from the log are still served, after restarts too", async ()
 });
 
 test("a power cut within pruning loses no settled block", async () => {
-  const before = createSimDisk(seeded(2));
+  const before = createSimDisk(createRandom(2));
   const first = await openAt(before, 2);
   for (let at = 1; at <= 30; at++) {
     await settle(first, at);
@@ -84,7 +85,7 @@ test("a power cut within pruning loses no settled block", async () => {
     const opening = await openStore(disk, "/v", small);
     disk.stopAt = disk.operations + cut;
     if (opening.kind === "ok") await prune(opening.store, 30).catch(() => {});
-    disk.crash(seeded(cut));
+    disk.crash(createRandom(cut));
     const again = await openAt(disk, cut);
     await prune(again, 30);
     for (let at = 1; at <= 30; at++) expect(await answer(again, at), `cut ${cut}`).toBe(at);
@@ -92,11 +93,11 @@ test("a power cut within pruning loses no settled block", async () => {
 });
 
 test("a damaged block is missing, not wrong; nothing else is, and the volume opens", async () => {
-  const clean = createSimDisk(seeded(4));
+  const clean = createSimDisk(createRandom(4));
   const store = await openAt(clean, 4);
   for (let at = 1; at <= 30; at++) await settle(store, at);
   await prune(store, 30);
-  const draw = seeded(5);
+  const draw = createRandom(5);
   for (const [path, size] of clean.files()) {
     if (!path.includes("/history/")) continue;
     for (let offset = 0; offset < size; offset += 1 + Math.floor(draw() * 900)) {
@@ -114,7 +115,7 @@ test("a damaged block is missing, not wrong; nothing else is, and the volume ope
 });
 
 test("its bytes are bounded, and the oldest blocks go first", async () => {
-  const disk = createSimDisk(seeded(7));
+  const disk = createSimDisk(createRandom(7));
   const store = await openAt(disk, 7, 32_768);
   for (let at = 1; at <= 200; at++) {
     await settle(store, at);
@@ -128,9 +129,9 @@ test("its bytes are bounded, and the oldest blocks go first", async () => {
 });
 
 test("a disk that fills costs the oldest blocks, never a commit", async () => {
-  const disk = createSimDisk(seeded(8));
+  const disk = createSimDisk(createRandom(8));
   disk.capacity = 90_000;
-  const random = bytesFrom(seeded(8));
+  const random = bytesFrom(createRandom(8));
   const sizes = { segmentBytes: 4096, minFreeBytes: 20_000, historyBytes: 80_000 };
   const store = unwrapStore(await openStore(disk, "/v", { ...sizes, batchGrace: 2, random }));
   for (let at = 1; at <= 200; at++) {
@@ -142,9 +143,9 @@ test("a disk that fills costs the oldest blocks, never a commit", async () => {
 });
 
 test("without a bound of its own the history takes no more than it leaves, whatever else fills the disk", async () => {
-  const disk = createSimDisk(seeded(11));
+  const disk = createSimDisk(createRandom(11));
   disk.capacity = 100_000;
-  const store = unwrapStore(await openStore(disk, "/v", { ...small, random: bytesFrom(seeded(11)) }));
+  const store = unwrapStore(await openStore(disk, "/v", { ...small, random: bytesFrom(createRandom(11)) }));
   const other = await disk.open("/other", { create: true });
   await other.append([new Uint8Array(30_000)]);
   for (let at = 1; at <= 200; at++) {
@@ -157,7 +158,7 @@ test("without a bound of its own the history takes no more than it leaves, whate
 });
 
 test("older blocks are added below, in any order of the two ends, and go on after a restart", async () => {
-  const disk = createSimDisk(seeded(9));
+  const disk = createSimDisk(createRandom(9));
   const options = { bytes: 1 << 20 };
   const none = new Uint8Array(0);
   const block = (at: number) => ({ height: at, block: none, finalization: none, outcome: Buffer.from(`${at}`) });
@@ -171,7 +172,7 @@ test("older blocks are added below, in any order of the two ends, and go on afte
   }
   await Promise.all([history.flush(1), history.flush(-1)]);
   await history.saveLeaves(64, Uint8Array.of(7));
-  disk.crash(seeded(10));
+  disk.crash(createRandom(10));
   history = await openHistory(disk, "/h", options);
   expect(history.missingBelow(70)).toBe(29);
   await history.add(block(29), parts(), -1);

@@ -1,21 +1,22 @@
 import { expect, test } from "vitest";
+import { createRandom } from "../../lib/random.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { openIdentity } from "./identity.ts";
 import { openStore } from "./store.ts";
-import { bytesFrom, seeded, unwrapStore } from "./testing.ts";
+import { bytesFrom, unwrapStore } from "./testing.ts";
 
-const random = bytesFrom(seeded(1));
+const random = bytesFrom(createRandom(1));
 const options = { segmentBytes: 4096, minFreeBytes: 0, random };
 
 test("keys are made once and stay the same", async () => {
-  const disk = createSimDisk(seeded(1));
+  const disk = createSimDisk(createRandom(1));
   const first = await openIdentity(disk, "/v", random);
   expect(first).toMatchObject({ kind: "ok", identity: { made: true } });
   // Nothing was signed yet, so a power cut between creating the keys and the log costs nothing.
-  disk.crash(seeded(2));
+  disk.crash(createRandom(2));
   const second = await openIdentity(disk, "/v", random);
   unwrapStore(await openStore(disk, "/v", options));
-  disk.crash(seeded(3));
+  disk.crash(createRandom(3));
   const third = await openIdentity(disk, "/v", random);
   if (first.kind !== "ok" || second.kind !== "ok" || third.kind !== "ok") throw new Error("the identity did not open");
   expect([...second.identity.blsSecret]).toEqual([...first.identity.blsSecret]);
@@ -25,7 +26,7 @@ test("keys are made once and stay the same", async () => {
 });
 
 test("keys whose log is gone are retired, and a log whose keys are gone is no identity at all", async () => {
-  const disk = createSimDisk(seeded(4));
+  const disk = createSimDisk(createRandom(4));
   await openIdentity(disk, "/v", random);
   await unwrapStore(await openStore(disk, "/v", options)).close();
   const withoutLog = disk.copy();
@@ -45,19 +46,19 @@ test("keys whose log is gone are retired, and a log whose keys are gone is no id
 });
 
 test("keys that have signed what their log does not know stay retired, for releases that do not know why as well", async () => {
-  const disk = createSimDisk(seeded(6));
+  const disk = createSimDisk(createRandom(6));
   await openIdentity(disk, "/v", random);
   const store = unwrapStore(await openStore(disk, "/v", options));
   const fault = { kind: "outdated", path: "/v/identity/outdated", offset: undefined, message: "an old copy" };
   expect(await store.retire("an old copy")).toEqual(fault);
-  disk.crash(seeded(7));
+  disk.crash(createRandom(7));
   expect(await openStore(disk, "/v", options)).toEqual({ kind: "fault", fault });
   await disk.remove("/v/identity/outdated");
   expect(await openStore(disk, "/v", options)).toMatchObject({ kind: "fault", fault: { kind: "missing" } });
 });
 
 test("a damaged key is reported, never replaced", async () => {
-  const disk = createSimDisk(seeded(5));
+  const disk = createSimDisk(createRandom(5));
   await openIdentity(disk, "/v", random);
   disk.flip("/v/identity/peer.key", 3, 1);
   expect(await openIdentity(disk, "/v", random)).toMatchObject({ kind: "fault", fault: { kind: "corrupt" } });

@@ -1,13 +1,14 @@
 import { expect, test } from "vitest";
+import { createRandom } from "../../lib/random.ts";
 import { epoch, view } from "../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
 import { StorageFaultError } from "./fault.ts";
 import { openStore } from "./store.ts";
-import { bytesFrom, digestOf, seeded, unwrapStore } from "./testing.ts";
+import { bytesFrom, digestOf, unwrapStore } from "./testing.ts";
 import type { Entry, Store } from "./types.ts";
 
 const reopen = async (disk: SimDisk, open = disk.open): Promise<Store> => {
-  const options = { segmentBytes: 4096, minFreeBytes: 0, keysInMemory: 64, random: bytesFrom(seeded(1)) };
+  const options = { segmentBytes: 4096, minFreeBytes: 0, keysInMemory: 64, random: bytesFrom(createRandom(1)) };
   return unwrapStore(await openStore({ ...disk, open }, "/v", options));
 };
 const ballot = (at: number): Entry => ({
@@ -16,7 +17,7 @@ const ballot = (at: number): Entry => ({
 });
 
 test("what a killed process had written and not synced is durable once it was read", async () => {
-  const disk = createSimDisk(seeded(1));
+  const disk = createSimDisk(createRandom(1));
   let syncs = true;
   const store = await reopen(disk, async (path, options) => {
     const file = await disk.open(path, options);
@@ -32,7 +33,7 @@ test("what a killed process had written and not synced is durable once it was re
 });
 
 test("so is what it had written when the sync failed, although the kernel takes that for synced", async () => {
-  const disk = createSimDisk(seeded(1));
+  const disk = createSimDisk(createRandom(1));
   const store = await reopen(disk);
   await store.persist([ballot(1)]);
   // The process dies before it has written the group again.

@@ -3,21 +3,22 @@
  * block.
  */
 import { expect, test } from "vitest";
+import { createRandom } from "../../lib/random.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
 import { height, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { openStore } from "./store.ts";
-import { bytesFrom, digestOf, seeded, testBlock, testCertificate, testOutcome, unwrapStore } from "./testing.ts";
+import { bytesFrom, digestOf, testBlock, testCertificate, testOutcome, unwrapStore } from "./testing.ts";
 import type { Entry, Store } from "./types.ts";
 
 const message = digestOf("a message");
-const content = bytesFrom(seeded(1))(3_000);
+const content = bytesFrom(createRandom(1))(3_000);
 const batch = (name: string): Entry => ({ kind: "batch", digest: digestOf(name), bytes: Buffer.from(name) });
 
 async function begin(batchGrace = 10) {
-  const disk = createSimDisk(seeded(1));
+  const disk = createSimDisk(createRandom(1));
   const sizes = { segmentBytes: 16_384, minFreeBytes: 0, batchGrace, keysInMemory: 64, historyBytes: 1 << 20 };
-  return { disk, store: unwrapStore(await openStore(disk, "/v", { ...sizes, random: bytesFrom(seeded(1)) })) };
+  return { disk, store: unwrapStore(await openStore(disk, "/v", { ...sizes, random: bytesFrom(createRandom(1)) })) };
 }
 
 async function finalize(store: Store, at: number, batches: readonly Digest[], decided: readonly Digest[] = []) {

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { createRandom } from "../../lib/random.ts";
 import { sealBlock } from "../../protocol/codec/block.ts";
 import type { Block, Digest } from "../../protocol/consensus/types.ts";
 import { epoch, height, view, zeroDigest } from "../../protocol/consensus/types.ts";
@@ -6,7 +7,7 @@ import type { SimDisk } from "../simulator/ports/sim-disk.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { StorageFaultError } from "./fault.ts";
 import { openStore } from "./store.ts";
-import { bytesFrom, digestOf, seeded, testBlock, testCertificate, unwrapStore } from "./testing.ts";
+import { bytesFrom, digestOf, testBlock, testCertificate, unwrapStore } from "./testing.ts";
 import type { Entry, Store } from "./types.ts";
 
 const small = (seed: number) => ({
@@ -14,7 +15,7 @@ const small = (seed: number) => ({
   minFreeBytes: 0,
   batchGrace: 2,
   keysInMemory: 64,
-  random: bytesFrom(seeded(seed)),
+  random: bytesFrom(createRandom(seed)),
 });
 
 function ballot(at: number): Entry {
@@ -22,7 +23,7 @@ function ballot(at: number): Entry {
 }
 
 function batch(name: string, length: number): Extract<Entry, { kind: "batch" }> {
-  const bytes = bytesFrom(seeded(length + name.length))(length);
+  const bytes = bytesFrom(createRandom(length + name.length))(length);
   return { kind: "batch", digest: digestOf(name), bytes };
 }
 
@@ -31,7 +32,7 @@ async function reopen(disk: SimDisk, seed: number): Promise<Store> {
 }
 
 test("what was persisted is there after a power cut", async () => {
-  const disk = createSimDisk(seeded(1));
+  const disk = createSimDisk(createRandom(1));
   const store = await reopen(disk, 1);
   const carried = batch("one", 700);
   const block = testBlock(1, [carried.digest]);
@@ -51,7 +52,7 @@ test("what was persisted is there after a power cut", async () => {
     { kind: "outcome", height: height(1), bytes: Uint8Array.of(1, 2) },
     { kind: "settled", height: height(1), finalization },
   ]);
-  disk.crash(seeded(2));
+  disk.crash(createRandom(2));
 
   const again = await reopen(disk, 2);
   expect(again.recovered).toMatchObject({
@@ -72,16 +73,16 @@ test("what was persisted is there after a power cut", async () => {
 });
 
 test("long and short batches of one commit are there as they came", async () => {
-  const disk = createSimDisk(seeded(1));
+  const disk = createSimDisk(createRandom(1));
   const batches = [9_001, 10, 4_096, 4_095].map((length) => batch(`${length} bytes`, length));
   await (await reopen(disk, 1)).persist(batches);
-  disk.crash(seeded(2));
+  disk.crash(createRandom(2));
   const again = await reopen(disk, 2);
   for (const { digest, bytes } of batches) expect(await again.batch(digest)).toEqual(Buffer.from(bytes));
 });
 
 test("concurrent persists share a sync", async () => {
-  const disk = createSimDisk(seeded(3));
+  const disk = createSimDisk(createRandom(3));
   const store = await reopen(disk, 3);
   await store.persist([ballot(1)]);
   const before = disk.operations;
@@ -90,7 +91,7 @@ test("concurrent persists share a sync", async () => {
 });
 
 test("a checkpoint that a power cut kept from being removed is gone, for its keys are", async () => {
-  const disk = createSimDisk(seeded(14));
+  const disk = createSimDisk(createRandom(14));
   const store = await reopen(disk, 14);
   const kept = async (at: Store) => {
     const held = await Promise.all([1, 2, 3].map((each) => at.holdCheckpoint(height(each))));
@@ -105,12 +106,12 @@ test("a checkpoint that a power cut kept from being removed is gone, for its key
     if (at === 1) await store.holdCheckpoint(height(1));
   }
   expect(await kept(store)).toEqual([1, 2, 3]);
-  disk.crash(seeded(15));
+  disk.crash(createRandom(15));
   expect(await kept(await reopen(disk, 15))).toEqual([undefined, 2, 3]);
 });
 
 test("a vote waits for at most one large write", async () => {
-  const store = await reopen(createSimDisk(seeded(3)), 3);
+  const store = await reopen(createSimDisk(createRandom(3)), 3);
   const done: string[] = [];
   const persist = (name: string, entry: Entry) => store.persist([entry]).then(() => done.push(name));
   const files = ["one", "two", "three"].map((name) => persist(name, batch(name, 1_100_000)));
@@ -119,7 +120,7 @@ test("a vote waits for at most one large write", async () => {
 });
 
 test("private payloads are sealed at rest", async () => {
-  const disk = createSimDisk(seeded(4));
+  const disk = createSimDisk(createRandom(4));
   const store = await reopen(disk, 4);
   await store.persist([{ kind: "private", message: digestOf("m"), content: Buffer.from("Erika Mustermann") }]);
   for (const [path, size] of disk.files()) {
@@ -131,7 +132,7 @@ test("private payloads are sealed at rest", async () => {
 test.each(["no-space", "input-output"] as const)(
   "%s rejects by name, and the store goes on once the disk does",
   async (kind) => {
-    const disk = createSimDisk(seeded(5));
+    const disk = createSimDisk(createRandom(5));
     const store = await reopen(disk, 5);
     await store.persist([ballot(1)]);
     disk.failing = kind;
@@ -144,13 +145,13 @@ test.each(["no-space", "input-output"] as const)(
     disk.failing = undefined;
     expect(await store.probe()).toBe(true);
     await store.persist([ballot(3)]);
-    disk.crash(seeded(6));
+    disk.crash(createRandom(6));
     expect((await reopen(disk, 6)).recovered.ballots.map((b) => b.view)).toEqual([1, 2, 3]);
   },
 );
 
 test("probes cut off nothing that is being written", async () => {
-  const disk = createSimDisk(seeded(15));
+  const disk = createSimDisk(createRandom(15));
   const store = await reopen(disk, 15);
   const views = Array.from({ length: 40 }, (_, i) => i + 1);
   // A probe and a write take different numbers of steps, so that they meet at every point.
@@ -159,24 +160,24 @@ test("probes cut off nothing that is being written", async () => {
   })();
   for (const at of views) await store.persist([ballot(at)]);
   await probing;
-  disk.crash(seeded(16));
+  disk.crash(createRandom(16));
   expect((await reopen(disk, 16)).recovered.ballots.map((b) => b.view)).toEqual(views);
 });
 
 test("after a failed sync the group goes to a new segment, since its pages cannot be trusted", async () => {
-  const disk = createSimDisk(seeded(7));
+  const disk = createSimDisk(createRandom(7));
   const store = await reopen(disk, 7);
   await store.persist([ballot(1)]);
   disk.failsSync = () => true;
   await store.persist([ballot(2)]);
   await store.persist([ballot(3)]);
   expect([...disk.files().keys()].filter((name) => name.endsWith(".log"))).toHaveLength(2);
-  disk.crash(seeded(8));
+  disk.crash(createRandom(8));
   expect((await reopen(disk, 8)).recovered.ballots.map((b) => b.view)).toEqual([1, 2, 3]);
 });
 
 test("a removed or stale log is reported", async () => {
-  const disk = createSimDisk(seeded(9));
+  const disk = createSimDisk(createRandom(9));
   const store = await reopen(disk, 9);
   await store.persist([ballot(1)]);
   const old = disk.copy();
@@ -234,7 +235,7 @@ async function everything(store: Store, batches: readonly Digest[], heights: num
 }
 
 test("a flipped byte anywhere is reported, or changes nothing", async () => {
-  const disk = createSimDisk(seeded(10));
+  const disk = createSimDisk(createRandom(10));
   const store = await reopen(disk, 10);
   const batches: Digest[] = [];
   for (let at = 1; at <= 6; at++) {
@@ -264,7 +265,7 @@ test("a flipped byte anywhere is reported, or changes nothing", async () => {
   const expected = await everything(unwrapStore(await openStore(clean, "/v", small(11))), batches, 6);
   let faults = 0;
   let tries = 0;
-  const draw = seeded(12);
+  const draw = createRandom(12);
   for (const [path, size] of disk.files()) {
     for (let offset = 0; offset < size; offset += size > 600 ? 1 + Math.floor(draw() * 24) : 1) {
       const damaged = disk.copy();
@@ -286,7 +287,7 @@ test("a flipped byte anywhere is reported, or changes nothing", async () => {
 
 test("random work, cut at any operation: all that persist promised is there, in order, and nothing else", async () => {
   for (let seed = 1; seed <= 300; seed++) {
-    const draw = seeded(seed);
+    const draw = createRandom(seed);
     const disk = createSimDisk(draw);
     const promised: number[] = [];
     const attempted = new Set<number>();
@@ -343,7 +344,7 @@ test("random work, cut at any operation: all that persist promised is there, in 
 });
 
 test("pruning bounds the disk, keeps what is needed, and survives a restart", async () => {
-  const disk = createSimDisk(seeded(20));
+  const disk = createSimDisk(createRandom(20));
   let store = await reopen(disk, 20);
   const early = batch("waits for long", 300);
   await store.persist([
@@ -385,7 +386,7 @@ test("pruning bounds the disk, keeps what is needed, and survives a restart", as
       highest = Math.max(highest, disk.used);
     }
     if (at % 60 === 0) {
-      disk.crash(seeded(at));
+      disk.crash(createRandom(at));
       store = await reopen(disk, at);
     }
   }
@@ -393,7 +394,7 @@ test("pruning bounds the disk, keeps what is needed, and survives a restart", as
   expect(store.hasBatch(early.digest)).toBe(false);
   expect(store.lowestHeight).toBeLessThanOrEqual(190);
   expect(store.lowestHeight).toBeGreaterThan(150);
-  disk.crash(seeded(21));
+  disk.crash(createRandom(21));
   const again = await reopen(disk, 21);
   expect(again.lowestHeight).toBe(store.lowestHeight);
   expect(again.recovered.settled?.height).toBe(0);
@@ -405,7 +406,7 @@ test("pruning bounds the disk, keeps what is needed, and survives a restart", as
 });
 
 test("the empty blocks behind an epoch's last one stay while it may be asked for: their finalization is its own", async () => {
-  const store = await reopen(createSimDisk(seeded(22)), 22);
+  const store = await reopen(createSimDisk(createRandom(22)), 22);
   const closingBlock = (at: number, parent: Digest) => {
     const { header, body } = testBlock(at);
     return sealBlock({ ...header, height: height(2), parent, closing: true }, body, undefined);

@@ -7,17 +7,6 @@ import { encodeOutcome } from "../../protocol/ledger/outcome.ts";
 import type { StoreOpening } from "./store.ts";
 import type { Store } from "./types.ts";
 
-/** Returns a seeded generator of numbers in [0, 1) (mulberry32). */
-export function seeded(seed: number): () => number {
-  let state = seed >>> 0;
-  return () => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let t = Math.imul(state ^ (state >>> 15), state | 1);
-    t = (t + Math.imul(t ^ (t >>> 7), t | 61)) ^ t;
-    return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32;
-  };
-}
-
 export function bytesFrom(random: () => number): (length: number) => Uint8Array {
   return (length) => Uint8Array.from({ length }, () => Math.floor(random() * 256));
 }

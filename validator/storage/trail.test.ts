@@ -1,12 +1,13 @@
 import { constants, generateKeyPairSync, type KeyObject, privateDecrypt } from "node:crypto";
 import { describe, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
+import { createRandom } from "../../lib/random.ts";
 import { type AuditRecord, parseAction } from "../../protocol/audit/record.ts";
 import { verifyTrail } from "../../protocol/audit/verify.ts";
 import { epoch, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
 import { openStore } from "./store.ts";
-import { bytesFrom, seeded, unwrapStore } from "./testing.ts";
+import { bytesFrom, unwrapStore } from "./testing.ts";
 import { listTrails } from "./trail-files.ts";
 import type { Store } from "./types.ts";
 
@@ -26,7 +27,7 @@ async function open(
 ): Promise<Store> {
   const auditorKey = auditor?.export({ type: "spki", format: "pem" }).toString();
   const trail = { origin: "validator-swarm/test/seat-0", signer, auditorKey, bytes, now: () => time++ };
-  const random = bytesFrom(seeded(seed));
+  const random = bytesFrom(createRandom(seed));
   return unwrapStore(await openStore(disk, "/v", { segmentBytes: 64 << 10, minFreeBytes: 0, random, trail }));
 }
 
@@ -76,8 +77,8 @@ const upTo = (count: number) => Array.from({ length: count }, (_, i) => i);
 
 test("after any power cut, the trail has every record logged before a durable ballot", async () => {
   for (let seed = 1; seed <= 10; seed++) {
-    const draw = seeded(seed);
-    const disk = createSimDisk(seeded(seed));
+    const draw = createRandom(seed);
+    const disk = createSimDisk(createRandom(seed));
     let noted = 0;
     for (let life = 0; life < 4; life++) {
       disk.stopAt = disk.operations + Math.floor(draw() * 200);
@@ -107,7 +108,7 @@ test("after any power cut, the trail has every record logged before a durable ba
 
 describe("a trail", () => {
   test("stays within its quota, and records what it dropped", async () => {
-    const disk = createSimDisk(seeded(1));
+    const disk = createSimDisk(createRandom(1));
     const store = await open(disk, 1, { bytes: 100_000 });
     for (let i = 0; i < 5_000; i++) {
       store.trail!.logRecord(message(i));
@@ -125,7 +126,7 @@ describe("a trail", () => {
   });
 
   test("misses nothing when the disk was full: no ballot relied on what it had not taken", async () => {
-    const disk = createSimDisk(seeded(1));
+    const disk = createSimDisk(createRandom(1));
     const store = await open(disk, 1);
     let noted = 0;
     const note = (count: number) => {
@@ -147,7 +148,7 @@ describe("a trail", () => {
   });
 
   test("that was damaged stays as it is, and another begins", async () => {
-    const disk = createSimDisk(seeded(1));
+    const disk = createSimDisk(createRandom(1));
     const first = await open(disk, 1);
     first.trail!.logRecord(message(0));
     await first.close();
@@ -162,7 +163,7 @@ describe("a trail", () => {
 });
 
 test("a trail ends when the auditor's key is replaced; the next one begins there, and archives get both", async () => {
-  const disk = createSimDisk(seeded(1));
+  const disk = createSimDisk(createRandom(1));
   const auditors = [undefined, ...upTo(2).map(() => generateKeyPairSync("rsa", { modulusLength: 2_048 }))];
   let noted = 0;
   for (const life of upTo(6)) {
@@ -187,7 +188,7 @@ test("a trail ends when the auditor's key is replaced; the next one begins there
 });
 
 test("an earlier trail is removed once later ones fill the quota", async () => {
-  const disk = createSimDisk(seeded(1));
+  const disk = createSimDisk(createRandom(1));
   const bytes = 100_000;
   const first = await open(disk, 1, { bytes });
   for (let i = 0; i < 1_000; i++) first.trail!.logRecord(message(i));
@@ -207,7 +208,7 @@ test("an earlier trail is removed once later ones fill the quota", async () => {
 });
 
 test("a trail reports its unarchived bytes", async () => {
-  const disk = createSimDisk(seeded(1));
+  const disk = createSimDisk(createRandom(1));
   let store = await open(disk, 1);
   const grow = async () => {
     for (let i = 0; i < 2_560; i++) store.trail!.logRecord(message(i));

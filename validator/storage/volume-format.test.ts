@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { createRandom } from "../../lib/random.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
-import { seeded } from "./testing.ts";
 import { checkVolumeFormat } from "./volume-format.ts";
 
 const earlier = { reads: 1, writes: 1 };
@@ -9,11 +9,11 @@ const between = { reads: 2, writes: 1 };
 const later = { reads: 2, writes: 2 };
 
 test("adjacent releases take each other's volumes, both ways; one further back leaves the volume as it is", async () => {
-  const disk = createSimDisk(seeded(1));
+  const disk = createSimDisk(createRandom(1));
   const opens = (formats: typeof later) => checkVolumeFormat(disk, "/v", formats);
   for (const formats of [earlier, between, earlier, between, later, between]) {
     expect(await opens(formats)).toBe("");
-    disk.crash(seeded(2));
+    disk.crash(createRandom(2));
   }
   const before = disk.operations;
   expect(await opens(earlier)).toMatch(/^the volume has format 2, this release reads up to 1: start the release/);
@@ -22,7 +22,7 @@ test("adjacent releases take each other's volumes, both ways; one further back l
 });
 
 test("a format file without a valid number is refused", async () => {
-  const disk = createSimDisk(seeded(3));
+  const disk = createSimDisk(createRandom(3));
   const file = await disk.open("/v/format", { create: true });
   await file.append([Buffer.from("two\n")]);
   await file.close();

@@ -2,6 +2,7 @@
  * Random walks beyond the bounds of the search: faults keep coming while others pass, specs keep changing, and caches
  * lag further.
  */
+import { createRandom } from "../../../lib/random.ts";
 import type { Plan } from "../plan.ts";
 import { converge } from "./converge.ts";
 import { possibleEvents } from "./events.ts";
@@ -13,17 +14,6 @@ import type { WorldCache } from "./world-cache.ts";
 export interface WalkResult {
   readonly steps: number;
   readonly finding: Violation | undefined;
-}
-
-/** Returns a generator of uniform numbers in [0, 1) from a seed (mulberry32). */
-export function createRandom(seed: number): () => number {
-  let state = seed >>> 0;
-  return () => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let mixed = Math.imul(state ^ (state >>> 15), state | 1);
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 4_294_967_296;
-  };
 }
 
 /** Number of faults that persist in a world. */

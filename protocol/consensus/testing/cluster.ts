@@ -4,6 +4,7 @@
  */
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
+import { createRandom } from "../../../lib/random.ts";
 import { defaultParameters } from "../parameters.ts";
 import { recover } from "../recover.ts";
 import type { State } from "../state.ts";
@@ -425,15 +426,4 @@ export function assertAgreement(cluster: Cluster): void {
       for (let h = 0; h < common; h++) if (a[h] !== b[h]) throw new Error(`chains differ at height ${h + 1}`);
     }
   }
-}
-
-/** A small seeded generator (mulberry32), so that a seed reproduces a run. */
-export function createRandom(seed: number): () => number {
-  let a = seed >>> 0;
-  return () => {
-    a = (a + 0x6d2b79f5) | 0;
-    let t = Math.imul(a ^ (a >>> 15), 1 | a);
-    t = (t + Math.imul(t ^ (t >>> 7), 61 | t)) ^ t;
-    return ((t ^ (t >>> 14)) >>> 0) / 4_294_967_296;
-  };
 }

@@ -2,6 +2,7 @@
  * Virtual time for whole validators: one queue of events, ordered by time and then by creation, so that a seed
  * reproduces a run. Between two events all promises that can continue do so.
  */
+import { createRandom } from "../../../lib/random.ts";
 import type { Clock } from "../../driver/ports.ts";
 
 export interface SimWorld {
@@ -168,15 +169,4 @@ function pop(heap: Event[]): void {
     i = smaller;
   }
   heap[i] = last;
-}
-
-/** Returns a mulberry32 generator: uniform in [0, 1), small, fast, and equal on every machine. */
-export function createRandom(seed: number): () => number {
-  let a = seed >>> 0;
-  return () => {
-    a = (a + 0x6d2b79f5) | 0;
-    let t = Math.imul(a ^ (a >>> 15), 1 | a);
-    t = (t + Math.imul(t ^ (t >>> 7), 61 | t)) ^ t;
-    return ((t ^ (t >>> 14)) >>> 0) / 4_294_967_296;
-  };
 }

@@ -1,5 +1,3 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { blsSigner } from "../protocol/crypto/bls.ts";
@@ -7,15 +5,14 @@ import { parseGenesis } from "../protocol/ledger/genesis.ts";
 import { minorUnits } from "./api/spec/amounts.ts";
 import { spec as specSchema } from "./api/spec/spec.ts";
 import { withEdits } from "./api/testing/invalid-specs.ts";
+import { readQuickstart } from "./api/testing/quickstart.ts";
 import type { Edits } from "./api/testing/types.ts";
 import { variationsOf } from "./api/testing/variations.ts";
-import { checkValidatorSwarm, parseValidatorSwarm } from "./api/validator-swarm.ts";
+import { checkValidatorSwarm } from "./api/validator-swarm.ts";
 import { buildGenesisDocument, diffGenesis, type GenesisInput } from "./genesis-document.ts";
 import type { MemberChange } from "./plan/transactions.ts";
 
-const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../manifests/quickstart.yaml"), "utf8"));
-if (parsed.kind === "invalid") throw new Error("the quickstart is not valid");
-const { spec } = parsed.swarm;
+const { spec } = readQuickstart();
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 const ed25519 = (seed: number) => seed.toString(16).padStart(2, "0").repeat(32);
 
@@ -222,7 +219,7 @@ test("can be made of whatever genesis the API admits", () => {
     fc.property(fc.array(account, { maxLength: 3 }), governance, (accounts, governance) => {
       const genesis = { ...spec.genesis, accounts, governance };
       const consensus = { ...spec.consensus, coverage: {} };
-      const checked = checkValidatorSwarm({ ...parsed.swarm, spec: { ...spec, consensus, genesis } });
+      const checked = checkValidatorSwarm({ ...readQuickstart(), spec: { ...spec, consensus, genesis } });
       seen[checked.kind === "ok" ? "admitted" : "refused"]++;
       if (checked.kind === "ok")
         expect(buildGenesisDocument({ ...order, members: seat ? [seat] : [], spec: checked.swarm.spec })).toMatchObject(

@@ -1,11 +1,10 @@
 /** The quickstart from its creation to its deletion, over a real HTTP API. */
 import { randomBytes, randomUUID } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ed25519Signer } from "../lib/keys/ed25519.ts";
 import { swarmConditions } from "./api/conditions.ts";
-import { parseValidatorSwarm, type ValidatorSwarm } from "./api/validator-swarm.ts";
+import { readQuickstart } from "./api/testing/quickstart.ts";
+import type { ValidatorSwarm } from "./api/validator-swarm.ts";
 import { clusterPlatform } from "./cluster/platform.ts";
 import { startOperator } from "./controller.ts";
 import { systemClock } from "./kube/clock.ts";
@@ -27,9 +26,7 @@ const namespace = "bank";
 const platform = { ...clusterPlatform("validator-swarm:test", "operators"), tlsSecret: () => undefined };
 
 function quickstart(): ValidatorSwarm {
-  const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../manifests/quickstart.yaml"), "utf8"));
-  if (parsed.kind !== "ok") throw new Error(parsed.problems[0]?.message);
-  const { swarm } = parsed;
+  const swarm = readQuickstart();
   const withKey = <T>(each: T) => ({ ...each, key: randomBytes(32).toString("hex") });
   const institutions = swarm.spec.genesis.institutions.map(withKey);
   const delegate = swarm.spec.genesis.delegate && withKey(swarm.spec.genesis.delegate);

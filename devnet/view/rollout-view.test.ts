@@ -1,15 +1,11 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
 import { serveBehaviour } from "../../e2e/operator/testing/simulated-validators.ts";
 import { status as statusSchema, type ValidatorSwarmStatus } from "../../operator/api/status.ts";
-import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
+import { readQuickstart } from "../../operator/api/testing/quickstart.ts";
 import type { ConsoleShadow } from "../console/data-source.ts";
 import { describeRollout, followShadows } from "./rollout-view.ts";
 
-const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
-if (parsed.kind !== "ok") throw new Error(JSON.stringify(parsed.problems));
-const { swarm } = parsed;
+const swarm = readQuickstart();
 
 const pair = { seat: "s-eu-0", blue: "s-eu-0-g1", green: "s-eu-0-g2", holder: "blue" };
 const statusWith = (rollout: object): ValidatorSwarmStatus =>

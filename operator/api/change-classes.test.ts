@@ -1,17 +1,15 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { parse } from "yaml";
 import { classifyChange, parameterClasses, rowOf } from "./change-classes.ts";
 import { kinds } from "./crd/definitions.ts";
 import { fieldsOf } from "./crd/reference-docs.ts";
 import { changeRules, objectChangeRules } from "./rules/swarm-rules.ts";
 import { member } from "./testing/invalid-fields.ts";
 import { withEdits } from "./testing/invalid-specs.ts";
+import { readQuickstartDocument } from "./testing/quickstart.ts";
 import type { Edits } from "./testing/types.ts";
 import { checkChange, checkValidatorSwarm, type ValidatorSwarmSpec } from "./validator-swarm.ts";
 
-const quickstart: unknown = parse(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
+const quickstart: unknown = readQuickstartDocument();
 const spec = kinds[0]!.schema.properties!["spec"]!;
 const fields = fieldsOf(spec);
 

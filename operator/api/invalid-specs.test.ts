@@ -1,17 +1,15 @@
 /** Every rule gives the same refusal offline and in the CRD's CEL. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { parse } from "yaml";
 import { kinds } from "./crd/definitions.ts";
 import { withDefaults } from "./crd/structural-schema.ts";
 import type { SwarmVersion } from "./rules/swarm-rules.ts";
 import { findViolations } from "./testing/admission.ts";
 import { invalidSpecs, withEdits } from "./testing/invalid-specs.ts";
+import { readQuickstartDocument } from "./testing/quickstart.ts";
 import type { InvalidSpec } from "./testing/types.ts";
 import { checkChange, checkValidatorSwarm } from "./validator-swarm.ts";
 
-const quickstart: unknown = parse(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
+const quickstart: unknown = readQuickstartDocument();
 const schema = kinds[0]!.schema;
 const admitted = (object: unknown, old?: unknown) =>
   findViolations(schema, withDefaults(schema, object), old === undefined ? undefined : withDefaults(schema, old));

@@ -1,10 +1,9 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
+import { quickstartText } from "./testing/quickstart.ts";
 import { faultBudget, parseValidatorSwarm } from "./validator-swarm.ts";
 
-const quickstart = readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8");
+const quickstart = quickstartText;
 
 /** Problems of the quickstart after one change; `undefined` removes the field. */
 function problemsWith(path: string, value: unknown): readonly string[] {

@@ -1,7 +1,5 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
-import { parseValidatorSwarm } from "../api/validator-swarm.ts";
+import { readQuickstart } from "../api/testing/quickstart.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import type { StoredObject } from "../kube/objects.ts";
@@ -10,9 +8,7 @@ import { identityLabels, resourcesAnnotation } from "../objects/names.ts";
 import { createExpectations } from "./expectations.ts";
 import { updateRunningPods } from "./running-pods.ts";
 
-const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
-if (parsed.kind !== "ok") throw new Error(parsed.problems[0]?.message);
-const { spec } = parsed.swarm;
+const { spec } = readQuickstart();
 
 test("a resize changes only the validator container, not service mesh sidecars", async () => {
   const proxy = { name: "istio-proxy", resources: { requests: { cpu: "100m" } } };

@@ -1,9 +1,7 @@
 /** The test creates the Secrets that cert-manager would issue. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
-import { parseValidatorSwarm } from "../api/validator-swarm.ts";
+import { readQuickstart } from "../api/testing/quickstart.ts";
 import { systemClock } from "../kube/clock.ts";
 import { keyOf, type StoredObject, textAt } from "../kube/objects.ts";
 import { createFixture, type Fixture } from "../kube/testing/fixture.ts";
@@ -13,15 +11,13 @@ import { createCertificates } from "./swarm-certificates.ts";
 
 const namespace = "bank";
 const resource = "cert-manager.io/v1/certificates";
-const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
-if (parsed.kind === "invalid") throw new Error("no swarm");
 const swarm: StoredObject = {
   apiVersion: "validatorswarm.io/v1alpha1",
   kind: "ValidatorSwarm",
   metadata: { name: "quickstart", namespace, uid: "u", resourceVersion: "1" },
 };
 const issuerRef = { name: "bank-ca", kind: "ClusterIssuer", group: "cert-manager.io" } as const;
-const spec = { ...parsed.swarm.spec, tls: { issuerRef } };
+const spec = { ...readQuickstart().spec, tls: { issuerRef } };
 
 let fixture: Fixture;
 beforeEach(async () => {

@@ -1,14 +1,14 @@
 /** Certificates over a real API server and real TLS, all in one process. */
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, createServer } from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type ApiServer, createApiServer } from "../../devnet/api-server/api-server.ts";
-import { parseValidatorSwarm } from "../api/validator-swarm.ts";
+import { readQuickstart } from "../api/testing/quickstart.ts";
 import type { ApiResponse } from "../kube/api-client.ts";
 import { type Clock, systemClock } from "../kube/clock.ts";
 import { secrets, validatorSwarms } from "../kube/kinds.ts";
@@ -43,9 +43,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-const checked = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
-if (checked.kind === "invalid") throw new Error("no swarm");
-const { spec, ...rest } = checked.swarm;
+const { spec, ...rest } = readQuickstart();
 const manifest: JsonRecord = { ...rest, spec };
 
 const clock: Clock = { ...systemClock, wall: () => now };

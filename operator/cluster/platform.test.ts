@@ -1,10 +1,9 @@
 /** The configuration that a cluster's pods get is valid for the programs in them. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parseConfig as parseGatewayConfig } from "../../gateway/runtime/config.ts";
 import { parseConfig } from "../../validator/config.ts";
-import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { readQuickstart } from "../api/testing/quickstart.ts";
+import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { arrayAt, type KubeObject, type StoredObject, textAt } from "../kube/objects.ts";
 import { type GatewayInput, gatewayObjects } from "../objects/gateway.ts";
 import { readNode } from "../objects/node.ts";
@@ -28,11 +27,7 @@ const swarm: StoredObject = {
 };
 
 function spec(): ValidatorSwarmSpec {
-  const parsed = parseValidatorSwarm(
-    readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"),
-  );
-  if (parsed.kind !== "ok") throw new Error(parsed.problems[0]?.message);
-  return { ...parsed.swarm.spec, exposure: { ...parsed.swarm.spec.exposure, port: p2p } };
+  return { ...readQuickstart().spec, exposure: { ...readQuickstart().spec.exposure, port: p2p } };
 }
 
 const configIn = (object: KubeObject) => textAt(object["data"], "config.json");

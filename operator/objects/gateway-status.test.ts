@@ -1,14 +1,10 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
-import { parseValidatorSwarm } from "../api/validator-swarm.ts";
+import { readQuickstart } from "../api/testing/quickstart.ts";
 import type { StoredObject } from "../kube/objects.ts";
 import { readGateways } from "./gateway-status.ts";
 import { swarmLabels } from "./names.ts";
 
-const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
-if (parsed.kind !== "ok") throw new Error(parsed.problems[0]?.message);
-const { spec } = parsed.swarm;
+const { spec } = readQuickstart();
 
 const stored = (kind: string, name: string, component: "gateway" | "green-gateway", more: object): StoredObject => ({
   apiVersion: "v1",

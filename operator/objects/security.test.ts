@@ -1,11 +1,9 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
-import { parse } from "yaml";
+import { readQuickstartDocument } from "../api/testing/quickstart.ts";
 import { checkValidatorSwarm } from "../api/validator-swarm.ts";
 import { restrictedPod } from "./security.ts";
 
-const quickstart = parse(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
+const quickstart = readQuickstartDocument();
 
 function contextOf(security: object | undefined) {
   const checked = checkValidatorSwarm({ ...quickstart, spec: { ...quickstart.spec, security } });

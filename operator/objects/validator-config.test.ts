@@ -1,17 +1,13 @@
 import { generateKeyPairSync } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parseConfig } from "../../validator/config.ts";
 import { gateway } from "../api/spec/access.ts";
-import { parseValidatorSwarm } from "../api/validator-swarm.ts";
+import { readQuickstart } from "../api/testing/quickstart.ts";
 import { type StoredObject, textAt } from "../kube/objects.ts";
 import type { Platform } from "./platform.ts";
 import { configObject } from "./validator-config.ts";
 
-const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
-if (parsed.kind !== "ok") throw new Error(JSON.stringify(parsed.problems));
-const { spec } = parsed.swarm;
+const { spec } = readQuickstart();
 const identity = { name: "quickstart-eu-west-0-g1", seat: "quickstart-eu-west-0", generation: 1 };
 const swarm: StoredObject = {
   apiVersion: "validatorswarm.io/v1alpha1",

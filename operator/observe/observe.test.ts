@@ -1,14 +1,10 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
-import { parseValidatorSwarm } from "../api/validator-swarm.ts";
+import { readQuickstart } from "../api/testing/quickstart.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import type { StoredObject } from "../kube/objects.ts";
 import { observeSwarm } from "./observe.ts";
 
-const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
-if (parsed.kind !== "ok") throw new Error(parsed.problems[0]?.message);
-const { apiVersion, kind, spec } = parsed.swarm;
+const { apiVersion, kind, spec } = readQuickstart();
 
 const metadata = { name: "quickstart", namespace: "bank", uid: "u", resourceVersion: "1" };
 

@@ -1,11 +1,9 @@
 /** The planner's types match those of the API. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { evaluateAnalysis } from "../analysis/verdict.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import { status as statusSchema } from "../api/status.ts";
-import { parseValidatorSwarm } from "../api/validator-swarm.ts";
+import { readQuickstart } from "../api/testing/quickstart.ts";
 import { desiredOf, memoryOf, toStatus } from "./api-conversion.ts";
 import type { CanaryStatus } from "./canary.ts";
 import { observe } from "./model-checker/observe.ts";
@@ -13,9 +11,7 @@ import { planFor } from "./model-checker/operator.ts";
 import { emptyWorld, now, type Scenario } from "./model-checker/world.ts";
 import { solveLayout } from "./placement.ts";
 
-const parsed = parseValidatorSwarm(readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8"));
-if (parsed.kind !== "ok") throw new Error(JSON.stringify(parsed.problems));
-const { spec } = parsed.swarm;
+const { spec } = readQuickstart();
 const desired = desiredOf("quickstart", spec);
 const scenario: Scenario = { name: "quickstart", specs: [desired], nodes: 1, deletes: false, namespaced: false };
 

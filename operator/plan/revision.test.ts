@@ -1,12 +1,11 @@
 /** Resolves the spec of a revision's pods, and distinguishes trials. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { withEdits } from "../api/testing/invalid-specs.ts";
+import { quickstartText } from "../api/testing/quickstart.ts";
 import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { canaryOf, revisionAliases, revisionOf, revisionText, specOfRevision } from "./revision.ts";
 
-const text = readFileSync(join(import.meta.dirname, "../../manifests/quickstart.yaml"), "utf8");
+const text = quickstartText;
 const trial =
   "  canary: { seats: 1, durationSeconds: 60, overrides: { image: bundle-2, timeoutPolicy: learned, minTimeout: 50 } }\n";
 const parsed = parseValidatorSwarm(text.replace("spec:\n", `spec:\n${trial}`));

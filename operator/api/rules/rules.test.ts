@@ -1,21 +1,17 @@
 /** CEL and TypeScript refuse the same random specs with the same messages. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { parse } from "yaml";
 import { kinds } from "../crd/definitions.ts";
 import { withDefaults } from "../crd/structural-schema.ts";
 import { findViolations } from "../testing/admission.ts";
 import { member } from "../testing/invalid-fields.ts";
 import { withEdits } from "../testing/invalid-specs.ts";
+import { readQuickstartDocument } from "../testing/quickstart.ts";
 import { checkChange, checkValidatorSwarm } from "../validator-swarm.ts";
 import { compareQuantities, toMillionths } from "./quantities.ts";
 import { specRules } from "./swarm-rules.ts";
 
-const quickstart: unknown = parse(
-  readFileSync(join(import.meta.dirname, "../../../manifests/quickstart.yaml"), "utf8"),
-);
+const quickstart: unknown = readQuickstartDocument();
 const small = withEdits(quickstart, {
   "spec.genesis.institutions": [{ bic: "QSWADEFFXXX" }],
   "spec.genesis.accounts": [],

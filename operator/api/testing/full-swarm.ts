@@ -1,15 +1,11 @@
 /** The quickstart with a value in every field of its spec. */
 import { generateKeyPairSync } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { parse } from "yaml";
 import { spec as schema, type ValidatorSwarmSpec } from "../spec/spec.ts";
 import { member } from "./invalid-fields.ts";
 import { withEdits } from "./invalid-specs.ts";
+import { readQuickstartDocument } from "./quickstart.ts";
 
-const quickstart: unknown = parse(
-  readFileSync(join(import.meta.dirname, "../../../manifests/quickstart.yaml"), "utf8"),
-);
+const quickstart: unknown = readQuickstartDocument();
 const s3 = { bucket: "swarm", region: "eu-central-1", credentialsSecret: "bucket", endpoint: "https://s3.example.org" };
 const auditorKey = generateKeyPairSync("rsa", { modulusLength: 2_048 })
   .publicKey.export({ type: "spki", format: "pem" })

@@ -121,6 +121,10 @@ test("a swarm with checkpoints has a certificate for reading them, whose name va
   // `validator/rpc/authorization.ts` reads subjects in this order, the most specific part first.
   const subject = new X509Certificate(text).subject.split("\n").reverse().join(",");
   expect(subject).toBe(checkpointSubject(swarm.metadata.name, namespace));
+  // It has no DNS names, which must not make the next check reissue it.
+  now += 11 * 60_000;
+  expect(await certificates.ensure(swarm, asking, writer())).toEqual({ kind: "ensured" });
+  expect((await secret(checkpointTlsSecret(swarm.metadata.name)))["tls.crt"]).toBe(text);
 });
 
 test("after two thirds of its life it is renewed, by the same authority, also by another operator", async () => {

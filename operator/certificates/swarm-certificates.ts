@@ -234,7 +234,7 @@ function isUpToDate(pem: string, { subject, names, validMs, issuer, now }: Secre
     return (
       certificate.verify(authority.publicKey) &&
       certificate.subject === subject.split(",").reverse().join("\n") &&
-      certificate.subjectAltName === names.map((name) => `DNS:${name}`).join(", ") &&
+      (certificate.subjectAltName ?? "") === names.map((name) => `DNS:${name}`).join(", ") &&
       lasts <= validMs + dayMs &&
       !needsRenewal(pem, now)
     );

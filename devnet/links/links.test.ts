@@ -106,7 +106,8 @@ function closed(socket: Socket): Promise<void> {
 }
 
 describe("a healthy link", () => {
-  test("carries bytes both ways and supports half-close", async () => {
+  test.each([0, 50])("carries bytes both ways and supports half-close, delayed by %i ms", async (delayMs) => {
+    links.delay("b", "a", delayMs);
     const { near, far } = await connectPair(ports.ab, b);
     near.write("ping");
     expect((await receive(far, 4)).toString()).toBe("ping");

@@ -22,7 +22,7 @@ export interface PumpOptions {
   readonly maxQueuedBytes?: number;
 }
 
-/** Forwards bytes until one of the sockets closes. The source must not have been read before. */
+/** Forwards bytes until the sink closes. The source must not have been read before. */
 export function pumpSocket({ source, sink, lane, maxQueuedBytes = defaultMaxQueuedBytes }: PumpOptions): void {
   let queue: QueuedChunk[] = [];
   let queued = 0;
@@ -98,13 +98,12 @@ export function pumpSocket({ source, sink, lane, maxQueuedBytes = defaultMaxQueu
     full = false;
     flush();
   });
-  const cleanup = () => {
+  // A source that closed cleanly may still have bytes in the queue. After a failure the proxy resets the sink.
+  sink.once("close", () => {
     clearTimeout(timer);
     queue = [];
     queued = 0;
     unsubscribe();
-  };
-  source.once("close", cleanup);
-  sink.once("close", cleanup);
+  });
   applyBackpressure();
 }

@@ -178,3 +178,15 @@ describe("dependants", () => {
     await server.close();
   });
 });
+
+test("a watch that is closed unread no longer counts against the limit", async ({ signal, onTestFinished }) => {
+  const opened = await createApiServer({ directory: mkdtempSync(join(root, "w")), clock: systemClock, maxWatches: 1 });
+  if (opened.kind === "failed") throw new Error(opened.message);
+  onTestFinished(() => opened.server.close());
+  const api = opened.server.client("test");
+  const path = pathOf(configMaps, "default");
+  const watch = { method: "GET", path, query: { watch: "true" }, signal, deadlineMs: 10_000 } as const;
+  expect(await api.request(watch)).toMatchObject({ failure: { message: "the response is not a JSON object" } });
+  expect(await api.stream(watch)).toMatchObject({ kind: "stream" });
+  expect(await api.stream(watch)).toMatchObject({ failure: { status: 429 } });
+});

@@ -156,13 +156,18 @@ function emptyOrMissing(resource: Resource, namespace: string): Reply {
   return namespace === "" ? unknownPath() : { status: 200, body };
 }
 
-async function* withCleanup(
-  lines: AsyncGenerator<string, void, void>,
-  cleanup: () => void,
-): AsyncGenerator<string, void, void> {
-  try {
-    yield* lines;
-  } finally {
-    cleanup();
+/** Runs `cleanup` when the lines end or are closed, even if none was read. */
+function withCleanup(lines: AsyncIterable<string>, cleanup: () => void): AsyncGenerator<string, void, void> {
+  async function* forwardLines(): AsyncGenerator<string, void, void> {
+    try {
+      yield "";
+      for await (const line of lines) yield line;
+    } finally {
+      cleanup();
+    }
   }
+  const forwarded = forwardLines();
+  // `return()` skips the `finally` of a generator that has not started, so start it and drop the placeholder.
+  void forwarded.next();
+  return forwarded;
 }

@@ -1,15 +1,10 @@
 /**
  * Table of all metrics of the operator. Both the prom-client objects and `docs/reference/operator-metrics.md` are made from it.
  */
+import type { MetricDefinition } from "../../lib/metrics.ts";
 
-export interface MetricRow {
-  readonly type: "counter" | "gauge" | "histogram";
-  /** Labels with all their values; "open" for a label whose values `openLabels` describes. */
-  readonly labels: Readonly<Record<string, readonly string[] | "open">>;
+export interface MetricRow extends MetricDefinition {
   readonly unit: "seconds" | "events" | "objects" | "keys" | "power" | "";
-  readonly help: string;
-  /** Upper bounds of a histogram's buckets. */
-  readonly buckets?: readonly number[];
 }
 
 /** Buckets from 1 ms to 60 s. */

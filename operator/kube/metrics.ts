@@ -1,5 +1,6 @@
 /** The operator's metrics as prom-client objects in their own registry, made from the metrics table. */
-import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
+import { collectDefaultMetrics, Registry } from "prom-client";
+import { registerMetrics } from "../../lib/metrics.ts";
 import { type MetricName, type MetricRow, metricTable } from "./metrics-table.ts";
 
 type LabelsOf<Name extends MetricName> = Readonly<Record<keyof (typeof metricTable)[Name]["labels"] & string, string>>;
@@ -22,39 +23,13 @@ export interface Metrics {
   readonly scrape: () => Promise<{ readonly contentType: string; readonly text: string }>;
 }
 
-/**
- * Creates every metric of the table. Counters and gauges without open labels start at 0, so that rates have a first
- * data point.
- */
+/** Creates every metric of the table. */
 export function createMetrics(): Metrics {
   const registry = new Registry();
   // Period in ms of the timer by which prom-client measures the event loop's delay; 10 by default.
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: 100 });
-  const counters = new Map<string, Counter>();
-  const gauges = new Map<string, Gauge>();
-  const histograms = new Map<string, Histogram>();
+  const { counters, gauges, histograms } = registerMetrics(registry, metricTable);
   const refreshers: (() => void)[] = [];
-
-  for (const [name, row] of Object.entries<MetricRow>(metricTable)) {
-    const options = { name, help: row.help, labelNames: Object.keys(row.labels), registers: [registry] };
-    switch (row.type) {
-      case "counter": {
-        const counter = new Counter(options);
-        for (const labels of labelSets(row)) counter.inc(labels, 0);
-        counters.set(name, counter);
-        break;
-      }
-      case "gauge": {
-        const gauge = new Gauge(options);
-        for (const labels of labelSets(row)) gauge.set(labels, 0);
-        gauges.set(name, gauge);
-        break;
-      }
-      case "histogram":
-        histograms.set(name, new Histogram({ ...options, ...(row.buckets ? { buckets: [...row.buckets] } : {}) }));
-        break;
-    }
-  }
 
   return {
     count: (name, labels, by = 1) => counters.get(name)?.inc(labels, by),
@@ -67,14 +42,4 @@ export function createMetrics(): Metrics {
       return { contentType: registry.contentType, text: await registry.metrics() };
     },
   };
-}
-
-/** Returns every combination of a row's label values; none when a label is open. */
-function labelSets(row: MetricRow): readonly Record<string, string>[] {
-  let sets: Record<string, string>[] = [{}];
-  for (const [label, values] of Object.entries(row.labels)) {
-    if (values === "open") return [];
-    sets = sets.flatMap((set) => values.map((value) => ({ ...set, [label]: value })));
-  }
-  return sets;
 }

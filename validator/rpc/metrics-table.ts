@@ -2,19 +2,14 @@
  * Every metric of a validator, in one table from which the prom-client objects (`metrics.ts`) and `docs/reference/metrics.md` are
  * made. Default process metrics (`process_*`, `nodejs_*`) come from prom-client.
  */
+import type { MetricDefinition } from "../../lib/metrics.ts";
 
 /** The folder whose work a metric shows. */
 type MetricOwner = "consensus" | "driver" | "ledger" | "storage" | "network" | "rpc";
 
-export interface MetricRow {
-  readonly type: "counter" | "gauge" | "histogram";
-  /** Label names with all their values, or "open" if the chain or the services bound them. */
-  readonly labels: Readonly<Record<string, readonly string[] | "open">>;
+export interface MetricRow extends MetricDefinition {
   readonly unit: "seconds" | "bytes" | "payments" | "messages" | "events" | "blocks" | "";
   readonly owner: MetricOwner;
-  readonly help: string;
-  /** Upper bounds of a histogram's buckets. */
-  readonly buckets?: readonly number[];
 }
 
 /**

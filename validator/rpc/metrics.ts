@@ -1,5 +1,6 @@
 /** Creates the prom-client objects of the metrics table, in a registry of their own. */
-import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
+import { collectDefaultMetrics, Registry } from "prom-client";
+import { registerMetrics } from "../../lib/metrics.ts";
 import { loopSampleMs, type MetricName, type MetricRow, metricTable } from "./metrics-table.ts";
 
 type LabelsOf<Name extends MetricName> = Readonly<Record<keyof (typeof metricTable)[Name]["labels"] & string, string>>;
@@ -18,36 +19,13 @@ export interface Metrics {
   readonly scrape: () => Promise<{ readonly contentType: string; readonly text: string }>;
 }
 
-/** Creates every metric of the table. Those with closed labels start at 0, so that rates have a first point. */
+/** Creates every metric of the table. */
 export function createMetrics(seat: string): Metrics {
   const registry = new Registry();
   registry.setDefaultLabels({ seat });
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: loopSampleMs });
-  const counters = new Map<string, Counter>();
-  const gauges = new Map<string, Gauge>();
-  const histograms = new Map<string, Histogram>();
+  const { counters, gauges, histograms } = registerMetrics(registry, metricTable);
   const refreshers: (() => void)[] = [];
-
-  for (const [name, row] of Object.entries<MetricRow>(metricTable)) {
-    const options = { name, help: row.help, labelNames: Object.keys(row.labels), registers: [registry] };
-    switch (row.type) {
-      case "counter": {
-        const counter = new Counter(options);
-        for (const labels of labelSets(row)) counter.inc(labels, 0);
-        counters.set(name, counter);
-        break;
-      }
-      case "gauge": {
-        const gauge = new Gauge(options);
-        for (const labels of labelSets(row)) gauge.set(labels, 0);
-        gauges.set(name, gauge);
-        break;
-      }
-      case "histogram":
-        histograms.set(name, new Histogram({ ...options, ...(row.buckets ? { buckets: [...row.buckets] } : {}) }));
-        break;
-    }
-  }
 
   /** Counts and newest values since the last scrape, by metric and labels: the library takes far longer for each. */
   const samples = new Map<string, Map<string, Sample>>();
@@ -91,14 +69,4 @@ export function createMetrics(seat: string): Metrics {
 interface Sample {
   readonly labels: Readonly<Record<string, string>>;
   value: number;
-}
-
-/** Returns every combination of a row's closed labels; none if a label is open. */
-function labelSets(row: MetricRow): readonly Record<string, string>[] {
-  let sets: Record<string, string>[] = [{}];
-  for (const [label, values] of Object.entries(row.labels)) {
-    if (values === "open") return [];
-    sets = sets.flatMap((set) => values.map((value) => ({ ...set, [label]: value })));
-  }
-  return sets;
 }

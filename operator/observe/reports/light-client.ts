@@ -3,6 +3,7 @@
  * genesis. Data from any validator is accepted only with a proof, so its source does not matter.
  */
 
+import { createCache } from "../../../lib/cache.ts";
 import { blockHash } from "../../../protocol/codec/block.ts";
 import type { CoverageState, Digest, EpochConfig, Header } from "../../../protocol/consensus/types.ts";
 import { type MemberKeys, parseMemberKeys, verifyPossession } from "../../../protocol/crypto/bls.ts";
@@ -92,9 +93,9 @@ export function openLightClient(document: string): OpenLightClientResult {
   };
 
   const first = genesisSet(parsed.genesis, parsed.chainId, crypto);
-  const sets = new Map([[0, first]]);
-  const headers = new Set<Digest>();
-  const outcomes = new Map<string, TransactionOutcome>();
+  const sets = createCache<number, typeof first>(epochsKept).set(0, first);
+  const headers = createCache<Digest, true>(headersKept);
+  const outcomes = createCache<string, TransactionOutcome>(outcomesKept);
   let newest = first;
   let latestGovernance: { readonly governance: Governance; readonly header: Header } | undefined;
   let coverage: { readonly state: CoverageState; readonly height: number } = { state: allCovered, height: 0 };
@@ -103,7 +104,6 @@ export function openLightClient(document: string): OpenLightClientResult {
   function remember(set: TrustedSet): void {
     const { epoch } = set.config;
     if (!sets.has(epoch)) sets.set(epoch, set);
-    evictOldest(sets, epochsKept);
     if (epoch > newest.config.epoch) newest = set;
   }
 
@@ -126,11 +126,10 @@ export function openLightClient(document: string): OpenLightClientResult {
     for (const { transaction, granted, reason, receipt } of answer.outcomes.slice(0, 64)) {
       const wanted = followed.find(({ hash }) => hex(hash) === hex(transaction));
       // A granted outcome is final; the same bytes in a later block are refused there.
-      if (!wanted || outcomes.get(wanted.id)?.outcome === "granted") continue;
+      if (!wanted || outcomes.peek(wanted.id)?.outcome === "granted") continue;
       if (!provesOutcome(header, { hash: wanted.hash, granted }, receipt)) continue;
       const outcome = granted ? "granted" : "refused";
       outcomes.set(wanted.id, { id: wanted.id, outcome, reason: granted ? "" : sanitizeText(reason) });
-      evictOldest(outcomes, outcomesKept);
     }
   }
 
@@ -142,15 +141,14 @@ export function openLightClient(document: string): OpenLightClientResult {
     if (header.chainId !== first.config.chainId) return { kind: "refused", reason: "its header is of another chain" };
     if (answer.handovers.length > maxHandovers) return { kind: "refused", reason: "too many handovers" };
     const broken = header.epoch > newest.config.epoch ? followHandovers(answer.handovers) : "";
-    const trusted = sets.get(header.epoch);
+    const trusted = sets.peek(header.epoch);
     if (!trusted) return broken === "" ? { kind: "nothing" } : { kind: "refused", reason: broken };
     const hash = blockHash(header);
     if (!headers.has(hash)) {
       checked += 1;
       if (!crypto.verifyCertificate(finalization, trusted.config))
         return { kind: "refused", reason: `its header is not signed by a quorum of epoch ${header.epoch}` };
-      headers.add(hash);
-      evictOldest(headers, headersKept);
+      headers.set(hash, true);
     }
     if (latestGovernance === undefined || header.height > latestGovernance.header.height) {
       const governance = provenGovernance(header, answer);
@@ -175,26 +173,14 @@ export function openLightClient(document: string): OpenLightClientResult {
       get newest() {
         return newest;
       },
-      setOf: (epoch) => sets.get(epoch),
+      setOf: (epoch) => sets.peek(epoch),
       governance: () => latestGovernance,
       coverage: () => coverage.state,
-      outcomes: () => [...outcomes.values()],
+      outcomes: () => [...outcomes.values()].reverse(),
       verifyReport,
       checked: () => checked,
     },
   };
-}
-
-/** Drops the oldest entries beyond the limit. */
-function evictOldest<K>(
-  known: { readonly size: number; keys(): Iterator<K>; delete(key: K): unknown },
-  maxSize: number,
-): void {
-  while (known.size > maxSize) {
-    const oldest = known.keys().next();
-    if (oldest.done) return;
-    known.delete(oldest.value);
-  }
 }
 
 function parseJson(text: string): unknown {

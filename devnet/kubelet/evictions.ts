@@ -4,17 +4,9 @@
  */
 import { pods as podKind } from "../../operator/kube/kinds.ts";
 import type { StoredObject } from "../../operator/kube/objects.ts";
+import type { EvictionResult } from "../api-server/kubelet-hooks.ts";
 import type { KubeletWriter } from "./api-writer.ts";
 import { evaluateEviction } from "./disruption-budgets.ts";
-
-export type EvictionResult =
-  | { readonly kind: "evicted" }
-  /** The budget forbids the eviction now: HTTP 429. */
-  | { readonly kind: "refused"; readonly message: string }
-  /** Several budgets select the pod: HTTP 500. */
-  | { readonly kind: "ambiguous"; readonly message: string }
-  | { readonly kind: "gone" }
-  | { readonly kind: "unavailable"; readonly message: string };
 
 export interface EvictionsOptions {
   readonly pods: (namespace: string) => readonly StoredObject[];

@@ -1,8 +1,22 @@
-import { defineConfig } from "vitest/config";
+import { defaultExclude, defineConfig } from "vitest/config";
+
+const folders = "{lib,protocol,validator,gateway,operator,cli,tools,devnet,chaos,bench,e2e}";
+const slowTests = `${folders}/**/*.slow.test.ts`;
 
 export default defineConfig({
   test: {
-    include: ["{lib,protocol,validator,gateway,operator,cli,tools,devnet,chaos,bench,e2e}/**/*.test.ts"],
+    projects: [
+      { test: { name: "unit", include: [`${folders}/**/*.test.ts`], exclude: [...defaultExclude, slowTests] } },
+      { test: { name: "slow", include: [slowTests] } },
+    ],
+    coverage: {
+      provider: "v8",
+      include: ["{lib,protocol,validator,gateway,operator,cli}/**/*.ts"],
+      exclude: ["**/testing/**", "**/*.{test,bench,d}.ts"],
+      reporter: ["text-summary", "lcov"],
+      reportsDirectory: ".cache/coverage",
+      reportOnFailure: true,
+    },
     // One process per core, which loads shared imports once and takes a third of the time. No test may change shared
     // state.
     pool: "forks",

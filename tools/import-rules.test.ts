@@ -42,7 +42,7 @@ function parseSource(path: string, text: string): Source {
 const all = globSync(`{${layers.flat().join(",")}}/**/*.ts`, { cwd: root })
   .filter((path) => !path.endsWith(".d.ts"))
   .map((path) => parseSource(path, readFileSync(join(root, path), "utf8")));
-const withoutTests = all.filter(({ path }) => !/\.(test|bench)\.ts$/.test(path));
+const withoutTests = all.filter(({ path }) => !/\.(test|e2e|bench)\.ts$/.test(path));
 const shipped = withoutTests.filter(({ path }) => !path.includes("/testing/"));
 
 const isUnder = (path: string, prefixes: readonly string[]) =>

@@ -1,6 +1,6 @@
 /**
- * `npm test`: every check that needs only npm, one after the other; a failure does not stop the others. Arguments are
- * passed only to vitest: `npm test -- protocol/ledger`.
+ * `npm test`: static checks and unit tests, one after the other; a failure does not stop the others. Arguments are
+ * passed only to vitest, and select among unit and slow tests: `npm test -- protocol/ledger`.
  */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
@@ -17,7 +17,7 @@ const steps: readonly { readonly name: string; readonly command: string; readonl
         { name: "dead code", command: "knip", args: [] },
         { name: "wire", command: "buf", args: ["lint", "protocol/proto"] },
         { name: "generated files", command: "node", args: ["tools/generate.ts", "--check"] },
-        { name: "tests", command: "vitest", args: ["run", "--reporter=dot"] },
+        { name: "tests", command: "vitest", args: ["run", "--project=unit", "--reporter=dot"] },
       ];
 
 const results = steps.map(({ name, command, args }) => {

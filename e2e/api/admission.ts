@@ -7,6 +7,7 @@ import type { InvalidSpec } from "../../operator/api/testing/types.ts";
 import type { ApiFailure } from "../../operator/kube/api-client.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, numberAt, pathOf, textAt } from "../../operator/kube/objects.ts";
+import { scenario } from "../fixtures.ts";
 import { assertThat, bodyOf, installCrds, namespace, type Suite } from "./suite.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -14,19 +15,18 @@ const definitions = ["validatorswarms", "swarmcheckpoints"];
 const maxCrdBytes = 256 * 1024;
 const quickstart: unknown = parse(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
 
-export async function runAdmissionScenarios(suite: Suite): Promise<void> {
-  await suite.scenario("kubectl apply -f crds/: accepted with every rule, within the cost limits", () =>
+export function defineAdmissionScenarios(suite: Suite): void {
+  scenario("kubectl apply -f crds/: accepted with every rule, within the cost limits", () =>
     testCrdInstall(suite),
   );
-  await suite.scenario("kubectl apply of every manifest, again and unchanged", () => testIdempotentApply(suite));
-  await suite.scenario("every invalid spec is rejected with its expected message", () => testInvalidSpecs(suite));
-  await suite.scenario("specs that only the planner can reject are admitted", () => testPlannerSpecsAdmitted(suite));
-  await suite.scenario("short name, category, columns and the scale subresource", () => testKubectlIntegration(suite));
+  scenario("kubectl apply of every manifest, again and unchanged", () => testIdempotentApply(suite));
+  scenario("every invalid spec is rejected with its expected message", () => testInvalidSpecs(suite));
+  scenario("specs that only the planner can reject are admitted", () => testPlannerSpecsAdmitted(suite));
+  scenario("short name, category, columns and the scale subresource", () => testKubectlIntegration(suite));
 }
 
-/** Installs the CRDs and creates the test namespace. The server rejects a rule whose cost it cannot bound. */
+/** Installs the CRDs. The server rejects a rule whose cost it cannot bound. */
 async function testCrdInstall(suite: Suite): Promise<string> {
-  await suite.kubectl(["create", "namespace", namespace]);
   await installCrds(suite);
   const sizes: string[] = [];
   for (const plural of definitions) {

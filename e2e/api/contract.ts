@@ -1,13 +1,14 @@
 /** Runs the contract tests, which every API server has to pass, against this one: the tests read KUBECONFIG. */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
+import { scenario } from "../fixtures.ts";
 import type { Suite } from "./suite.ts";
 
 const root = join(import.meta.dirname, "../..");
 const timeoutMs = 300_000;
 
-export async function runContractScenarios(suite: Suite): Promise<void> {
-  await suite.scenario("the API contract tests pass against a real API server", () => runContractTests(suite));
+export function defineContractScenarios(suite: Suite): void {
+  scenario("the API contract tests pass against a real API server", () => runContractTests(suite));
 }
 
 function runContractTests(suite: Suite): Promise<string> {

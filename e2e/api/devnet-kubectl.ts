@@ -3,12 +3,15 @@
  * docs/internals/devnet-cluster.md work.
  */
 import { dirname, join } from "node:path";
+import { beforeAll } from "vitest";
 import { createApiServer } from "../../devnet/api-server/api-server.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
+import type { ApiClient } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { events, pods } from "../../operator/kube/kinds.ts";
 import { type JsonRecord, type Kind, pathOf } from "../../operator/kube/objects.ts";
 import { runDocCommands } from "../doc-runner.ts";
+import { scenario, useCleanup } from "../fixtures.ts";
 import { assertThat, bodyOf, type Suite } from "./suite.ts";
 
 const pod = "quickstart-eu-west-0-g1";
@@ -19,20 +22,25 @@ const running = {
   ],
 };
 
-export async function runDevnetScenarios({ scenario, plane }: Suite, kubectl: string): Promise<void> {
-  const opened = await createApiServer({ clock: systemClock });
-  if (opened.kind === "failed") throw new Error(opened.message);
-  const { server } = opened;
+export function defineDevnetScenarios({ plane }: Suite, kubectl: string): void {
   const kubeconfig = join(plane.directory, "embedded.kubeconfig");
-  const listening = await server.listen({ port: 0, kubeconfig });
-  if (listening.kind === "failed") throw new Error(listening.message);
+  const defer = useCleanup();
+  let api: ApiClient;
+  beforeAll(async () => {
+    const opened = await createApiServer({ clock: systemClock });
+    if (opened.kind === "failed") throw new Error(opened.message);
+    const { server } = opened;
+    defer(() => server.close());
+    const listening = await server.listen({ port: 0, kubeconfig });
+    if (listening.kind === "failed") throw new Error(listening.message);
+    api = server.client("e2e");
+  });
   const env = { HOME: plane.directory, KUBECONFIG: kubeconfig, PATH: `${dirname(kubectl)}:${process.env["PATH"]}` };
   const runKubectl = async (...args: readonly string[]) => {
     const { code, stdout, stderr } = await runProcess(kubectl, args, { env, timeout: 60_000 });
     assertThat(code === 0, `kubectl ${args.join(" ")}: ${stderr}`);
     return stdout;
   };
-  const api = server.client("e2e");
   const create = async (kind: Kind, value: JsonRecord) =>
     bodyOf(
       await api.request({
@@ -44,59 +52,55 @@ export async function runDevnetScenarios({ scenario, plane }: Suite, kubectl: st
       }),
     );
 
-  try {
-    await scenario("devnet: links are cut and healed as docs/internals/devnet-cluster.md says", async () => {
-      await runDocCommands("internals/devnet-cluster.md#links", { directory: plane.directory, env });
-      await runKubectl("create", "secret", "generic", "keys", "--from-literal=key=ab");
-      assertThat(
-        (await runKubectl("get", "secret", "keys", "-o", "jsonpath={.data.key}")) === "YWI=",
-        "the secret holds another key",
-      );
-      return "kubectl create configmap, secret; delete";
-    });
+  scenario("devnet: links are cut and healed as docs/internals/devnet-cluster.md says", async () => {
+    await runDocCommands("internals/devnet-cluster.md#links", { directory: plane.directory, env });
+    await runKubectl("create", "secret", "generic", "keys", "--from-literal=key=ab");
+    assertThat(
+      (await runKubectl("get", "secret", "keys", "-o", "jsonpath={.data.key}")) === "YWI=",
+      "the secret holds another key",
+    );
+    return "kubectl create configmap, secret; delete";
+  });
 
-    await scenario("devnet: kubectl get and describe print the same as on a cluster", async () => {
-      const spec = { containers: [{ name: "validator", image: "validator-swarm:sources" }] };
-      const created = await create(pods, { apiVersion: "v1", kind: "Pod", metadata: { name: pod }, spec });
-      await runKubectl(
-        "patch",
-        "pod",
-        pod,
-        "--subresource=status",
-        "--type=merge",
-        "-p",
-        JSON.stringify({ status: running }),
-      );
-      const { uid } = Object(created["metadata"]);
-      const note = "Seat eu-west-0 is wanted.";
-      await create(events, {
-        apiVersion: "events.k8s.io/v1",
-        kind: "Event",
-        metadata: { name: `${pod}.1` },
-        eventTime: new Date().toISOString().replace("Z", "000Z"),
-        reportingController: "validatorswarm.io-operator",
-        reportingInstance: "operator-0",
-        action: "CreatePod",
-        reason: "SeatRequested",
-        type: "Normal",
-        note,
-        regarding: { apiVersion: "v1", kind: "Pod", namespace: "default", name: pod, uid },
-      });
-      const lines = async (...args: readonly string[]) =>
-        (await runKubectl(...args)).split("\n").map((line) => line.trim().replace(/\s+/g, " "));
-      const [header, row = ""] = await lines("get", "pods");
-      assertThat(
-        header === "NAME READY STATUS RESTARTS AGE" && row.startsWith(`${pod} 1/1 Running 0 `),
-        `${header}\n${row}`,
-      );
-      const [titles, event = ""] = await lines("get", "events");
-      assertThat(titles === "LAST SEEN TYPE REASON OBJECT MESSAGE", `${titles}`);
-      assertThat(event.endsWith(` Normal SeatRequested pod/${pod} ${note}`), event);
-      const described = await runKubectl("describe", "pod", pod);
-      assertThat(/Status:\s+Running/.test(described) && described.includes(note), described);
-      return "pods, events, describe";
+  scenario("devnet: kubectl get and describe print the same as on a cluster", async () => {
+    const spec = { containers: [{ name: "validator", image: "validator-swarm:sources" }] };
+    const created = await create(pods, { apiVersion: "v1", kind: "Pod", metadata: { name: pod }, spec });
+    await runKubectl(
+      "patch",
+      "pod",
+      pod,
+      "--subresource=status",
+      "--type=merge",
+      "-p",
+      JSON.stringify({ status: running }),
+    );
+    const { uid } = Object(created["metadata"]);
+    const note = "Seat eu-west-0 is wanted.";
+    await create(events, {
+      apiVersion: "events.k8s.io/v1",
+      kind: "Event",
+      metadata: { name: `${pod}.1` },
+      eventTime: new Date().toISOString().replace("Z", "000Z"),
+      reportingController: "validatorswarm.io-operator",
+      reportingInstance: "operator-0",
+      action: "CreatePod",
+      reason: "SeatRequested",
+      type: "Normal",
+      note,
+      regarding: { apiVersion: "v1", kind: "Pod", namespace: "default", name: pod, uid },
     });
-  } finally {
-    await server.close();
-  }
+    const lines = async (...args: readonly string[]) =>
+      (await runKubectl(...args)).split("\n").map((line) => line.trim().replace(/\s+/g, " "));
+    const [header, row = ""] = await lines("get", "pods");
+    assertThat(
+      header === "NAME READY STATUS RESTARTS AGE" && row.startsWith(`${pod} 1/1 Running 0 `),
+      `${header}\n${row}`,
+    );
+    const [titles, event = ""] = await lines("get", "events");
+    assertThat(titles === "LAST SEEN TYPE REASON OBJECT MESSAGE", `${titles}`);
+    assertThat(event.endsWith(` Normal SeatRequested pod/${pod} ${note}`), event);
+    const described = await runKubectl("describe", "pod", pod);
+    assertThat(/Status:\s+Running/.test(described) && described.includes(note), described);
+    return "pods, events, describe";
+  });
 }

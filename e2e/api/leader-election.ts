@@ -7,12 +7,14 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { beforeAll } from "vitest";
 import { startStopwatch } from "../../lib/testing/scaled-clock.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import { startListWatch } from "../../operator/kube/list-watch.ts";
 import { textAt } from "../../operator/kube/objects.ts";
 import type { ControlPlane } from "../control-plane/control-plane.ts";
+import { scenario, useCleanup } from "../fixtures.ts";
 import { electionConfig } from "./election-config.ts";
 import { assertThat, bodyOf, pollUntil, type Suite } from "./suite.ts";
 
@@ -33,81 +35,79 @@ interface History {
   readonly stop: () => Promise<void>;
 }
 
-export async function runElectionScenarios(suite: Suite<ControlPlane>): Promise<void> {
-  const history = await recordHistory(suite);
-  let [leader, follower] = [startCandidate(suite, "a"), startCandidate(suite, "b")];
-  const waitForLeader = async (among: readonly Candidate[]) => {
-    const writer = () => among.find((each) => isLeader(each) && history.writers.at(-1)?.name === each.name);
-    await pollUntil("one leads and writes", takeoverMs, () => writer() !== undefined);
-    return writer()!;
-  };
+export function defineElectionScenarios(suite: Suite<ControlPlane>): void {
+  const defer = useCleanup();
+  let history: History;
+  let leader: Candidate;
+  let follower: Candidate;
+  beforeAll(async () => {
+    history = await recordHistory(suite);
+    defer(() => history.stop());
+    [leader, follower] = [startCandidate(suite, "a"), startCandidate(suite, "b")];
+    defer(() => Promise.all([leader, follower].map((each) => each.kill("SIGKILL"))));
+  });
   /** Finds the process that leads now and writes. */
   const refreshLeader = async () => {
-    const first = await waitForLeader([leader, follower]);
+    const first = await waitForLeader(history, [leader, follower]);
     if (first === follower) [leader, follower] = [follower, leader];
     await waitForWrites(history, 20);
   };
-  try {
-    await suite.scenario("two operators: one leads, the other waits", async () => {
+  scenario("two operators: one leads, the other waits", async () => {
+    await refreshLeader();
+    assertTermsIncrease(history);
+    return `${history.writes()} writes: ${formatHistory(history)}`;
+  });
+  scenario("kill -9 of the leader: the other takes over after the lease", async () => {
+    const took: number[] = [];
+    for (const next of ["c", "d", "e"]) {
       await refreshLeader();
-      assertTermsIncrease(history);
-      return `${history.writes()} writes: ${formatHistory(history)}`;
-    });
-    await suite.scenario("kill -9 of the leader: the other takes over after the lease", async () => {
-      const took: number[] = [];
-      for (const next of ["c", "d", "e"]) {
-        await refreshLeader();
-        const killed = performance.now();
-        await leader.kill("SIGKILL");
-        leader = await waitForLeader([follower]);
-        took.push(Math.round(performance.now() - killed));
-        follower = startCandidate(suite, next);
-        await pollUntil(`${next} waits`, takeoverMs, () => follower.state() !== "");
-      }
-      const early = took.filter(
-        (ms) => ms < electionConfig.times.leaseDurationMs - electionConfig.times.renewDeadlineMs,
-      );
-      assertThat(early.length === 0, `took over after ${early} ms: before the lease can have run out`);
-      assertTermsIncrease(history);
-      return `first write of the next after ${took.join(", ")} ms with a lease of ${electionConfig.times.leaseDurationMs} ms`;
-    });
-    await suite.scenario("SIGTERM to the leader: the lease is released immediately", async () => {
-      await refreshLeader();
-      const watch = startStopwatch();
-      await leader.kill("SIGTERM");
-      leader = await waitForLeader([follower]);
-      const { ms, scaledMs } = watch();
-      assertThat(scaledMs < electionConfig.times.leaseDurationMs, `${Math.round(ms)} ms`);
-      assertTermsIncrease(history);
-      follower = startCandidate(suite, "f");
-      await pollUntil("f waits", takeoverMs, () => follower.state() !== "");
-      return `handed over in ${Math.round(ms)} ms`;
-    });
-    await suite.scenario("a leader that was suspended does nothing when it wakes up", async () => {
-      await refreshLeader();
-      const suspended = leader;
-      suspended.process.kill("SIGSTOP");
-      leader = await waitForLeader([follower]);
-      suspended.process.kill("SIGCONT");
-      await pollUntil("the resumed leader steps down", takeoverMs, () => suspended.state() === "following");
-      await waitForWrites(history, 20);
-      assertTermsIncrease(history);
-      follower = suspended;
-      return `${suspended.name} slept, ${leader.name} leads; ${formatHistory(history)}`;
-    });
-    await suite.scenario("kill -9 of the API server: no leader without it, one again after it", async () => {
-      await suite.plane.killApiServer();
-      await pollUntil("no candidate leads", takeoverMs, () => ![leader, follower].some(isLeader));
-      const before = history.writes();
-      await suite.plane.startApiServer();
-      await waitForLeader([leader, follower]);
-      await pollUntil("20 more writes", takeoverMs, () => history.writes() >= before + 20);
-      return formatHistory(history);
-    });
-  } finally {
-    for (const each of [leader, follower]) await each.kill("SIGKILL");
-    await history.stop();
-  }
+      const killed = performance.now();
+      await leader.kill("SIGKILL");
+      leader = await waitForLeader(history, [follower]);
+      took.push(Math.round(performance.now() - killed));
+      follower = startCandidate(suite, next);
+      await pollUntil(`${next} waits`, takeoverMs, () => follower.state() !== "");
+    }
+    const early = took.filter(
+      (ms) => ms < electionConfig.times.leaseDurationMs - electionConfig.times.renewDeadlineMs,
+    );
+    assertThat(early.length === 0, `took over after ${early} ms: before the lease can have run out`);
+    assertTermsIncrease(history);
+    return `first write of the next after ${took.join(", ")} ms with a lease of ${electionConfig.times.leaseDurationMs} ms`;
+  });
+  scenario("SIGTERM to the leader: the lease is released immediately", async () => {
+    await refreshLeader();
+    const watch = startStopwatch();
+    await leader.kill("SIGTERM");
+    leader = await waitForLeader(history, [follower]);
+    const { ms, scaledMs } = watch();
+    assertThat(scaledMs < electionConfig.times.leaseDurationMs, `${Math.round(ms)} ms`);
+    assertTermsIncrease(history);
+    follower = startCandidate(suite, "f");
+    await pollUntil("f waits", takeoverMs, () => follower.state() !== "");
+    return `handed over in ${Math.round(ms)} ms`;
+  });
+  scenario("a leader that was suspended does nothing when it wakes up", async () => {
+    await refreshLeader();
+    const suspended = leader;
+    suspended.process.kill("SIGSTOP");
+    leader = await waitForLeader(history, [follower]);
+    suspended.process.kill("SIGCONT");
+    await pollUntil("the resumed leader steps down", takeoverMs, () => suspended.state() === "following");
+    await waitForWrites(history, 20);
+    assertTermsIncrease(history);
+    follower = suspended;
+    return `${suspended.name} slept, ${leader.name} leads; ${formatHistory(history)}`;
+  });
+  scenario("kill -9 of the API server: no leader without it, one again after it", async () => {
+    await suite.plane.killApiServer();
+    await pollUntil("no candidate leads", takeoverMs, () => ![leader, follower].some(isLeader));
+    const before = history.writes();
+    await suite.plane.startApiServer();
+    await waitForLeader(history, [leader, follower]);
+    await pollUntil("20 more writes", takeoverMs, () => history.writes() >= before + 20);
+    return formatHistory(history);
+  });
 }
 
 const isLeader = (candidate: Candidate) => candidate.state() === "leading";
@@ -193,3 +193,9 @@ function assertTermsIncrease(history: History): void {
 }
 
 const formatHistory = ({ writers }: History) => writers.map(({ name, term }) => `${name} in term ${term}`).join(", ");
+
+async function waitForLeader(history: History, among: readonly Candidate[]): Promise<Candidate> {
+  const writer = () => among.find((each) => isLeader(each) && history.writers.at(-1)?.name === each.name);
+  await pollUntil("one leads and writes", takeoverMs, () => writer() !== undefined);
+  return writer()!;
+}

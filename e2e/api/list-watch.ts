@@ -1,4 +1,5 @@
 /** List and watch against a server that compacts its history, is killed and comes back with empty caches. */
+import { beforeAll } from "vitest";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { configMaps } from "../../operator/kube/kinds.ts";
@@ -11,6 +12,7 @@ import {
 import { arrayAt, isRecord, pathOf, textAt } from "../../operator/kube/objects.ts";
 import type { Change } from "../../operator/kube/store.ts";
 import type { ControlPlane } from "../control-plane/control-plane.ts";
+import { scenario } from "../fixtures.ts";
 import { assertThat, bodyOf, namespace, pollUntil, type Suite } from "./suite.ts";
 
 /** Excludes the namespace's other config maps, such as the cluster's certificate. */
@@ -20,14 +22,17 @@ const restarts = 2;
 const watchers = 3;
 const convergeTimeoutMs = 60_000;
 
-export async function runListWatchScenarios(suite: Suite<ControlPlane>): Promise<void> {
-  await suite.kubectl(["create", "namespace", otherNamespace]);
-  await suite.scenario("an idle watch advances by bookmarks and resumes without a relist", () => testBookmarks(suite));
-  await suite.scenario("a compacted resource version triggers a relist", () => testCompaction(suite));
-  await suite.scenario("an expired continue token falls back to an unpaginated list", () =>
+export function defineListWatchScenarios(suite: Suite<ControlPlane>): void {
+  beforeAll(async () => {
+    await suite.kubectl(["create", "namespace", otherNamespace]);
+  });
+
+  scenario("an idle watch advances by bookmarks and resumes without a relist", () => testBookmarks(suite));
+  scenario("a compacted resource version triggers a relist", () => testCompaction(suite));
+  scenario("an expired continue token falls back to an unpaginated list", () =>
     testExpiredContinueToken(suite),
   );
-  await suite.scenario("kill -9 of the API server under load: no change lost, no storm", () =>
+  scenario("kill -9 of the API server under load: no change lost, no storm", () =>
     testServerRestarts(suite),
   );
 }

@@ -11,13 +11,14 @@ import { orderedByAnnotation, restartAnnotation } from "../../operator/objects/n
 import { authorOf, readUserCommands } from "../../operator/objects/user-commands.ts";
 import { isPolicyInForce } from "../../operator/reconcile/audit-commands.ts";
 import type { ControlPlane } from "../control-plane/control-plane.ts";
+import { scenario } from "../fixtures.ts";
 import { loadQuickstartManifest } from "./quickstart-manifest.ts";
 import { assertThat, bodyOf, installCrds, pollUntil, type Suite } from "./suite.ts";
 
 const namespace = "orders";
 
-export async function runOrderAttributionScenarios(suite: Suite<ControlPlane>): Promise<void> {
-  await suite.scenario("orders: the API server records the issuing user and overrides forged annotations", () =>
+export function defineOrderAttributionScenarios(suite: Suite<ControlPlane>): void {
+  scenario("orders: the API server records the issuing user and overrides forged annotations", () =>
     testAttribution(suite),
   );
 }

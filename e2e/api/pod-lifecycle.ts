@@ -9,6 +9,7 @@ import { arrayAt, isRecord, type KubeObject, pathOf, textAt } from "../../operat
 import { mountPath, relativePath } from "../../operator/objects/mounts.ts";
 import { verifyPossession } from "../../protocol/crypto/bls.ts";
 import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { scenario } from "../fixtures.ts";
 import { createAddressAllocator, startFakeKubelet } from "./fake-kubelet.ts";
 import { assertThat, bodyOf, namespace, pollUntil, type Suite } from "./suite.ts";
 import { createValidatorRunner } from "./validator-runner.ts";
@@ -16,11 +17,11 @@ import { createValidatorRunner } from "./validator-runner.ts";
 const finalizer = "validatorswarm.io/identity";
 const name = "identity";
 
-export async function runPodLifecycleScenarios(suite: Suite): Promise<void> {
-  await suite.scenario("a faked kubelet: bound claims, ready pods, lost disks, held deletions", () =>
+export function definePodLifecycleScenarios(suite: Suite): void {
+  scenario("a faked kubelet: bound claims, ready pods, lost disks, held deletions", () =>
     testPodLifecycle(suite),
   );
-  await suite.scenario("a validator behind a faked pod: keys stay with the disk", () => testKeysPersistOnVolume(suite));
+  scenario("a validator behind a faked pod: keys stay with the disk", () => testKeysPersistOnVolume(suite));
 }
 
 async function testPodLifecycle(suite: Suite): Promise<string> {

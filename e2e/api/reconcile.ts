@@ -6,6 +6,7 @@ import { randomBytes } from "node:crypto";
 import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { afterAll, beforeAll, beforeEach, describe } from "vitest";
 import { stringify } from "yaml";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import {
@@ -34,6 +35,7 @@ import {
   swarmLabels,
 } from "../../operator/objects/names.ts";
 import type { ControlPlane } from "../control-plane/control-plane.ts";
+import { scenario, useCleanup, useFailureCheck } from "../fixtures.ts";
 import { createAddressAllocator, type FakeKubelet, startFakeKubelet } from "./fake-kubelet.ts";
 import { type OperatorProcess, startOperatorProcess, writeAccountKubeconfig } from "./operator-process.ts";
 import {
@@ -58,62 +60,74 @@ const isWrite = (verb: string) => !["get", "list", "watch"].includes(verb);
 /** Covers the wait for the next scheduled checkpoint, plus one run. */
 const checkpointTimeoutMs = 180_000;
 
+let kubelet: FakeKubelet;
+/** The operator that holds the lease. */
+let leader: OperatorProcess;
+
 interface Environment {
   readonly suite: Suite<ControlPlane>;
   readonly runner: ValidatorRunner;
-  readonly kubelet: FakeKubelet;
   readonly kubectl: (args: readonly string[], input?: string) => Promise<string>;
   readonly start: (name: string, options?: { readonly image?: string; readonly lease?: string }) => OperatorProcess;
 }
 
-export async function runReconcileScenarios(suite: Suite<ControlPlane>): Promise<void> {
-  await suite.scenario("a namespace-scoped operator needs no permissions in other namespaces", () =>
+export function defineReconcileScenarios(suite: Suite<ControlPlane>): void {
+  scenario("a namespace-scoped operator needs no permissions in other namespaces", () =>
     testNamespacedOperator(suite),
   );
+  describe("quickstart", () => defineQuickstartSteps(suite));
+}
+
+function defineQuickstartSteps(suite: Suite<ControlPlane>): void {
   const stop = new AbortController();
   const directory = mkdtempSync(join(tmpdir(), "swarm-pods-"));
   const addressOf = createAddressAllocator();
   const api = suite.client("kubelet");
   const runner = createValidatorRunner({ api, directory, addressOf });
   const kubectl = (args: readonly string[], input?: string) => suite.kubectl(["-n", namespace, ...args], input);
-  await suite.kubectl(["create", "namespace", namespace]);
-  // The server admits no pod before this account exists.
-  await kubectl(["wait", "--for=create", "serviceaccount/default", "--timeout=60s"]);
-  await installCrds(suite);
-  await suite.kubectl(["apply", "-f", join(root, "manifests/operator/cluster.yaml")]);
-  const kubeconfig = await writeAccountKubeconfig(suite, accountNamespace, account);
-  const regions = arrayAt(loadQuickstartManifest()["spec"], "regions").map((each) => textAt(each, "name"));
-  const kubelet = await startFakeKubelet({ api, namespace, regions, runner, addressOf, signal: stop.signal });
+  let kubeconfig: string;
   const operators: OperatorProcess[] = [];
   const start: Environment["start"] = (name, { image = "validator-swarm:e2e", lease = account } = {}) => {
     const args = ["--image", image, "--lease-namespace", accountNamespace, "--lease-name", lease];
-    const operator = startOperatorProcess(suite, name, kubeconfig, args);
-    operators.push(operator);
-    return operator;
+    const started = startOperatorProcess(suite, name, kubeconfig, args);
+    operators.push(started);
+    return started;
   };
-  try {
-    const context = createStepContext({ suite, runner, kubelet, kubectl, start });
-    for (const phase of [
-      testCreateAndScale,
-      testDiskLossAndUpgrade,
-      testSpecChanges,
-      testCheckpointsAndGreenGateway,
-      testDeletion,
-    ])
-      await phase(context);
-  } catch (error) {
-    // Each step depends on the one before. The operators' last log lines are the best clue to a failure.
+  const defer = useCleanup();
+  const hasFailed = useFailureCheck();
+  beforeAll(async () => {
+    defer(() => runner.close());
+    await suite.kubectl(["create", "namespace", namespace]);
+    // The server admits no pod before this account exists.
+    await kubectl(["wait", "--for=create", "serviceaccount/default", "--timeout=60s"]);
+    await installCrds(suite);
+    await suite.kubectl(["apply", "-f", join(root, "manifests/operator/cluster.yaml")]);
+    kubeconfig = await writeAccountKubeconfig(suite, accountNamespace, account);
+    const regions = arrayAt(loadQuickstartManifest()["spec"], "regions").map((each) => textAt(each, "name"));
+    kubelet = await startFakeKubelet({ api, namespace, regions, runner, addressOf, signal: stop.signal });
+    defer(async () => {
+      await Promise.all(operators.map((each) => each.kill("SIGKILL")));
+      stop.abort();
+      await kubelet.done;
+    });
+    leader = start("operator-a");
+  });
+
+  beforeEach(({ skip }) => skip(hasFailed(), "each step depends on the one before"));
+  afterAll(async () => {
+    if (!hasFailed()) return;
     for (const { name, lines } of operators)
       for (const line of lines().slice(-12)) console.log(`        ${name}: ${JSON.stringify(line)}`);
     const { stdout } = await suite.plane.kubectl(["-n", namespace, "get", `vsw/${swarm}`, "-o", "jsonpath={.status}"]);
     console.log(`        status: ${stdout}`);
-    if (!(error instanceof StepFailedError)) throw error;
-  } finally {
-    await Promise.all(operators.map((operator) => operator.kill("SIGKILL")));
-    stop.abort();
-    await kubelet.done;
-    await runner.close();
-  }
+  });
+
+  const context = createStepContext({ suite, runner, kubectl, start });
+  testCreateAndScale(context);
+  testDiskLossAndUpgrade(context);
+  testSpecChanges(context);
+  testCheckpointsAndGreenGateway(context);
+  testDeletion(context);
 }
 
 /** A spec that the server normalizes: it drops empty fields and canonicalizes quantities. */
@@ -125,17 +139,9 @@ const nonCanonicalGateway = {
   topologySpreadConstraints: [{ topologyKey: "kubernetes.io/hostname", labelSelector: { matchLabels: {} } }],
 };
 
-class StepFailedError extends Error {}
-
-/** Functions that the steps share, and the operator that leads. */
+/** Functions that the steps share. */
 function createStepContext(environment: Environment) {
   const { suite, kubectl } = environment;
-
-  async function step(name: string, run: () => Promise<string>): Promise<void> {
-    const { failed } = suite.verdict();
-    await suite.scenario(`reconcile: ${name}`, run);
-    if (suite.verdict().failed > failed) throw new StepFailedError();
-  }
 
   function ready(): Promise<string> {
     return kubectl(["wait", "--for=condition=Ready", `vsw/${swarm}`, `--timeout=${waitSeconds}s`]);
@@ -182,16 +188,15 @@ function createStepContext(environment: Environment) {
       .sort();
   }
 
-  const operator = environment.start("operator-a");
-  return { ...environment, operator, step, ready, expose, exposed, holders, status, identities };
+  return { ...environment, ready, expose, exposed, holders, status, identities };
 }
 
 type StepContext = ReturnType<typeof createStepContext>;
 
 /** Brings the swarm from nothing to Ready, and changes the number of seats. */
-async function testCreateAndScale(context: StepContext): Promise<void> {
-  const { runner, kubectl, start, step, ready, status, identities } = context;
-  await step("kubectl apply of the quickstart, wait until it is Ready", async () => {
+function testCreateAndScale(context: StepContext): void {
+  const { runner, kubectl, start, ready, status, identities } = context;
+  scenario("kubectl apply of the quickstart, wait until it is Ready", async () => {
     const key = operatorKeySecret(swarm);
     await kubectl(["create", "secret", "generic", key, `--from-literal=key=${randomBytes(32).toString("hex")}`]);
     const applied = performance.now();
@@ -206,27 +211,27 @@ async function testCreateAndScale(context: StepContext): Promise<void> {
     return `${formatElapsed(applied)}; ${row}`;
   });
 
-  await step("kubectl scale to 7, the operator killed on the way", async () => {
+  scenario("kubectl scale to 7, the operator killed on the way", async () => {
     const next = start("operator-b");
     await pollUntil("the second waits", 30_000, () => next.port() > 0);
     const scaled = performance.now();
     const before = runner.starts();
     await kubectl(["scale", `vsw/${swarm}`, "--replicas=7"]);
     await pollUntil("the set has begun to change", 120_000, async () => (await status("epoch")) > 0);
-    await context.operator.kill("SIGKILL");
+    await leader.kill("SIGKILL");
     const killed = performance.now();
     await pollUntil("the second leads", 60_000, next.isLeader);
     const took = formatElapsed(killed);
-    context.operator = next;
+    leader = next;
     await ready();
     assertThat((await status("replicas")) === 7, "not seven seats");
     for (const [pod, starts] of before) assertThat(runner.starts().get(pod) === starts, `${pod} was started again`);
     return `${formatElapsed(scaled)}, epoch ${await status("epoch")}; the other leads ${took} after kill -9`;
   });
 
-  await step("kubectl scale back to 4, while two operators lead, each by a Lease of its own", async () => {
+  scenario("kubectl scale back to 4, while two operators lead, each by a Lease of its own", async () => {
     const other = start("operator-of-another-chart", { lease: "another" });
-    await pollUntil("both lead", 30_000, () => context.operator.isLeader() && other.isLeader());
+    await pollUntil("both lead", 30_000, () => leader.isLeader() && other.isLeader());
     const before = runner.starts();
     const scaled = performance.now();
     await kubectl(["scale", `vsw/${swarm}`, "--replicas=4"]);
@@ -235,22 +240,22 @@ async function testCreateAndScale(context: StepContext): Promise<void> {
     assertThat((await status("replicas")) === 4, "not four seats");
     const took = formatElapsed(scaled);
     for (const [pod, starts] of before) assertThat(runner.starts().get(pod) === starts, `${pod} was started again`);
-    assertThat(context.operator.isLeader() && other.isLeader(), "one of them gave up");
+    assertThat(leader.isLeader() && other.isLeader(), "one of them gave up");
     await other.kill("SIGTERM");
     return `${took}, epoch ${await status("epoch")}`;
   });
 }
 
 /** Exposes seats, loses disks and upgrades the operator. */
-async function testDiskLossAndUpgrade(context: StepContext): Promise<void> {
-  const { runner, kubelet, kubectl, start, step, ready, expose, exposed, holders, status, identities } = context;
-  await step("each seat gets a port on the nodes", async () => {
+function testDiskLossAndUpgrade(context: StepContext): void {
+  const { runner, kubectl, start, ready, expose, exposed, holders, status, identities } = context;
+  scenario("each seat gets a port on the nodes", async () => {
     await expose("NodePort");
     await pollUntil("four Services", 30_000, async () => (await exposed()).size === 4);
     return [...(await exposed())].map(([seat, { nodePort }]) => `${seat}:${nodePort}`).join(" ");
   });
 
-  await step("a disk is lost, another identity takes the seat and its port", async () => {
+  scenario("a disk is lost, another identity takes the seat and its port", async () => {
     const seat = `${swarm}-eu-west-0`;
     const lost = `${seat}-g1`;
     const port = (await exposed()).get(seat)?.nodePort ?? 0;
@@ -272,26 +277,26 @@ async function testDiskLossAndUpgrade(context: StepContext): Promise<void> {
     return `${formatElapsed(lostAt)}, epoch ${await status("epoch")}`;
   });
 
-  await step("an operator upgrade restarts no validator", async () => {
+  scenario("an operator upgrade restarts no validator", async () => {
     const before = runner.starts();
     const running = await identities(pods);
     const startedAt = performance.now();
-    const code = await context.operator.kill("SIGTERM");
+    const code = await leader.kill("SIGTERM");
     const took = formatElapsed(startedAt);
     assertThat(code === 0, `exit ${code}`);
     // The next release has another default image.
-    context.operator = start("operator-c", { image: "validator-swarm:e2e-next" });
-    await pollUntil("the next leads", 30_000, context.operator.isLeader);
+    leader = start("operator-c", { image: "validator-swarm:e2e-next" });
+    await pollUntil("the next leads", 30_000, leader.isLeader);
     const led = formatElapsed(startedAt);
     // Forces a reconciliation after the takeover: it may change only the observed generation.
     await kubectl(["patch", `vsw/${swarm}`, "--type=merge", "-p", '{"spec":{"gateway":{"replicas":2}}}']);
     await ready();
     assertThat((await identities(pods)).join() === running.join(), "a pod was recreated");
     assertThat(JSON.stringify([...runner.starts()]) === JSON.stringify([...before]), "a validator was started again");
-    const metrics = await (await fetch(`http://127.0.0.1:${context.operator.port()}/metrics`)).text();
+    const metrics = await (await fetch(`http://127.0.0.1:${leader.port()}/metrics`)).text();
     assertThat(/^operator_leader\{.*\} 1$/m.test(metrics), "its metrics do not say that it leads");
     for (const probe of ["healthz", "readyz"]) {
-      const { ok } = await fetch(`http://127.0.0.1:${context.operator.port()}/${probe}`);
+      const { ok } = await fetch(`http://127.0.0.1:${leader.port()}/${probe}`);
       assertThat(ok, `/${probe} failed`);
     }
     return `ended in ${took} with exit code 0, the next led ${led} after the signal`;
@@ -299,9 +304,9 @@ async function testDiskLossAndUpgrade(context: StepContext): Promise<void> {
 }
 
 /** Changes other fields of the spec, and checks that an unchanged spec causes no writes. */
-async function testSpecChanges(context: StepContext): Promise<void> {
-  const { suite, runner, kubectl, step, expose, exposed } = context;
-  await step("validators get more memory while they run", async () => {
+function testSpecChanges(context: StepContext): void {
+  const { suite, runner, kubectl, expose, exposed } = context;
+  scenario("validators get more memory while they run", async () => {
     const before = runner.starts();
     const resources = { requests: { memory: "96Mi" } };
     await kubectl(["patch", `vsw/${swarm}`, "--type=merge", "-p", JSON.stringify({ spec: { resources } })]);
@@ -313,7 +318,7 @@ async function testSpecChanges(context: StepContext): Promise<void> {
     return "96Mi instead of 64Mi, and no restart";
   });
 
-  await step("gateways have volumes of their own, and follow those of a Deployment", async () => {
+  scenario("gateways have volumes of their own, and follow those of a Deployment", async () => {
     const gateways = gatewayName(swarm);
     const labels = swarmLabels(swarm, "gateway");
     const template = {
@@ -335,7 +340,7 @@ async function testSpecChanges(context: StepContext): Promise<void> {
     return `${gateways} has two volumes, and the Deployment is gone`;
   });
 
-  await step("an idle operator writes only its lease, even with a non-canonical spec", async () => {
+  scenario("an idle operator writes only its lease, even with a non-canonical spec", async () => {
     const spec = { gateway: nonCanonicalGateway, exposure: { type: "NodePort", annotations: { "example.org/a": "" } } };
     await kubectl(["patch", `vsw/${swarm}`, "--type=merge", "-p", JSON.stringify({ spec })]);
     await pollUntil("a Service for each seat", 30_000, async () => (await exposed()).size === 4);
@@ -351,7 +356,7 @@ async function testSpecChanges(context: StepContext): Promise<void> {
     return `none in ${idleMs / 1_000} s`;
   });
 
-  await step("swarm status and swarm explain", async () => {
+  scenario("swarm status and swarm explain", async () => {
     const statusResult = await runCli(suite, ["status", swarm]);
     assertThat(
       statusResult.code === 0 && /eu-west/.test(statusResult.out),
@@ -367,9 +372,9 @@ async function testSpecChanges(context: StepContext): Promise<void> {
 }
 
 /** Makes checkpoints, and runs another release beside the current one. */
-async function testCheckpointsAndGreenGateway(context: StepContext): Promise<void> {
-  const { suite, kubectl, step, ready, identities } = context;
-  await step("scheduled checkpoints: read over mutual TLS, restored, the oldest deleted", async () => {
+function testCheckpointsAndGreenGateway(context: StepContext): void {
+  const { suite, kubectl, ready, identities } = context;
+  scenario("scheduled checkpoints: read over mutual TLS, restored, the oldest deleted", async () => {
     const startedAt = performance.now();
     const checkpoints = { schedule: "* * * * *", retention: 1, destination: { pvc: { size: "1Gi" } } };
     await kubectl(["patch", `vsw/${swarm}`, "--type=merge", "-p", JSON.stringify({ spec: { checkpoints } })]);
@@ -393,7 +398,7 @@ async function testCheckpointsAndGreenGateway(context: StepContext): Promise<voi
     return `${first} verified after ${took}, replaced after ${formatElapsed(startedAt)}`;
   });
 
-  await step("a new release gets a green gateway, which is removed when the spec is reverted", async () => {
+  scenario("a new release gets a green gateway, which is removed when the spec is reverted", async () => {
     const change = (spec: object) => kubectl(["patch", `vsw/${swarm}`, "--type=merge", "-p", JSON.stringify({ spec })]);
     const hasGreenGateway = async () =>
       (await kubectl(["get", "deployments", "-o", "name"])).includes(greenGatewayName(swarm));
@@ -410,9 +415,9 @@ async function testCheckpointsAndGreenGateway(context: StepContext): Promise<voi
 }
 
 /** Deletes the swarm, then checks the written objects and the logs. */
-async function testDeletion(context: StepContext): Promise<void> {
-  const { suite, kubectl, step, identities } = context;
-  await step("kubectl delete, the volumes stay", async () => {
+function testDeletion(context: StepContext): void {
+  const { suite, kubectl, identities } = context;
+  scenario("kubectl delete, the volumes stay", async () => {
     const startedAt = performance.now();
     await kubectl(["delete", `vsw/${swarm}`, `--timeout=${waitSeconds}s`]);
     const took = formatElapsed(startedAt);
@@ -423,8 +428,8 @@ async function testDeletion(context: StepContext): Promise<void> {
     return `${took}; ${kept.length} volumes and the genesis kept`;
   });
 
-  await step("nothing was refused, nothing secret was logged", async () => {
-    const code = await context.operator.kill("SIGTERM");
+  scenario("nothing was refused, nothing secret was logged", async () => {
+    const code = await leader.kill("SIGTERM");
     assertThat(code === 0, `exit ${code}`);
     const secret = JSON.parse(await kubectl(["get", `secret/${operatorKeySecret(swarm)}`, "-o", "json"]));
     const seed = Buffer.from(textAt(isRecord(secret) ? secret["data"] : {}, "key"), "base64").toString();

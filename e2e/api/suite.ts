@@ -1,4 +1,4 @@
-/** Shared fixture of the API scenarios: a scenario runner and API server clients. */
+/** Shared fixture of the API scenarios: API server clients. */
 import { join } from "node:path";
 import type { ProcessResult } from "../../lib/testing/run-process.ts";
 import { scaledNow } from "../../lib/testing/scaled-clock.ts";
@@ -9,12 +9,11 @@ import { KubeConfig } from "../../operator/kube/kube-config.ts";
 import type { Kind, KubeObject } from "../../operator/kube/objects.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
 import type { ApiServerAccess } from "../control-plane/control-plane.ts";
-import { createScenarios, type Scenarios } from "../scenario-runner.ts";
 
 export const namespace = "e2e";
 
 /** `P` is the part of the server that the scenarios need. */
-export interface Suite<P extends ApiServerAccess = ApiServerAccess> extends Scenarios {
+export interface Suite<P extends ApiServerAccess = ApiServerAccess> {
   readonly plane: P;
   readonly api: ApiClient;
   /** Creates another client, with its own connections. */
@@ -55,7 +54,6 @@ export function createSuite<P extends ApiServerAccess>(plane: P): Suite<P> {
     });
 
   return {
-    ...createScenarios(),
     plane,
     api,
     client,

@@ -17,19 +17,20 @@ import {
 } from "../../operator/kube/objects.ts";
 import { controllerReference } from "../../operator/kube/owner-reference.ts";
 import { createWriter } from "../../operator/kube/writer.ts";
+import { scenario } from "../fixtures.ts";
 import { assertThat, bodyOf, namespace, pollUntil, type Suite } from "./suite.ts";
 
 const signal = new AbortController().signal;
 
-export async function runWriteScenarios(suite: Suite): Promise<void> {
-  await suite.scenario("server-side apply: conflicts by field and manager, preconditions", () =>
+export function defineWriteScenarios(suite: Suite): void {
+  scenario("server-side apply: conflicts by field and manager, preconditions", () =>
     testFieldOwnership(suite),
   );
-  await suite.scenario("the garbage collector removes the dependents of a deleted owner", () =>
+  scenario("the garbage collector removes the dependents of a deleted owner", () =>
     testGarbageCollection(suite),
   );
-  await suite.scenario("Events: once, then a series", () => testEventSeries(suite));
-  await suite.scenario("a disruption budget refuses an eviction", () => testDisruptionBudget(suite));
+  scenario("Events: once, then a series", () => testEventSeries(suite));
+  scenario("a disruption budget refuses an eviction", () => testDisruptionBudget(suite));
 }
 
 const buildConfigMap = (name: string, data: Readonly<Record<string, string>>, extra: object = {}) => ({

@@ -6,6 +6,9 @@ export const smokeCommands: Readonly<Record<string, string>> = {
   image: "npm run image",
   generate: "npm run generate",
   format: "npm run format",
+  coverage: `
+npm run coverage -- lib/async --coverage.include='lib/async/*.ts'
+grep -q '^LH:[1-9]' .cache/coverage/lcov.info`,
   simulate: `
 npm run simulate -- --seeds 1 --from 5000 --workers 1 --strategy twins --strategy equivocating-leader --members 7
 npm run simulate -- --minutes 0.01
@@ -42,7 +45,7 @@ npx swarm delete quickstart --wait`;
 export const coveredElsewhere: Readonly<Record<string, string>> = {
   "kubectl apply --server-side": "e2e/api/reconcile.ts",
   "npm run bench --peer": "a comparison benchmark that needs Go; run manually",
-  "npm run chaos": "e2e/chaos/main.ts",
+  "npm run chaos": "e2e/chaos/chaos.e2e.ts",
   "npm run chaos --kubeconfig -n --swarm": "e2e/kubernetes/chaos.ts",
   "npm run check": "tools/test.ts runs its parts",
   "npm run verify": "it runs this suite",
@@ -51,7 +54,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "npx node validator/checkpoint/main.ts --config": "validator/checkpoint/main.test.ts",
   "npx node validator/checkpoint/main.ts --config --settled-height --chain-name --sign --sign":
     "validator/checkpoint/main.test.ts",
-  "npx node e2e/cluster/main.ts": "e2e/kubernetes/main.ts starts the same cluster",
+  "npx node e2e/cluster/main.ts": "e2e/kubernetes/kubernetes.e2e.ts starts the same cluster",
   "npx node validator/main.ts --config": "every devnet",
   "swarm audit --auditor --genesis": "cli/audit/day.slow.test.ts",
   "swarm audit --keys --genesis -o": "cli/audit/day.slow.test.ts",
@@ -61,5 +64,5 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm promote": "cli/swarms/rollout.test.ts",
   "swarm restart": "cli/swarms/swarm-actions.test.ts",
   "swarm resume": "cli/swarms/rollout.test.ts",
-  "swarm wake": "e2e/operator/main.ts",
+  "swarm wake": "e2e/operator/operator.e2e.ts",
 };

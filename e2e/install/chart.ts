@@ -10,10 +10,10 @@ import { parse, parseAllDocuments, stringify } from "yaml";
 import { type ProcessResult, runProcess } from "../../lib/testing/run-process.ts";
 import { pods } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, type JsonRecord, numberAt, pathOf, textAt } from "../../operator/kube/objects.ts";
-import packageJson from "../../package.json" with { type: "json" };
 import { startOperatorProcess, writeAccountKubeconfig } from "../api/operator-process.ts";
 import { loadQuickstartManifest } from "../api/quickstart-manifest.ts";
 import { assertThat, bodyOf, pollUntil, type Suite } from "../api/suite.ts";
+import { scenario } from "../fixtures.ts";
 import { testEditorPolicy } from "./editor-policy.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -45,8 +45,8 @@ const allValues = {
   monitoring: { enabled: true, runbooks: "https://bank.example/runbooks", labels: { release: "prometheus" } },
 };
 
-export async function runChartScenarios(suite: Suite, program: string): Promise<void> {
-  const { scenario, plane, kubectl } = suite;
+export function defineChartScenarios(suite: Suite, program: string): void {
+  const { plane, kubectl } = suite;
   const helm = async (...args: readonly string[]) => {
     const { code, stdout, stderr } = await runHelm(program, plane.directory, plane.kubeconfig, args);
     assertThat(code === 0, `helm ${args.join(" ")}: ${stderr || stdout}`);
@@ -57,7 +57,7 @@ export async function runChartScenarios(suite: Suite, program: string): Promise<
 
   // The packaged chart, in which files replace the link to the definitions.
   const packed = join(plane.directory, `${release}-${packageJson.version}.tgz`);
-  await scenario("chart: helm lint --strict and package; invalid values are rejected", async () => {
+  scenario("helm lint --strict and package; invalid values are rejected", async () => {
     await helm("lint", "--strict", source);
     await helm("lint", "--strict", source, "--values", all);
     await helm("package", source, "--destination", plane.directory);
@@ -70,7 +70,7 @@ export async function runChartScenarios(suite: Suite, program: string): Promise<
     return "with the defaults and with every value";
   });
 
-  await scenario("chart: it installs what the plain manifests install", async () => {
+  scenario("it installs what the plain manifests install", async () => {
     const plain = ["--set", "crds.enabled=false"];
     const cluster = await helm("template", release, packed, "-n", namespace, ...plain);
     assertSameObjects(cluster, readFileSync(join(root, "manifests/operator/cluster.yaml"), "utf8"));
@@ -80,8 +80,8 @@ export async function runChartScenarios(suite: Suite, program: string): Promise<
     return "for a whole cluster and for one namespace";
   });
 
-  await scenario(
-    "chart: alerts and dashboards are monitoring/'s, and lead to the runbooks where they are served",
+  scenario(
+    "alerts and dashboards are monitoring/'s, and lead to the runbooks where they are served",
     async () => {
       const rendered = await helm(
         "template",
@@ -111,7 +111,7 @@ export async function runChartScenarios(suite: Suite, program: string): Promise<
     },
   );
 
-  await scenario("chart: each release has its own lease, even in a shared namespace", async () => {
+  scenario("each release has its own lease, even in a shared namespace", async () => {
     const leaseOf = async (name: string, ...args: readonly string[]) => {
       const rendered = await helm(
         "template",
@@ -130,7 +130,7 @@ export async function runChartScenarios(suite: Suite, program: string): Promise<
     return leases.join(", ");
   });
 
-  await scenario("chart: installed with every value in two namespaces, and uninstalled", async () => {
+  scenario("installed with every value in two namespaces, and uninstalled", async () => {
     for (const each of allValues.namespaces) await kubectl(["create", "namespace", each]);
     // The server does not know PodMonitors.
     const args = ["-n", "payments", "--values", all, "--set", "monitoring.enabled=false,crds.enabled=false"];
@@ -140,7 +140,7 @@ export async function runChartScenarios(suite: Suite, program: string): Promise<
   });
 
   let uid = "";
-  await scenario("chart: installed; its pods pass the restricted standard, its operator leads, helm test", async () => {
+  scenario("installed; its pods pass the restricted standard, its operator leads, helm test", async () => {
     await kubectl(["create", "namespace", namespace]);
     await kubectl(["label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted"]);
     await helm("install", release, packed, "-n", namespace);
@@ -169,14 +169,14 @@ export async function runChartScenarios(suite: Suite, program: string): Promise<
     }
   });
 
-  await scenario("chart: swarm editors are limited to the allowlists; existing values stay valid", async () => {
+  scenario("swarm editors are limited to the allowlists; existing values stay valid", async () => {
     await kubectl(["create", "namespace", swarmNamespace]);
     return testEditorPolicy(suite, swarmNamespace, (values) =>
       helm("upgrade", release, packed, "-n", namespace, "--set", values),
     );
   });
 
-  await scenario("chart: an upgrade updates the CRDs and preserves swarms", async () => {
+  scenario("an upgrade updates the CRDs and preserves swarms", async () => {
     await kubectl(["apply", "-n", swarmNamespace, "-f", "-"], stringify(loadQuickstartManifest()));
     uid = await uidOf();
     const next = join(plane.directory, "next");
@@ -198,7 +198,7 @@ export async function runChartScenarios(suite: Suite, program: string): Promise<
     return "a short name of its definition is new; the swarm has its uid";
   });
 
-  await scenario("chart: uninstalled, swarms and definitions stay; installed again, it takes them over", async () => {
+  scenario("uninstalled, swarms and definitions stay; installed again, it takes them over", async () => {
     await helm("uninstall", release, "-n", namespace);
     assertThat((await uidOf()) === uid, "the swarm was recreated");
     const { code } = await plane.kubectl(["get", "-n", namespace, `deploy/${account}`]);

@@ -6,70 +6,72 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
+import { beforeAll } from "vitest";
 import { textAt } from "../../operator/kube/objects.ts";
 import { mountPath, relativePath } from "../../operator/objects/mounts.ts";
-import { assertThat, type Suite } from "../api/suite.ts";
+import { assertThat } from "../api/suite.ts";
 import { runDocCommands } from "../doc-runner.ts";
+import { scenario } from "../fixtures.ts";
 import { runContainer, type UnpackedImage, unpackImage } from "./container.ts";
 
 const root = join(import.meta.dirname, "../..");
 
-export async function runImageScenarios({ scenario }: Suite): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), "swarm-image-"));
-  try {
-    let unpacked: UnpackedImage | undefined;
-    await scenario("image: two builds give the same bytes", async () => {
-      const first = parseBuildOutput(
-        await runDocCommands("operations/install.md#the-image", { directory: root, env: process.env }),
-      );
-      const second = await buildImage(join(directory, "b"), 0o077);
-      assertThat(first.digest === second.digest, `${first.digest} and ${second.digest}`);
-      assertThat(readFileSync(first.archive).equals(readFileSync(second.archive)), "the archives differ");
-      unpacked = unpackImage(first.archive, directory);
-      return `${first.digest}, ${first.sizes}`;
-    });
-    await scenario("image: everything in it is listed, with its licence", async () => {
-      if (!unpacked) throw new Error("there is no image");
-      const { components } = JSON.parse(readFileSync(join(unpacked.root, "app/validator-swarm.cdx.json"), "utf8"));
-      const terms = new Set(readFileSync(join(unpacked.root, "app/LICENSES.txt"), "utf8").split("\n"));
-      const names: readonly string[] = components.map(
-        ({ name, version }: { readonly name: string; readonly version?: string }) =>
-          [name, version ?? []].flat().join(" "),
-      );
-      const without = names.filter((name) => !terms.has(name));
-      assertThat(
-        names.length > 100 && without.length === 0,
-        `of ${names.length} without a licence: ${without.join(", ")}`,
-      );
-      return `${names.length} components`;
-    });
-    await scenario("image: every program runs from its files alone, read-only and unprivileged", async () => {
-      if (!unpacked) throw new Error("there is no image");
-      const expectedOutput = { operator: "--image", validator: "--config", checkpoint: "verify", gateway: "--config" };
-      for (const [program, word] of Object.entries(expectedOutput)) {
-        // The gateway has no `--help`: without arguments it names what it needs.
-        const args = program === "gateway" ? [] : ["--help"];
-        const { text } = await runToCompletion(unpacked, [`/app/${program}.mjs`, ...args]);
-        assertThat(text.includes(word), `${program}: ${text}`);
-      }
-      return Object.keys(expectedOutput).join(", ");
-    });
-    await scenario("image: a validator makes its keys in its volume and ends on SIGTERM", () => {
-      if (!unpacked) throw new Error("there is no image");
-      return testKeyGeneration(unpacked, directory);
-    });
-    await scenario("image: runs under an arbitrary UID, as on OpenShift", async () => {
-      if (!unpacked) throw new Error("there is no image");
-      const chosen = { ...unpacked, config: { ...unpacked.config, User: "1000650000:0" } };
-      const home = await runToCompletion(chosen, ["--print", "os.homedir()"]);
-      assertThat(home.code === 0 && home.text === "/\n", home.text);
-      const workDirectory = join(directory, "chosen");
-      mkdirSync(workDirectory);
-      return testKeyGeneration(chosen, workDirectory);
-    });
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+export function defineImageScenarios(): void {
+  let directory: string;
+  beforeAll(() => {
+    directory = mkdtempSync(join(tmpdir(), "swarm-image-"));
+    return () => rmSync(directory, { recursive: true });
+  });
+  let unpacked: UnpackedImage | undefined;
+  scenario("two builds give the same bytes", async () => {
+    const first = parseBuildOutput(
+      await runDocCommands("operations/install.md#the-image", { directory: root, env: process.env }),
+    );
+    const second = await buildImage(join(directory, "b"), 0o077);
+    assertThat(first.digest === second.digest, `${first.digest} and ${second.digest}`);
+    assertThat(readFileSync(first.archive).equals(readFileSync(second.archive)), "the archives differ");
+    unpacked = unpackImage(first.archive, directory);
+    return `${first.digest}, ${first.sizes}`;
+  });
+  scenario("everything in it is listed, with its licence", async () => {
+    if (!unpacked) throw new Error("there is no image");
+    const { components } = JSON.parse(readFileSync(join(unpacked.root, "app/validator-swarm.cdx.json"), "utf8"));
+    const terms = new Set(readFileSync(join(unpacked.root, "app/LICENSES.txt"), "utf8").split("\n"));
+    const names: readonly string[] = components.map(
+      ({ name, version }: { readonly name: string; readonly version?: string }) =>
+        [name, version ?? []].flat().join(" "),
+    );
+    const without = names.filter((name) => !terms.has(name));
+    assertThat(
+      names.length > 100 && without.length === 0,
+      `of ${names.length} without a licence: ${without.join(", ")}`,
+    );
+    return `${names.length} components`;
+  });
+  scenario("every program runs from its files alone, read-only and unprivileged", async () => {
+    if (!unpacked) throw new Error("there is no image");
+    const expectedOutput = { operator: "--image", validator: "--config", checkpoint: "verify", gateway: "--config" };
+    for (const [program, word] of Object.entries(expectedOutput)) {
+      // The gateway has no `--help`: without arguments it names what it needs.
+      const args = program === "gateway" ? [] : ["--help"];
+      const { text } = await runToCompletion(unpacked, [`/app/${program}.mjs`, ...args]);
+      assertThat(text.includes(word), `${program}: ${text}`);
+    }
+    return Object.keys(expectedOutput).join(", ");
+  });
+  scenario("a validator makes its keys in its volume and ends on SIGTERM", () => {
+    if (!unpacked) throw new Error("there is no image");
+    return testKeyGeneration(unpacked, directory);
+  });
+  scenario("runs under an arbitrary UID, as on OpenShift", async () => {
+    if (!unpacked) throw new Error("there is no image");
+    const chosen = { ...unpacked, config: { ...unpacked.config, User: "1000650000:0" } };
+    const home = await runToCompletion(chosen, ["--print", "os.homedir()"]);
+    assertThat(home.code === 0 && home.text === "/\n", home.text);
+    const workDirectory = join(directory, "chosen");
+    mkdirSync(workDirectory);
+    return testKeyGeneration(chosen, workDirectory);
+  });
 }
 
 /** Uses an unusual umask and directory, which must not change the result. */

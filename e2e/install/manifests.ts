@@ -2,13 +2,14 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { installCrds, type Suite } from "../api/suite.ts";
+import { scenario } from "../fixtures.ts";
 
 const root = join(import.meta.dirname, "../..");
 const namespace = "examples";
 
-export async function runManifestScenarios(suite: Suite): Promise<void> {
-  const { scenario, kubectl } = suite;
-  await scenario("manifests: the server admits every one of them", async () => {
+export function defineManifestScenarios(suite: Suite): void {
+  const { kubectl } = suite;
+  scenario("the server admits every one of them", async () => {
     await kubectl(["create", "namespace", namespace]);
     await installCrds(suite);
     const files = readdirSync(join(root, "manifests")).filter((name) => name.endsWith(".yaml"));

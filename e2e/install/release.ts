@@ -1,99 +1,99 @@
 /** Makes and verifies a release in a clone, as docs/operations/releases.md says, and runs the plugin by its name. */
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { beforeAll } from "vitest";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { assertThat, type Suite } from "../api/suite.ts";
 import { installPackages } from "../cluster/apt-packages.ts";
 import { copySources } from "../commands/clean-checkout.ts";
 import type { Tools } from "../control-plane/build.ts";
 import { runDocCommands, type Terminal } from "../doc-runner.ts";
+import { scenario } from "../fixtures.ts";
 
-export async function runReleaseScenarios({ scenario, plane }: Suite, { kubectl, helm }: Tools): Promise<void> {
-  installPackages(["minisign"], console.log);
-  const home = mkdtempSync(join(tmpdir(), "swarm-release-"));
-  const clone = copySources();
+export function defineReleaseScenarios({ plane }: Suite, { kubectl, helm }: Tools): void {
+  const home = join(plane.directory, "release-home");
+  let clone: string;
   const bin = join(home, ".local/bin");
   const env = { PATH: `${bin}:${process.env["PATH"]}`, HOME: home, KUBECONFIG: plane.kubeconfig };
   const files = join(home, "release");
   const bank: Terminal = { directory: files, env };
-  try {
+  beforeAll(() => {
+    installPackages(["minisign"], console.log);
+    clone = copySources();
     mkdirSync(bin, { recursive: true });
     symlinkSync(kubectl, join(bin, "kubectl"));
     commitWorkingTree(clone, home);
     execFileSync("minisign", ["-G", "-W", "-p", join(home, "validator-swarm.pub"), "-s", join(home, "release.key")]);
+  });
 
-    await scenario("release: one command makes and signs it, the same bytes each time", async () => {
-      const outputDirectory = join(clone, "dist/release");
-      const make = async (directory: string) => {
-        await runDocCommands("operations/releases.md#make-a-release", { directory: clone, env });
-        cpSync(outputDirectory, directory, { recursive: true });
-        rmSync(outputDirectory, { recursive: true });
-      };
-      const again = join(home, "again");
-      for (const directory of [files, again]) await make(directory);
-      const names = readdirSync(files);
-      const differing = names.filter(
-        (name) => !readFileSync(join(files, name)).equals(readFileSync(join(again, name))),
-      );
-      assertThat(differing.length === 0, `${differing.join(", ")} differ in the second build`);
-      return names.join(", ");
-    });
+  scenario("one command makes and signs it, the same bytes each time", async () => {
+    const outputDirectory = join(clone, "dist/release");
+    const make = async (directory: string) => {
+      await runDocCommands("operations/releases.md#make-a-release", { directory: clone, env });
+      cpSync(outputDirectory, directory, { recursive: true });
+      rmSync(outputDirectory, { recursive: true });
+    };
+    const again = join(home, "again");
+    for (const directory of [files, again]) await make(directory);
+    const names = readdirSync(files);
+    const differing = names.filter(
+      (name) => !readFileSync(join(files, name)).equals(readFileSync(join(again, name))),
+    );
+    assertThat(differing.length === 0, `${differing.join(", ")} differ in the second build`);
+    return names.join(", ");
+  });
 
+  scenario("a bank checks it without a network; a changed byte is refused", async () => {
     cpSync(join(home, "validator-swarm.pub"), join(files, "validator-swarm.pub"));
-    await scenario("release: a bank checks it without a network; a changed byte is refused", async () => {
-      const output = await runDocCommands("operations/releases.md#check-a-release", bank);
-      const [image = ""] = readdirSync(files).filter((name) => name.endsWith(".oci.tar"));
-      for (const name of [image, "SHA256SUMS", "SHA256SUMS.minisig"]) {
-        const file = join(files, name);
-        const before = readFileSync(file);
-        const after = Buffer.from(before);
-        after.writeUInt8(after.readUInt8(after.length >> 1) ^ 1, after.length >> 1);
-        writeFileSync(file, after);
-        const refusal = await runDocCommands("operations/releases.md#check-a-release", bank).then(
-          () => undefined,
-          (error: Error) => error.message,
-        );
-        assertThat(refusal !== undefined, `${name} is accepted despite a changed byte`);
-        writeFileSync(file, before);
-      }
-      return output.split("\n")[1] ?? "";
-    });
+    const output = await runDocCommands("operations/releases.md#check-a-release", bank);
+    const [image = ""] = readdirSync(files).filter((name) => name.endsWith(".oci.tar"));
+    for (const name of [image, "SHA256SUMS", "SHA256SUMS.minisig"]) {
+      const file = join(files, name);
+      const before = readFileSync(file);
+      const after = Buffer.from(before);
+      after.writeUInt8(after.readUInt8(after.length >> 1) ^ 1, after.length >> 1);
+      writeFileSync(file, after);
+      const refusal = await runDocCommands("operations/releases.md#check-a-release", bank).then(
+        () => undefined,
+        (error: Error) => error.message,
+      );
+      assertThat(refusal !== undefined, `${name} is accepted despite a changed byte`);
+      writeFileSync(file, before);
+    }
+    return output.split("\n")[1] ?? "";
+  });
 
-    await scenario("release: Helm accepts the packaged chart", async () => {
-      const [chart = ""] = readdirSync(files).filter((name) => /^validator-swarm-[\d.]+\.tgz$/.test(name));
-      const { code, stdout, stderr } = await runProcess(helm, ["template", "x", join(files, chart)], { env });
-      assertThat(code === 0 && stdout.includes("kind: CustomResourceDefinition"), stderr);
-      return chart;
-    });
+  scenario("Helm accepts the packaged chart", async () => {
+    const [chart = ""] = readdirSync(files).filter((name) => /^validator-swarm-[\d.]+\.tgz$/.test(name));
+    const { code, stdout, stderr } = await runProcess(helm, ["template", "x", join(files, chart)], { env });
+    assertThat(code === 0 && stdout.includes("kind: CustomResourceDefinition"), stderr);
+    return chart;
+  });
 
-    await scenario("plugin: kubectl finds it by its name, completes it, and its native code is bundled", async () => {
-      await runDocCommands("operations/install.md#the-plugin", bank);
-      const run = async (...args: readonly string[]) => {
-        const { code, stdout, stderr } = await runProcess("kubectl", args, {
-          env: { ...env, PATH: `${bin}:/usr/bin` },
-        });
-        return { code, text: stdout + stderr };
-      };
-      const help = await run("swarm", "--help");
-      assertThat(help.code === 0 && help.text.includes("Usage: kubectl swarm"), help.text);
-      const words = await run("__complete", "swarm", "sta");
-      assertThat(words.text.includes("status"), words.text);
-      // The command loads the signature library before it reads the proof, so this tests that the plugin contains it.
-      const proof = await run("swarm", "verify-proof", "none", "--genesis", "none");
-      assertThat(proof.text === "none cannot be read.\n", proof.text);
-      // The plugin also contains the program for keys in devices, which runs as a separate process.
-      const [module, pin] = ["/no-module.so", join(home, "pin")];
-      writeFileSync(pin, "1234");
-      const key = `pkcs11:token=a;object=b?module-path=${module}&pin-source=file:${pin}`;
-      const device = await run("swarm", "public-key", key);
-      assertThat(device.text.includes(`${module} is no PKCS #11 module`), device.text);
-      return help.text.split("\n")[0] ?? "";
-    });
-  } finally {
-    rmSync(home, { recursive: true });
-  }
+  scenario("plugin: kubectl finds it by its name, completes it, and its native code is bundled", async () => {
+    await runDocCommands("operations/install.md#the-plugin", bank);
+    const run = async (...args: readonly string[]) => {
+      const { code, stdout, stderr } = await runProcess("kubectl", args, {
+        env: { ...env, PATH: `${bin}:/usr/bin` },
+      });
+      return { code, text: stdout + stderr };
+    };
+    const help = await run("swarm", "--help");
+    assertThat(help.code === 0 && help.text.includes("Usage: kubectl swarm"), help.text);
+    const words = await run("__complete", "swarm", "sta");
+    assertThat(words.text.includes("status"), words.text);
+    // The command loads the signature library before it reads the proof, so this tests that the plugin contains it.
+    const proof = await run("swarm", "verify-proof", "none", "--genesis", "none");
+    assertThat(proof.text === "none cannot be read.\n", proof.text);
+    // The plugin also contains the program for keys in devices, which runs as a separate process.
+    const [module, pin] = ["/no-module.so", join(home, "pin")];
+    writeFileSync(pin, "1234");
+    const key = `pkcs11:token=a;object=b?module-path=${module}&pin-source=file:${pin}`;
+    const device = await run("swarm", "public-key", key);
+    assertThat(device.text.includes(`${module} is no PKCS #11 module`), device.text);
+    return help.text.split("\n")[0] ?? "";
+  });
 }
 
 /** Commits pending changes in the clone, so that they are tested too. */

@@ -1,5 +1,5 @@
 # A cluster with the nodes that manifests/production.yaml needs: `kind create cluster --config e2e/kubernetes/kind.yaml`, then
-# `npm run e2e -- --kubeconfig ~/.kube/config`.
+# `E2E_KUBECONFIG=~/.kube/config npm run e2e`.
 apiVersion: kind.x-k8s.io/v1alpha4
 kind: Cluster
 nodes:

@@ -25,7 +25,7 @@ const paymentsPerMessage = 20;
 const rolloutTimeoutMs = 60_000;
 const settleTimeoutMs = 30_000;
 
-export const adjacent = { name: "adjacent", minutes: 1, run };
+export const adjacent = { name: "adjacent", run };
 
 async function run({
   directory,

@@ -26,7 +26,7 @@ const paymentsPerMessage = 1_000;
 const rolloutTimeoutMs = 240_000;
 const seats = 7;
 
-export const blueGreen = { name: "blue-green", minutes: 2, run };
+export const blueGreen = { name: "blue-green", run };
 
 async function run(workspace: Workspace): Promise<string> {
   const { image } = await buildReleaseImage(nextRelease, workspace.directory);

@@ -44,7 +44,7 @@ const paymentsPerMessage = 100;
 const deadlineMs = 10_000;
 const signal = new AbortController().signal;
 
-export const canary = { name: "canary", minutes: 5, run };
+export const canary = { name: "canary", run };
 
 async function run(workspace: Workspace): Promise<string> {
   const devnet = await startSwarm(workspace, {}, { direct: false });

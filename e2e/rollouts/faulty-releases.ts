@@ -45,7 +45,7 @@ const faults: readonly Fault[] = [
   { release: brokenReleases.pretends, shadow: long, reasons: ["GreenStalled"], moved: 0 },
 ];
 
-export const faultyReleases = { name: "faulty-releases", minutes: 4, run };
+export const faultyReleases = { name: "faulty-releases", run };
 
 async function run(workspace: Workspace): Promise<string> {
   const devnet = await startSwarm(workspace, {

@@ -24,7 +24,7 @@ const timeoutMs = 120_000;
 const programs = ["validator", "gateway"];
 const missingImage = `sha256:${"0".repeat(64)}`;
 
-export const gateways = { name: "gateways", minutes: 1, run };
+export const gateways = { name: "gateways", run };
 
 async function run(workspace: Workspace): Promise<string> {
   const devnet = await startSwarm(workspace, {

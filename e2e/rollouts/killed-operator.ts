@@ -35,7 +35,7 @@ const stepTimeoutMs = 30_000;
 /** Offset of the operator's ports, after those of the devnet. */
 const operatorPortOffset = 500;
 
-export const killedOperator = { name: "killed-operator", minutes: 3, run };
+export const killedOperator = { name: "killed-operator", run };
 
 async function run(workspace: Workspace): Promise<string> {
   const { image } = await buildReleaseImage(nextRelease, workspace.directory);

@@ -63,7 +63,7 @@ export interface RestoreContext {
   readonly portBase: number;
 }
 
-export const restore = { name: "restore", minutes: 2, run };
+export const restore = { name: "restore", run };
 
 async function run({ directory, portBase }: RestoreContext): Promise<string> {
   const server = await startObjectStore(join(directory, "store"), portBase + 990, console.log);

@@ -20,7 +20,7 @@ const waitTimeoutMs = 120_000;
 const minPayments = 30_000;
 const seats = ["quickstart-eu-west-0", "quickstart-us-east-0"] as const;
 
-export const shadow = { name: "shadow", minutes: 1, run };
+export const shadow = { name: "shadow", run };
 
 async function run({
   directory,

@@ -18,7 +18,7 @@ const resultsFile = join(directory, "results.json");
  * table.
  */
 const tailLines = 80;
-const lastLines = 12;
+const lastLines = 24;
 
 const help = `npm run verify -- [--gate] [--only NAME]… [--again]
 
@@ -105,7 +105,7 @@ async function runOne(suite: Suite): Promise<void> {
     (line) => {
       output.push(line);
       if (output.length > tailLines) output.shift();
-      if (/^(passed|FAILED|──) /.test(line)) logProgress(`  ${name}: ${line}`);
+      if (/^(passed|FAILED|──| [✓×]) /.test(line)) logProgress(`  ${name}: ${line.trim()}`);
     },
     stopping.signal,
   );
@@ -115,7 +115,7 @@ async function runOne(suite: Suite): Promise<void> {
   if (!values.gate) writeFileSync(resultsFile, JSON.stringify([...results], undefined, 2));
   if (!result.passed && process.env["CI"] !== undefined) {
     console.log(output.join("\n"));
-    const failureLines = output.filter((line) => !/^(\d+ )?passed /.test(line));
+    const failureLines = output.filter((line) => !/^((\d+ )?passed | ✓ |\s*$)/.test(line));
     failureTails.push(`\n${name}:\n${failureLines.slice(-lastLines).join("\n")}\n`);
   }
   logProgress(formatRow(suite));

@@ -22,6 +22,13 @@ test("a suite's exit code decides its result, and its output goes to its log", a
   expect(readFileSync(log, "utf8")).toBe("2 passed, 1 failed\n");
 });
 
+test.each([
+  ["\u001b[2m      Tests \u001b[22m 12 passed (12)", "12 passed, 0 failed"],
+  ["      Tests  1 failed | 2 passed | 3 skipped (6)", "2 passed, 1 failed, 3 skipped"],
+])("counts are read from vitest's summary %j", async (line, verdict) => {
+  expect(await run(`console.log(${JSON.stringify(line)})`)).toMatchObject({ verdict });
+});
+
 test("stopping a suite kills every process that it started", async () => {
   const stop = new AbortController();
   const child = `require("node:child_process").spawn(process.execPath, ["-e", "setInterval(() => {}, 1000)"])`;

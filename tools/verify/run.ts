@@ -5,6 +5,7 @@ import { constants, setPriority } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { finished } from "node:stream/promises";
+import { stripVTControlCharacters } from "node:util";
 import type { Suite } from "./suites.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -20,7 +21,7 @@ const killAfterMs = 30_000;
 export interface Result {
   readonly passed: boolean;
   readonly seconds: number;
-  /** The suite's last line, `N passed, N failed`; empty when it has none. */
+  /** The suite's last counts, as `N passed, N failed`; empty when it has none. */
   readonly verdict: string;
 }
 
@@ -60,8 +61,9 @@ export async function runSuite(
   let verdict = "";
   for (const stream of [child.stdout, child.stderr]) {
     stream.pipe(file, { end: false });
-    createInterface(stream).on("line", (line) => {
-      if (/^\d+ passed, \d+ failed/.test(line)) verdict = line;
+    createInterface(stream).on("line", (coloured) => {
+      const line = stripVTControlCharacters(coloured);
+      verdict = parseVerdict(line) ?? verdict;
       onLine(line);
     });
   }
@@ -76,6 +78,15 @@ export async function runSuite(
   file.end();
   await finished(file);
   return { passed: code === 0 && !ended.aborted, seconds: (performance.now() - started) / 1_000, verdict };
+}
+
+/** Reads `N passed, N failed`, or vitest's `Tests  1 failed | 2 passed | 3 skipped (6)`. */
+function parseVerdict(line: string): string | undefined {
+  if (/^\d+ passed, \d+ failed/.test(line)) return line;
+  if (!/^ +Tests {2}\d/.test(line)) return undefined;
+  const count = (state: string) => Number(new RegExp(`(\\d+) ${state}`).exec(line)?.[1] ?? 0);
+  const skipped = count("skipped") > 0 ? `, ${count("skipped")} skipped` : "";
+  return `${count("passed")} passed, ${count("failed")} failed${skipped}`;
 }
 
 /** Linux divides processor time among sessions before it considers priorities. */

@@ -20,7 +20,8 @@ const newest = { KUBERNETES: "newest" };
 
 /** These suites need only npm, and do not wait for `programs`. */
 const npmOnly: readonly Suite[] = [
-  { name: "test", npm: ["test"], minutes: 4 },
+  { name: "test", npm: ["test"], minutes: 2 },
+  { name: "slow", npm: script("test:slow"), minutes: 3 },
   { name: "start", npm: ["start", "--", "--once"], minutes: 0.2 },
   { name: "console", npm: script("e2e:console"), minutes: 1 },
   { name: "commands", npm: script("e2e:commands"), minutes: 2 },
@@ -41,7 +42,7 @@ export const allSuites: readonly Suite[] = [
   { name: "stores", npm: script("e2e:stores"), minutes: 3, needsPrograms: true },
   { name: "rollouts", npm: script("e2e:rollouts"), minutes: 14, needsPrograms: true },
   { name: "kubernetes", npm: script("e2e"), minutes: 15, needsPrograms: true },
-  { name: "first-payment", npm: script("e2e", "--only", "first-payment"), minutes: 4, needsPrograms: true },
+  { name: "first-payment", npm: script("e2e:first-payment"), minutes: 4, needsPrograms: true },
   { name: "api", npm: script("e2e:api"), minutes: 4, needsPrograms: true },
   { name: "install", npm: script("e2e:install"), minutes: 3, needsPrograms: true },
   { name: "api-newest", npm: script("e2e:api"), env: newest, minutes: 14, needsPrograms: true },

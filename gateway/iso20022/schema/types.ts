@@ -1,4 +1,4 @@
-/** The types of the official schemas, read from the generated tables (`node e2e/schemas/main.ts --write`). */
+/** The types of the official schemas, read from the generated tables (`node e2e/schemas/write-tables.ts`). */
 import { ROOTS, TYPES } from "./tables.ts";
 import { type ValueType, valueType } from "./values.ts";
 

@@ -1,17 +1,15 @@
 /**
  * `npm run e2e:gateways`: a bank sends each of 1,000 payments to both gateways of a swarm of real processes, one of
  * which is killed with SIGKILL in the middle. Every payment has to be made once, and both gateways have to report the
- * same to every bank. Ends with `N passed, N failed`.
+ * same to every bank.
  */
 import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { mkdtempSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { beforeAll } from "vitest";
 import { writeFile } from "../../gateway/testing/files.ts";
 import { sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
-import { banks, type GatewayProcess, startSwarm } from "../attacks/swarm.ts";
-import { createScenarios } from "../scenario-runner.ts";
+import { banks, type GatewayProcess, type Swarm, startSwarm } from "../attacks/swarm.ts";
+import { scenario, useCleanup, useLogDirectory } from "../fixtures.ts";
 import { openBank } from "./bank-client.ts";
 
 const portBase = 24_600;
@@ -41,12 +39,23 @@ const payments = Array.from({ length: count }, (_, i): Payment => {
   return { messageId, uetr, file: fileOf(messageId, `TX-${i}`, uetr) };
 });
 
-const directory = mkdtempSync(join(tmpdir(), "gateways-"));
-// One gateway sends the payments in bundles, the other sends the same payments signed with their banks' own keys.
-const swarm = await startSwarm(directory, portBase, ["delegate", "banks"]);
-const { ca, certificates } = swarm.target;
-const [payer, payee] = [openBank(ca, certificates.payer), openBank(ca, certificates.payee)];
-const [victim, other] = swarm.gateways as [GatewayProcess, GatewayProcess];
+const directory = useLogDirectory("gateways-");
+const defer = useCleanup();
+let swarm: Swarm;
+let payer: ReturnType<typeof openBank>;
+let payee: typeof payer;
+let victim: GatewayProcess;
+let other: GatewayProcess;
+beforeAll(async () => {
+  // One gateway sends the payments in bundles, the other sends the same payments signed with their banks' own keys.
+  swarm = await startSwarm(directory, portBase, ["delegate", "banks"]);
+  defer(() => swarm.close());
+  const { ca, certificates } = swarm.target;
+  [payer, payee] = [openBank(ca, certificates.payer), openBank(ca, certificates.payee)];
+  [victim, other] = swarm.gateways as [GatewayProcess, GatewayProcess];
+  defer(() => payer.close());
+  defer(() => payee.close());
+});
 
 /** Sends a file until it is accepted, as a bank does after 429 or 503. */
 async function submitFile({ clients }: GatewayProcess, file: string): Promise<void> {
@@ -136,15 +145,7 @@ async function assertPaidOnce(): Promise<void> {
 }
 
 const scenarios = { "a gateway killed in the middle": killOne, "first with a UETR, then without": resubmitWithoutUetr };
-const { scenario, end } = createScenarios();
-try {
-  for (const [name, run] of Object.entries(scenarios))
-    await scenario(name, () =>
-      withScaledTimeout(settleTimeoutMs, () => "not every payment was reported in time", run()),
-    );
-} finally {
-  payer.close();
-  payee.close();
-  await swarm.close();
-}
-end(directory);
+for (const [name, run] of Object.entries(scenarios))
+  scenario(name, () =>
+    withScaledTimeout(settleTimeoutMs, () => "not every payment was reported in time", run()),
+  );

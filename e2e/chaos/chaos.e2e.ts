@@ -1,37 +1,46 @@
 /**
  * `npm run e2e:chaos`: runs experiments of `chaos/` on a swarm of their own, as a person would. Every hypothesis has to
- * hold. With `--write-schemas` it only updates the copy of Chaos Mesh's schemas. Ends with `N passed, N failed`.
+ * hold.
  */
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { beforeEach } from "vitest";
 import { startStopwatch } from "../../lib/testing/scaled-clock.ts";
 import { copyExperiments, findExceededBounds } from "../chaos-bounds.ts";
-import { createScenarios } from "../scenario-runner.ts";
+import { scenario, useCleanup } from "../fixtures.ts";
 import { checkSchemas } from "./schemas.ts";
 
 const root = join(import.meta.dirname, "../..");
 /** One experiment of each kind that works on one machine; `e2e:crashes` kills processes, `e2e:rollouts` delays links. */
 const experiments = ["region-partition", "io-fault", "clock-skew", "pod-kill"];
-const { scenario, end } = createScenarios();
 
-if (process.argv.includes("--write-schemas")) process.exit(checkSchemas(true) ? 0 : 1);
-await scenario("chaos/schemas.json matches the Chaos Mesh CRDs", async () => {
+scenario("chaos/schemas.json matches the Chaos Mesh CRDs", async () => {
   if (!checkSchemas(false))
-    throw new Error("chaos/schemas.json is not what Chaos Mesh defines: npm run e2e:chaos -- --write-schemas");
-  return "";
+    throw new Error("chaos/schemas.json is not what Chaos Mesh defines: node e2e/chaos/write-schemas.ts");
 });
 
-const files = copyExperiments(experiments);
-const runner = spawn(process.execPath, ["chaos/main.ts", "--output", "json", ...files], {
-  cwd: root,
-  stdio: ["ignore", "pipe", "inherit"],
-  // Nothing runs in this directory, so the runner starts a swarm of its own.
-  env: { ...process.env, SWARM_DIR: join(root, ".cache/e2e-chaos") },
+const defer = useCleanup();
+let results: AsyncIterator<string>;
+// The selected experiments share one runner, which starts with the first of them.
+beforeEach(({ task }) => {
+  const selected = task.file.tasks.filter(({ name, mode }) => experiments.includes(name) && mode !== "skip");
+  if (task.name !== selected[0]?.name) return;
+  const files = copyExperiments(selected.map(({ name }) => name));
+  const runner = spawn(process.execPath, ["chaos/main.ts", "--output", "json", ...files], {
+    cwd: root,
+    stdio: ["ignore", "pipe", "inherit"],
+    // Nothing runs in this directory, so the runner starts a swarm of its own.
+    env: { ...process.env, SWARM_DIR: join(root, ".cache/e2e-chaos") },
+  });
+  const exited = once(runner, "exit");
+  defer(() => exited);
+  results = createInterface(runner.stdout)[Symbol.asyncIterator]();
 });
-const results = createInterface(runner.stdout)[Symbol.asyncIterator]();
+
 for (const name of experiments)
-  await scenario(name, async () => {
+  scenario(name, async () => {
     const watch = startStopwatch();
     const { value, done } = await results.next();
     if (done) throw new Error("the experiment did not run; see standard error");
@@ -48,4 +57,3 @@ for (const name of experiments)
       `${safety.acknowledged} acknowledged messages settled, no double vote among ${safety.votes}`
     );
   });
-end();

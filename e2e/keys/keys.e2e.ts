@@ -1,31 +1,26 @@
 /**
  * `npm run e2e:keys`: keys on a PKCS #11 token of SoftHSM2. Runs the commands of docs/operations/hardware-keys.md and every test
- * that needs a token, and measures signatures per second. Installs missing packages as root on Debian or Ubuntu. Ends
- * with `N passed, N failed`.
+ * that needs a token, and measures signatures per second. Installs missing packages as root on Debian or Ubuntu.
  */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
+import { beforeAll } from "vitest";
 import { createKeyring } from "../../lib/keys/keyring.ts";
 import { createSoftHsm, softHsmModule, userPin } from "../../lib/keys/testing/softhsm.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { installPackages } from "../cluster/apt-packages.ts";
 import { runDocCommands } from "../doc-runner.ts";
-import { createScenarios } from "../scenario-runner.ts";
+import { scenario } from "../fixtures.ts";
 
 const root = join(import.meta.dirname, "../..");
 
-const scenarios: Readonly<Record<string, () => Promise<string>>> = {
-  page: testDocumentedCommands,
-  tests: runSoftHsmTests,
-  speed: measureSigningRate,
-};
+beforeAll(() => void installPackages(["opensc", "softhsm2"], console.log));
 
-installPackages(["opensc", "softhsm2"], console.log);
-const { scenario, end } = createScenarios();
-for (const [name, run] of Object.entries(scenarios)) await scenario(name, run);
-end();
+scenario("the documented commands work", testDocumentedCommands);
+scenario("the tests that need a token pass", runSoftHsmTests);
+scenario("signing speed", measureSigningRate);
 
 async function testDocumentedCommands(): Promise<string> {
   const device = createSoftHsm();

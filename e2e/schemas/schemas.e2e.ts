@@ -1,12 +1,12 @@
 /**
  * `npm run e2e:schemas`: compares the gateway's validation against the official schemas with a third-party checker's,
- * and validates what the gateway writes. `--write` generates the gateway's tables again, `--documents N` sets how many
- * documents of each version are compared.
+ * and validates what the gateway writes. DOCUMENTS sets how many documents of each version are compared.
  */
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
+import { beforeAll, test } from "vitest";
 import { parseCreditTransfer } from "../../gateway/iso20022/parse.ts";
+import { expectNoFaults, scenario } from "../fixtures.ts";
 import { generateDocument } from "./document-generator.ts";
 import { collectGatewayOutputs } from "./gateway-outputs.ts";
 import { mutateDocument } from "./mutations.ts";
@@ -15,35 +15,27 @@ import { createSeededRandom } from "./random.ts";
 import { renderTables, tablesFile } from "./table-generator.ts";
 import { installXmllint, validateGatewayOutput, validateWithXmllint } from "./xmllint.ts";
 
-const { values } = parseArgs({
-  options: { write: { type: "boolean", default: false }, documents: { type: "string", default: "2000" } },
-});
 const root = join(import.meta.dirname, "../..");
-let failed = 0;
-const check = (what: string, faults: readonly string[]): void => {
-  console.log(`${faults.length === 0 ? "passed" : "FAILED"}  ${what}`);
-  for (const fault of faults.slice(0, 5)) console.log(`        ${fault}`);
-  if (faults.length > 0) failed += 1;
-};
+const documentCount = Number(process.env["DOCUMENTS"] ?? 2_000);
 
-const tables = renderTables();
-if (values.write) writeFileSync(join(root, tablesFile), tables);
-const isCurrent = readFileSync(join(root, tablesFile), "utf8") === tables;
-check("the tables are those of the schemas", isCurrent ? [] : ["node e2e/schemas/main.ts --write"]);
+beforeAll(() => void installXmllint());
 
-installXmllint();
+test("the tables are those of the schemas", () => {
+  if (readFileSync(join(root, tablesFile), "utf8") !== renderTables())
+    throw new Error(`${tablesFile} is stale: run node e2e/schemas/write-tables.ts`);
+});
+
 for (const message of supportedMessages.filter((name) => name.startsWith("pacs.")))
-  compareWithXmllint(message, Number(values.documents));
+  scenario(`${message}: the gateway and libxml2 agree`, () => compareWithXmllint(message, documentCount));
 
-for (const [message, written] of await collectGatewayOutputs(createSeededRandom(1), 600)) {
-  check(`${written.length} of what a gateway wrote are valid ${message}`, validateGatewayOutput(message, written));
-}
-
-console.log(`${failed === 0 ? "everything" : "not everything"} holds`);
-process.exitCode = failed === 0 ? 0 : 1;
+scenario("everything that a gateway writes is valid", async () =>
+  [...(await collectGatewayOutputs(createSeededRandom(1), 600))]
+    .map(([message, all]) => expectNoFaults(`${all.length} valid ${message}`, validateGatewayOutput(message, all)))
+    .join(", "),
+);
 
 /** The gateway has to refuse whatever the schema refuses; it may refuse more only by rules that no schema contains. */
-function compareWithXmllint(message: string, count: number): void {
+function compareWithXmllint(message: string, count: number): string {
   const random = createSeededRandom(Number(message.slice(-2)));
   const documents = Array.from({ length: count }, (_, at) => {
     const valid = generateDocument(message, random);
@@ -57,7 +49,7 @@ function compareWithXmllint(message: string, count: number): void {
     return [`${reference === undefined ? `wrongly rejected: ${own}` : `wrongly accepted: ${reference}`}\n${document}`];
   });
   const refused = verdicts.filter((verdict) => verdict !== undefined).length;
-  check(`${message}: ${count} documents, ${refused} of them invalid, get the same result as in libxml2`, faults);
+  return expectNoFaults(`${count} documents, ${refused} of them invalid`, faults);
 }
 
 /** The gateway's fault for a document, if a schema could express it. */

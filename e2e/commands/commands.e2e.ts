@@ -1,14 +1,13 @@
 /**
  * `npm run e2e:commands`: runs the commands of the documentation in a clean copy of the repository: README.md's block
- * as it is, and a short run of every program that no other suite runs. Ends with `N passed, N failed`.
+ * as it is, and a short run of every program that no other suite runs.
  */
 import { delimiter, join } from "node:path";
-import { parseArgs } from "node:util";
+import { beforeAll, test } from "vitest";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { scaleInterval } from "../../lib/testing/scaled-clock.ts";
 import { startDevnetProcess } from "../console/devnet-process.ts";
 import { runDocCommands } from "../doc-runner.ts";
-import { createScenarios } from "../scenario-runner.ts";
 import { copySources } from "./clean-checkout.ts";
 import { quickstartCommands, smokeCommands } from "./smoke-commands.ts";
 
@@ -17,33 +16,14 @@ const portBase = 17_400;
 /** Time after which a run counts as hanging. */
 const timeoutSeconds = scaleInterval(120_000) / 1_000;
 
-const scenarios: Readonly<Record<string, () => Promise<unknown>>> = {
-  quickstart,
-  ...Object.fromEntries(Object.entries(smokeCommands).map(([name, commands]) => [name, () => runShell(commands)])),
-};
-
-const help = `npm run e2e:commands -- [--only NAME]…
-
-${Object.keys(scenarios)
-  .map((name) => `  ${name}`)
-  .join("\n")}`;
-
-const { values } = parseArgs({
-  options: { only: { type: "string", multiple: true }, help: { type: "boolean", default: false } },
-});
-const unknown = values.only?.find((name) => !(name in scenarios));
-if (values.help || unknown !== undefined) {
-  if (unknown !== undefined) console.error(`There is no scenario ${unknown}.\n`);
-  console.log(help);
-  process.exit(unknown === undefined ? 0 : 2);
-}
-
-const directory = copySources();
 const env = withoutNpmEnv(process.env);
-const { scenario, end } = createScenarios();
-for (const [name, run] of Object.entries(scenarios))
-  if (!values.only || values.only.includes(name)) await scenario(name, () => run().then(() => ""));
-end();
+let directory: string;
+beforeAll(() => {
+  directory = copySources();
+});
+
+test("quickstart", quickstart);
+for (const [name, commands] of Object.entries(smokeCommands)) test(name, () => runShell(commands));
 
 async function quickstart(): Promise<void> {
   const devnet = await startDevnetProcess(join(directory, ".swarm"), portBase, directory);

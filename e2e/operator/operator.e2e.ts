@@ -1,17 +1,18 @@
 /**
  * `npm run e2e:operator`: kills the devnet's operator and validators at random moments, and removes volumes. Takes
- * about 5 minutes. Ends with `N passed, N failed`. `--seed N` reproduces a run's timing.
+ * about 5 minutes. `SEED=N` reproduces a run's timing.
  */
 import { execFile } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { parseArgs, promisify } from "node:util";
+import { promisify } from "node:util";
+import { afterAll } from "vitest";
 import { lastVotes, votesAfter } from "../../chaos/runner/vote-log.ts";
 import { createRandom } from "../../lib/random.ts";
 import { scaledNow, scaleInterval, sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
-import { createScenarios } from "../scenario-runner.ts";
+import { createRandom as randomFrom } from "../../operator/plan/model-checker/random-walks.ts";
+import { scenario, useFailureCheck, useLogDirectory } from "../fixtures.ts";
 import {
   createDevnetHarness,
   isReconciled,
@@ -31,12 +32,10 @@ const recoveryTimeoutMs = 90_000;
  */
 const maxLastVoteDelayMs = 5_000;
 
-const { values } = parseArgs({ options: { seed: { type: "string" } } });
-const seed = Number(values.seed ?? Date.now() % 1_000_000);
-const random = createRandom(seed);
-const directory = mkdtempSync(join(tmpdir(), "e2e-operator-"));
+const seed = Number(process.env["SEED"] ?? Date.now() % 1_000_000);
+const random = randomFrom(seed);
+const directory = useLogDirectory("e2e-operator-");
 const harness = createDevnetHarness(join(directory, "swarm"), portBase);
-const { scenario, verdict, end } = createScenarios();
 /** Lost identities by name, each with the time since when it must not vote. */
 const lost = new Map<string, { readonly peerKey: string; readonly since: number }>();
 /** Measured duration of a seat handover, in scaled time. */
@@ -83,7 +82,7 @@ const loseVolume = (identity: string) => rmSync(harness.volumeOf(identity), { re
 console.log(`seed ${seed}, in ${directory}\n`);
 let running: RunningDevnet | undefined;
 
-await scenario("the operator is killed eight times while a swarm comes up", async () => {
+scenario("the operator is killed eight times while a swarm comes up", async () => {
   const moments: number[] = [];
   for (let i = 0; i < 8; i++) {
     const child = harness.launch();
@@ -102,7 +101,7 @@ await scenario("the operator is killed eight times while a swarm comes up", asyn
   return `killed after ${moments.join(", ")} ms; then ready in ${ms} ms with the first identity of each seat`;
 });
 
-await scenario("every process is killed in turn", async () => {
+scenario("every process is killed in turn", async () => {
   assertThat(running !== undefined, "nothing runs");
   const took: number[] = [];
   for (const pod of [...identities(running!.observe()), "quickstart-gateway-0"]) {
@@ -123,7 +122,7 @@ await scenario("every process is killed in turn", async () => {
   return `back and voting after ${took.join(", ")} ms`;
 });
 
-await scenario("a volume vanishes under its process", async () => {
+scenario("a volume vanishes under its process", async () => {
   assertThat(running !== undefined, "nothing runs");
   const [identity = ""] = identities(running!.observe());
   const seat = identity.replace(/-g\d+$/, "");
@@ -144,7 +143,7 @@ await scenario("a volume vanishes under its process", async () => {
   return `its last vote came ${silent} ms after; a new identity voted after ${ms} ms`;
 });
 
-await scenario("an administrator replaces a voting identity", async () => {
+scenario("an administrator replaces a voting identity", async () => {
   assertThat(running !== undefined, "nothing runs");
   const identity = identities(running!.observe()).at(-1) ?? "";
   const seat = identity.replace(/-g\d+$/, "");
@@ -161,7 +160,7 @@ await scenario("an administrator replaces a voting identity", async () => {
   return `a new identity voted after ${ms} ms`;
 });
 
-await scenario("a seat whose key equivocated has no power until an administrator replaces it", async () => {
+scenario("a seat whose key equivocated has no power until an administrator replaces it", async () => {
   assertThat(running !== undefined, "nothing runs");
   const before = identities(running!.observe());
   const identity = before[2] ?? "";
@@ -188,7 +187,7 @@ await scenario("a seat whose key equivocated has no power until an administrator
   return `reported after ${reportedMs} ms; a new identity voted ${ms} ms after the order`;
 });
 
-await scenario("a swarm hibernates and resumes from its volumes", async () => {
+scenario("a swarm hibernates and resumes from its volumes", async () => {
   assertThat(running !== undefined, "nothing runs");
   const before = identities(running!.observe());
   await runCli("hibernate", swarm);
@@ -204,7 +203,7 @@ await scenario("a swarm hibernates and resumes from its volumes", async () => {
   return `asleep after ${asleep} ms, awake after ${awake} ms`;
 });
 
-await scenario("the operator is killed six times while seats are added and removed", async () => {
+scenario("the operator is killed six times while seats are added and removed", async () => {
   assertThat(running !== undefined, "nothing runs");
   const took: number[] = [];
   for (const replicas of [7, 4]) {
@@ -221,7 +220,7 @@ await scenario("the operator is killed six times while seats are added and remov
   return `seven seats after ${took[0]} ms, four after ${took[1]} ms`;
 });
 
-await scenario("a volume vanishes and the operator is killed at that moment", async () => {
+scenario("a volume vanishes and the operator is killed at that moment", async () => {
   assertThat(running !== undefined, "nothing runs");
   const identity = identities(running!.observe())[1] ?? "";
   const seat = identity.replace(/-g\d+$/, "");
@@ -242,7 +241,7 @@ await scenario("a volume vanishes and the operator is killed at that moment", as
   return `a new identity voted ${ms} ms after the start`;
 });
 
-await scenario("a swarm is deleted and recreated from its retained volumes", async () => {
+scenario("a swarm is deleted and recreated from its retained volumes", async () => {
   assertThat(running !== undefined, "nothing runs");
   const kept = running!.observe().volumes.map(({ metadata }) => metadata.name);
   const { epoch } = readSwarm(running!.observe().swarm).status;
@@ -268,7 +267,7 @@ await scenario("a swarm is deleted and recreated from its retained volumes", asy
   return `gone after ${gone} ms; the same chain with the same identities after ${ms} ms`;
 });
 
-await scenario("more power than F is lost at once", async () => {
+scenario("more power than F is lost at once", async () => {
   assertThat(running !== undefined, "nothing runs");
   const { epoch } = readSwarm(running!.observe().swarm).status;
   const two = identities(running!.observe())
@@ -292,7 +291,7 @@ await scenario("more power than F is lost at once", async () => {
   return `reported after ${ms} ms: ${condition(running!.observe(), "QuorumAvailable")?.message}`;
 });
 
-await scenario("no lost identity signed again", async () => {
+scenario("no lost identity signed again", async () => {
   assertThat(lost.size > 0, "none was lost");
   const logs = harness.logs();
   const found = [...lost].flatMap(([identity, { peerKey, since }]) =>
@@ -302,6 +301,8 @@ await scenario("no lost identity signed again", async () => {
   return `${[...lost.keys()].join(", ")}: no vote in the logs of ${logs.size} processes`;
 });
 
-await running?.stop().catch((error: unknown) => console.log(String(error)));
-if (verdict().failed > 0) console.log(harness.output());
-end(directory);
+const hasFailed = useFailureCheck();
+afterAll(async () => {
+  await running?.stop().catch((error: unknown) => console.log(String(error)));
+  if (hasFailed()) console.log(harness.output());
+});

@@ -1,19 +1,19 @@
 /**
  * `npm run e2e:crashes`: kills real processes under load with SIGKILL: one, two of four, all four; also adds and removes
- * seats. Takes about 4 minutes. Ends with `N passed, N failed`.
+ * seats. Takes about 4 minutes.
  */
 import { execFile } from "node:child_process";
-import { mkdtempSync, readFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
+import { beforeAll } from "vitest";
 import { type Devnet, startDevnet } from "../../devnet/devnet.ts";
 import { watchGaps } from "../../devnet/load/commit-gaps.ts";
 import { findUnsettled, type Load, startLoad } from "../../devnet/load/load-generator.ts";
 import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
-import { createScenarios } from "../scenario-runner.ts";
+import { scenario, useCleanup, useLogDirectory } from "../fixtures.ts";
 
 const portBase = 18_600;
 /** Few large messages: two cores cannot execute many blocks on seven validators. */
@@ -32,7 +32,6 @@ const drainTimeoutMs = 30_000;
 /** Scaled time without a commit that proves quorum loss: with a quorum, commits are at most a tenth of it apart. */
 const stallMs = 3_000;
 const root = join(import.meta.dirname, "../..");
-const { scenario, end } = createScenarios();
 
 function assertThat(condition: boolean, message: string): void {
   if (!condition) throw new Error(message);
@@ -135,7 +134,7 @@ async function killOne(devnet: Devnet, index: number): Promise<string> {
   assertThat(settlement <= maxSettlementGapMs, `settlement gap ${settlement} ms, bound ${maxSettlementGapMs}`);
   revive();
   const back = await waitForRecovery(devnet, load);
-  return `commit gap ${commit} ms, settlement gap ${settlement} ms (degraded after ${degraded} ms); ${back}`;
+  return `${victim.name}: commit gap ${commit} ms, settlement gap ${settlement} ms (degraded after ${degraded} ms); ${back}`;
 }
 
 async function killTwo(devnet: Devnet): Promise<string> {
@@ -223,25 +222,28 @@ async function scaleUnderLoad(devnet: Devnet, steps: readonly number[]): Promise
   return `${figures.join(", ")}; commit gap ${commit} ms, settlement gap ${settlement} ms; ${await waitForRecovery(devnet, load)}`;
 }
 
-const directory = mkdtempSync(join(tmpdir(), "swarm-fleet-"));
-const manifest = parseValidatorSwarm(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
-if (manifest.kind !== "ok") throw new Error("manifests/quickstart.yaml is not valid");
-const started = await startDevnet(manifest.swarm, {
-  portBase,
-  directory,
-  signal: new AbortController().signal,
+const directory = useLogDirectory("swarm-fleet-");
+const defer = useCleanup();
+let devnet: Devnet;
+beforeAll(async () => {
+  const manifest = parseValidatorSwarm(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
+  if (manifest.kind !== "ok") throw new Error("manifests/quickstart.yaml is not valid");
+  const started = await startDevnet(manifest.swarm, {
+    portBase,
+    directory,
+    signal: new AbortController().signal,
+  });
+  if (started.kind === "failed") throw new Error(started.reason);
+  devnet = started.devnet;
+  defer(() => devnet.close());
 });
-if (started.kind === "failed") throw new Error(started.reason);
-const { devnet } = started;
+
 // This comes first, because the other scenarios kill seats that would be moved here.
-await scenario("four seats become seven and four again, under load", () => scaleUnderLoad(devnet, [7, 4]));
-for (const [index, seat] of devnet.view.seats.entries())
-  await scenario(`kill -9 of ${seat.name} under load`, () => killOne(devnet, index));
-await scenario("kill -9 of two of four: commits stop, then resume", () => killTwo(devnet));
-await scenario("kill -9 of all four at once", () => killAll(devnet));
+scenario("four seats become seven and four again, under load", () => scaleUnderLoad(devnet, [7, 4]));
+for (const index of [0, 1, 2, 3]) scenario(`kill -9 of seat ${index + 1} under load`, () => killOne(devnet, index));
+scenario("kill -9 of two of four: commits stop, then resume", () => killTwo(devnet));
+scenario("kill -9 of all four at once", () => killAll(devnet));
 // The new seat joins a chain whose first blocks are pruned everywhere, and whose validator set has changed since.
-await scenario("a fifth seat joins the chain as it is now and leaves, under load", () =>
+scenario("a fifth seat joins the chain as it is now and leaves, under load", () =>
   scaleUnderLoad(devnet, [5, 4]),
 );
-await devnet.close();
-end(directory);

@@ -1,37 +1,18 @@
 /**
  * `npm run e2e:attacks`: a bank sends ten payments a second while unauthorized clients and another bank attack a swarm
  * of real processes. No payment may be rejected, p99 latency must stay within twice the baseline, and health probes
- * must succeed. While another bank's largest files settle, the bound applies to p50. Ends with `N passed, N failed`.
+ * must succeed. While another bank's largest files settle, the bound applies to p50.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
+import { beforeAll } from "vitest";
 import { type Percentiles, percentiles } from "../../bench/statistics.ts";
 import { sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
-import { createScenarios } from "../scenario-runner.ts";
+import { scenario, useCleanup, useLogDirectory } from "../fixtures.ts";
 import { attacks, LARGEST_FILES } from "./attacks.ts";
 import { openPayments } from "./payment-load.ts";
 import { type Swarm, startSwarm, stopProcess, type Target } from "./swarm.ts";
-
-const help = `npm run e2e:attacks -- [NAME]…
-
-${Object.keys(attacks)
-  .map((name) => `  "${name}"`)
-  .join("\n")}`;
-
-const { values, positionals: wanted } = parseArgs({
-  allowPositionals: true,
-  options: { help: { type: "boolean", default: false } },
-});
-const unknown = wanted.find((name) => !(name in attacks));
-if (values.help || unknown !== undefined) {
-  if (unknown !== undefined) console.error(`There is no attack ${unknown}.\n`);
-  console.log(help);
-  process.exit(unknown === undefined ? 0 : 2);
-}
 
 const portBase = 24_400;
 /**
@@ -103,24 +84,25 @@ async function measureLatency(swarm: Swarm, boundMs = Number.POSITIVE_INFINITY, 
 const formatPercentiles = ({ count, p50, p99, max }: Percentiles) =>
   `${count} payments, p50 ${p50.toFixed(0)} ms, p99 ${p99.toFixed(0)} ms, longest ${max.toFixed(0)} ms`;
 
-const directory = mkdtempSync(join(tmpdir(), "attacks-"));
-const swarm = await startSwarm(directory, portBase);
-const { scenario, end } = createScenarios();
-try {
+const directory = useLogDirectory("attacks-");
+const defer = useCleanup();
+let swarm: Swarm;
+let baseline: Percentiles;
+beforeAll(async () => {
+  swarm = await startSwarm(directory, portBase);
+  defer(() => swarm.close());
   // A one-second disk stall would loosen every bound, so the baseline is the median of three runs.
   const baselines = [await measureLatency(swarm), await measureLatency(swarm), await measureLatency(swarm)];
-  const baseline = baselines.sort((a, b) => a.p99 - b.p99)[1]!;
+  baseline = baselines.sort((a, b) => a.p99 - b.p99)[1]!;
   console.log(`quiet: ${formatPercentiles(baseline)}`);
-  for (const name of wanted.length > 0 ? wanted : Object.keys(attacks))
-    await scenario(name, async () => {
-      const percentile = name === LARGEST_FILES ? "p50" : "p99";
-      const boundMs = maxSlowdown * baseline[percentile];
-      const underAttack = await measureLatency(swarm, boundMs, name);
-      if (underAttack[percentile] > boundMs)
-        throw new Error(`latency exceeds twice the baseline: ${formatPercentiles(underAttack)}`);
-      return formatPercentiles(underAttack);
-    });
-} finally {
-  await swarm.close();
-}
-end(directory);
+});
+
+for (const name of Object.keys(attacks))
+  scenario(name, async () => {
+    const percentile = name === LARGEST_FILES ? "p50" : "p99";
+    const boundMs = maxSlowdown * baseline[percentile];
+    const underAttack = await measureLatency(swarm, boundMs, name);
+    if (underAttack[percentile] > boundMs)
+      throw new Error(`latency exceeds twice the baseline: ${formatPercentiles(underAttack)}`);
+    return formatPercentiles(underAttack);
+  });

@@ -1,18 +1,16 @@
-/** `npm run e2e:console`: the console page of a real swarm in a real browser. Ends with `N passed, N failed`. */
-import { mkdirSync, mkdtempSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+/** `npm run e2e:console`: the console page of a real swarm in a real browser. */
+import { mkdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { AxeBuilder } from "@axe-core/playwright";
 import type { Browser, Page } from "playwright-core";
-import { createScenarios } from "../scenario-runner.ts";
+import { beforeAll, describe, test } from "vitest";
+import { useCleanup, useLogDirectory } from "../fixtures.ts";
 import { browserTimeoutMs, openBrowser } from "./browser.ts";
 import { type DevnetProcess, startDevnetProcess } from "./devnet-process.ts";
 import { type RolloutPage, regions, rolloutStatus, startRolloutPage } from "./rollout-fixture.ts";
 
 const portBase = 17_600;
 const output = join(import.meta.dirname, "../output");
-const { scenario, end } = createScenarios();
-const check = (name: string, run: () => Promise<void>) => scenario(name, () => run().then(() => ""));
 
 function assertEqual<Value>(actual: Value, expected: Value): void {
   const [a, b] = [JSON.stringify(actual), JSON.stringify(expected)];
@@ -34,25 +32,40 @@ async function assertAccessible(page: Page): Promise<void> {
 }
 
 mkdirSync(output, { recursive: true });
-const directory = mkdtempSync(join(tmpdir(), "swarm-console-"));
-await check("the devnet starts, and the browser opens its console", inspectConsole);
-end(directory);
+const directory = useLogDirectory("swarm-console-");
+const defer = useCleanup();
+let browser: Browser;
+let devnet: DevnetProcess;
+let rollout: RolloutPage;
+let page: Page;
+let errors: readonly string[];
 
-async function inspectConsole(): Promise<void> {
-  const browser = await openBrowser();
-  try {
-    const devnet = await startDevnetProcess(directory, portBase);
-    await devnet.waitForLine(/settled \d+ payments/);
-    const rollout = await startRolloutPage(devnet.url);
-    await inspectRollout(await openPage(browser, rollout.url), rollout);
-    await rollout.close();
-    const opened = await openPage(browser, devnet.url);
-    await inspectTrails(opened.page);
-    await inspectPage(opened, devnet);
-  } finally {
-    await browser.close();
-  }
-}
+beforeAll(async () => {
+  browser = await openBrowser();
+  defer(() => browser.close());
+  devnet = await startDevnetProcess(directory, portBase);
+  defer(() => devnet.stop());
+  await devnet.waitForLine(/settled \d+ payments/);
+});
+
+describe("a rollout", () => {
+  beforeAll(async () => {
+    rollout = await startRolloutPage(devnet.url);
+    ({ page, errors } = await openPage(browser, rollout.url));
+    return () => rollout.close();
+  });
+
+  inspectRollout();
+});
+
+describe("a running swarm", () => {
+  beforeAll(async () => {
+    ({ page, errors } = await openPage(browser, devnet.url));
+  });
+
+  inspectTrails();
+  inspectPage();
+});
 
 interface OpenPage {
   readonly page: Page;
@@ -78,10 +91,10 @@ async function openPage(browser: Browser, url: string): Promise<OpenPage> {
 }
 
 /** Shows a rollout from a prepared status; `e2e:rollouts` has real rollouts. */
-async function inspectRollout({ page, errors }: OpenPage, { write }: RolloutPage): Promise<void> {
-  const section = page.locator("#rollout");
-  await check("shows a rollout while there is one, seat by seat, with the numbers behind it", async () => {
-    assertEqual(await section.isVisible(), false);
+function inspectRollout(): void {
+  const section = () => page.locator("#rollout");
+  test("shows a rollout while there is one, seat by seat, with the numbers behind it", async () => {
+    assertEqual(await section().isVisible(), false);
     const sentence = "ViewTimeouts: too few.";
     const finding = {
       metric: "ViewTimeouts",
@@ -92,11 +105,11 @@ async function inspectRollout({ page, errors }: OpenPage, { write }: RolloutPage
     };
     const figures = { changedValue: 0.002, othersValue: 0.001, excess: 0, t: 0, p: 0.21, message: sentence };
     const green = { height: 1_204, root: "ab".repeat(32), blocks: 412, payments: 4_100 };
-    write(rolloutStatus("Promoting", 2, { waitingFor: sentence, analysis: [{ ...finding, ...figures }] }), {
+    rollout.write(rolloutStatus("Promoting", 2, { waitingFor: sentence, analysis: [{ ...finding, ...figures }] }), {
       "quickstart-eu-west-0-g2": green,
       "quickstart-us-east-0-g2": { ...green, differsAt: 1_205 },
     });
-    await section.getByText("2 of 4 seats moved to green").waitFor();
+    await section().getByText("2 of 4 seats moved to green").waitFor();
     assertEqual(
       await texts(page, "#rollout caption"),
       regions.map((region) => `${region}-0`),
@@ -119,29 +132,29 @@ async function inspectRollout({ page, errors }: OpenPage, { write }: RolloutPage
     ]);
   });
 
-  await check("has no accessibility violations with a rollout, in light, in dark and on a phone", async () => {
+  test("has no accessibility violations with a rollout, in light, in dark and on a phone", async () => {
     await assertAccessible(page);
     await page.emulateMedia({ colorScheme: "dark" });
     await assertAccessible(page);
     await page.setViewportSize({ width: 390, height: 844 });
     assertEqual(await page.evaluate(() => document.documentElement.scrollWidth), 390);
+    await section().screenshot({ path: join(output, "console-rollout.png") });
     await assertAccessible(page);
   });
-  await section.screenshot({ path: join(output, "console-rollout.png") });
 
-  await check("shows the rollback window and the rollback reason, then hides the rollout", async () => {
-    write(rolloutStatus("Promoted", 4, { until: new Date(Date.now() + 9_000_000).toISOString() }), {});
-    await section.getByText(/^2 h (30|29) min left/).waitFor();
-    write(rolloutStatus("Idle", 0, { seats: [], message: "It computed another state." }), {});
-    await section.getByText("It computed another state.").waitFor();
-    write(undefined, {});
-    await section.waitFor({ state: "hidden" });
+  test("shows the rollback window and the rollback reason, then hides the rollout", async () => {
+    rollout.write(rolloutStatus("Promoted", 4, { until: new Date(Date.now() + 9_000_000).toISOString() }), {});
+    await section().getByText(/^2 h (30|29) min left/).waitFor();
+    rollout.write(rolloutStatus("Idle", 0, { seats: [], message: "It computed another state." }), {});
+    await section().getByText("It computed another state.").waitFor();
+    rollout.write(undefined, {});
+    await section().waitFor({ state: "hidden" });
     assertEqual(errors, []);
   });
 }
 
-async function inspectTrails(page: Page): Promise<void> {
-  await check("shows how far each seat's audit trail is signed, and whether an auditor signed a day", async () => {
+function inspectTrails(): void {
+  test("shows how far each seat's audit trail is signed, and whether an auditor signed a day", async () => {
     await page
       .locator("#trails td", { hasText: / s ago$/ })
       .first()
@@ -154,8 +167,8 @@ async function inspectTrails(page: Page): Promise<void> {
   });
 }
 
-async function inspectPage({ page, errors }: OpenPage, devnet: DevnetProcess): Promise<void> {
-  await check("shows every region, required for settlement, with a voting seat", async () => {
+function inspectPage(): void {
+  test("shows every region, required for settlement, with a voting seat", async () => {
     assertEqual(await texts(page, ".region h3"), regions);
     assertEqual(
       await texts(page, ".region .mode"),
@@ -167,12 +180,12 @@ async function inspectPage({ page, errors }: OpenPage, devnet: DevnetProcess): P
     );
   });
 
-  await check("says that the swarm is healthy", async () => {
+  test("says that the swarm is healthy", async () => {
     await page.locator("#health", { hasText: "Settling, every seat votes" }).waitFor();
     await page.locator("#agreement", { hasText: "every seat has the same state root at block" }).waitFor();
   });
 
-  await check("shows blocks as they come", async () => {
+  test("shows blocks as they come", async () => {
     const before = await newestHeight(page);
     await page.waitForFunction(
       (height) => Number(document.querySelector("#blocks li")?.getAttribute("data-height") ?? 0) >= height + 3,
@@ -180,11 +193,11 @@ async function inspectPage({ page, errors }: OpenPage, devnet: DevnetProcess): P
     );
   });
 
-  await check("marks blocks as settled", async () => {
+  test("marks blocks as settled", async () => {
     await page.locator('#blocks li[data-settled="true"]').first().waitFor();
   });
 
-  await check("lists payments, and shows the proof of one down to the validator set", async () => {
+  test("lists payments, and shows the proof of one down to the validator set", async () => {
     await page.locator("#payments button").first().click();
     await page.locator("#proof-steps li").first().waitFor();
     assertEqual(await page.locator("#proof-message").getAttribute("data-level"), "good");
@@ -197,36 +210,38 @@ async function inspectPage({ page, errors }: OpenPage, devnet: DevnetProcess): P
     ]);
   });
 
-  await check("offers the proof for download", async () => {
+  test("offers the proof for download", async () => {
     const [download] = await Promise.all([page.waitForEvent("download"), page.locator("#proof-message a").click()]);
     const file = await download.path();
     if (statSync(file).size < 500) throw new Error(`the proof has ${statSync(file).size} bytes`);
   });
 
-  await check("draws latency and throughput", async () => {
+  test("draws latency and throughput", async () => {
     assertEqual(await page.locator("canvas").count(), 2);
     await page.locator("#latency-text", { hasText: /Now p50 [\d.,]+ ms/ }).waitFor({ state: "attached" });
   });
 
-  await check("has no accessibility violations in light", () => assertAccessible(page));
-  await page.screenshot({ path: join(output, "console-light.png"), fullPage: true });
-
-  await check("has no accessibility violations in dark", async () => {
-    await page.emulateMedia({ colorScheme: "dark" });
+  test("has no accessibility violations in light", async () => {
+    await page.screenshot({ path: join(output, "console-light.png"), fullPage: true });
     await assertAccessible(page);
   });
-  await page.screenshot({ path: join(output, "console-dark.png"), fullPage: true });
-  await page.emulateMedia({ colorScheme: "light" });
 
-  await check("fits a phone, and has no accessibility violations there", async () => {
+  test("has no accessibility violations in dark", async () => {
+    await page.emulateMedia({ colorScheme: "dark" });
+    await page.screenshot({ path: join(output, "console-dark.png"), fullPage: true });
+    await assertAccessible(page);
+  });
+
+  test("fits a phone, and has no accessibility violations there", async () => {
+    await page.emulateMedia({ colorScheme: "light" });
     await page.setViewportSize({ width: 390, height: 844 });
     assertEqual(await page.evaluate(() => document.documentElement.scrollWidth), 390);
+    await page.screenshot({ path: join(output, "console-phone.png"), fullPage: true });
     await assertAccessible(page);
   });
-  await page.screenshot({ path: join(output, "console-phone.png"), fullPage: true });
-  await page.setViewportSize({ width: 1440, height: 1000 });
 
-  await check("is used from the keyboard alone", async () => {
+  test("is used from the keyboard alone", async () => {
+    await page.setViewportSize({ width: 1440, height: 1000 });
     await page.goto(devnet.url);
     await page.locator("#blocks li").first().waitFor();
     await page.keyboard.press("Tab");
@@ -240,7 +255,7 @@ async function inspectPage({ page, errors }: OpenPage, devnet: DevnetProcess): P
     await page.locator("#proof-message", { hasText: "no payment has this UETR" }).waitFor();
   });
 
-  await check("shows a validator that is killed, that the others go on, and its return", async () => {
+  test("shows a validator that is killed, that the others go on, and its return", async () => {
     const victim = [...devnet.processes()].find(([name]) => name.includes("ap-south"));
     if (victim === undefined) throw new Error("no such process");
     process.kill(victim[1], "SIGKILL");
@@ -253,11 +268,11 @@ async function inspectPage({ page, errors }: OpenPage, devnet: DevnetProcess): P
     );
   });
 
-  await check("logs no browser errors and loads no external resources", async () => {
+  test("logs no browser errors and loads no external resources", async () => {
     assertEqual(errors, []);
   });
 
-  await check("Ctrl-C stops the devnet with exit code 0 and leaves no process", async () => {
+  test("Ctrl-C stops the devnet with exit code 0 and leaves no process", async () => {
     const pids = [...devnet.processes().values()];
     assertEqual(await devnet.stop(), 0);
     assertEqual(

@@ -2,15 +2,15 @@
  * `npm run e2e:documents`: sends documents of every shape that the schemas admit through a swarm of real processes,
  * half of them with one change. A document that libxml2 finds valid has to settle, or be refused for a reason that no
  * schema covers. Any other has to be refused with an answer that names the fault. Every answer, report and delivery has
- * to be valid itself. `--documents N` sets their number.
+ * to be valid itself. DOCUMENTS sets their number.
  */
-import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
-import { startDevnet } from "../../devnet/devnet.ts";
+import { beforeAll } from "vitest";
+import { type Devnet, startDevnet } from "../../devnet/devnet.ts";
 import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
+import { expectNoFaults, scenario, useCleanup, useLogDirectory } from "../fixtures.ts";
 import { mutateDocument } from "../schemas/mutations.ts";
 import { supportedMessages } from "../schemas/official-schemas.ts";
 import { createSeededRandom } from "../schemas/random.ts";
@@ -40,65 +40,94 @@ interface TestDocument {
   ms: number;
 }
 
-const { values } = parseArgs({ options: { documents: { type: "string", default: "10000" } } });
 const root = join(import.meta.dirname, "../..");
-let failed = 0;
-const check = (what: string, faults: readonly string[]): void => {
-  console.log(`${faults.length === 0 ? "passed" : "FAILED"}  ${what}`);
-  for (const fault of faults.slice(0, 5)) console.log(`        ${fault}`);
-  if (faults.length > 0) failed += 1;
-};
+const directory = useLogDirectory("documents-");
+const defer = useCleanup();
+let documents: readonly TestDocument[];
+let reports: readonly string[];
+let deliveries: readonly string[];
+let base: Devnet["view"]["endpoints"]["gateway"];
+/** The gateway's longest event loop turn in each second, ms. */
+let turnsMs: readonly number[];
 
-installXmllint();
-const documents = generateDocuments(Number(values.documents));
-const directory = mkdtempSync(join(tmpdir(), "documents-"));
-const manifest = parseValidatorSwarm(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
-if (manifest.kind !== "ok") throw new Error("manifests/quickstart.yaml is not valid");
-const started = await startDevnet(manifest.swarm, {
-  portBase,
-  directory,
-  programs: { gateway: join(import.meta.dirname, "metered-gateway.ts") },
-  signal: new AbortController().signal,
-});
-if (started.kind === "failed") throw new Error(started.reason);
-const { devnet } = started;
-const base = devnet.view.endpoints.gateway;
-try {
+beforeAll(async () => {
+  installXmllint();
+  documents = generateDocuments(Number(process.env["DOCUMENTS"] ?? 10_000));
+  const manifest = parseValidatorSwarm(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
+  if (manifest.kind !== "ok") throw new Error("manifests/quickstart.yaml is not valid");
+  const started = await startDevnet(manifest.swarm, {
+    portBase,
+    directory,
+    programs: { gateway: join(import.meta.dirname, "metered-gateway.ts") },
+    signal: new AbortController().signal,
+  });
+  if (started.kind === "failed") throw new Error(started.reason);
+  const { devnet } = started;
+  defer(() => devnet.close());
+  base = devnet.view.endpoints.gateway;
   const [turns = ""] = globSync(join(directory, "pods/*/quickstart-gateway-*/root/turns"));
   writeFileSync(turns, "");
   const left = documents.values();
   await Promise.all(Array.from({ length: senders }, () => sendDocuments(left)));
   const accepted = documents.filter(({ response }) => /<GrpSts>(ACTC|PART)</.test(response)).length;
-  const reports = await withScaledTimeout(
+  reports = await withScaledTimeout(
     settleTimeoutMs,
     () => "not everything has settled",
     readFeed(payer, "reports", accepted),
   );
-  const deliveries = await readFeed(payee, "feed", 0);
-  checkResponses(new Map(reports.map((xml) => [originalMessageIdOf(xml), xml])));
+  deliveries = await readFeed(payee, "feed", 0);
+  // The first second includes the start.
+  turnsMs = readFileSync(turns, "utf8").split("\n").slice(1).map(Number);
+});
+
+scenario("valid documents settle", () => {
+  const reportsById = new Map(reports.map((xml) => [originalMessageIdOf(xml), xml]));
+  const valid = documents.filter(({ fault }) => fault === undefined);
+  const lastOf = ({ response }: TestDocument) => reportsById.get(originalMessageIdOf(response)) ?? response;
+  const others = valid.filter((one) => !lastOf(one).includes("<TxSts>ACSC<"));
+  return expectNoFaults(
+    `${valid.length} valid documents: all settled but ${others.length}, which other rules than the schemas' refuse`,
+    others
+      .filter(
+        (one) => one.changed.length === 0 || !lastOf(one).includes("RJCT") || schemaErrorPattern.test(lastOf(one)),
+      )
+      .map((one) => `${lastOf(one)}\n${one.xml}`),
+  );
+});
+
+scenario("invalid documents are rejected with their fault", () => {
+  const invalid = documents.filter(({ fault }) => fault !== undefined);
+  return expectNoFaults(
+    `${invalid.length} invalid documents: each answer names the fault`,
+    invalid
+      .filter((one) => !namesChangedElement(one))
+      .map(({ xml, response, fault }) => `${fault}\n${response}\n${xml}`),
+  );
+});
+
+scenario("every response, report and delivery is valid", () => {
   const outputs = [...documents.map(({ response }) => response), ...reports, ...deliveries];
-  for (const [message, written] of Map.groupBy(outputs, (xml) => /xsd:([^"]+)"/.exec(xml)?.[1] ?? "none"))
-    check(`${written.length} of what the gateway wrote are valid ${message}`, validateGatewayOutput(message, written));
+  return [...Map.groupBy(outputs, (xml) => /xsd:([^"]+)"/.exec(xml)?.[1] ?? "none")]
+    .map(([message, all]) => expectNoFaults(`${all.length} valid ${message}`, validateGatewayOutput(message, all)))
+    .join(", ");
+});
+
+scenario("every response arrives in time", () => {
   const slowest = Math.max(...documents.map(({ ms }) => ms));
-  check(
+  return expectNoFaults(
     `the slowest answer took ${slowest.toFixed(0)} ms`,
     slowest < maxResponseMs ? [] : [`${maxResponseMs} ms at most`],
   );
-  // The first second includes the start. Because other load can inflate CPU times, one second above the limit is
-  // tolerated.
-  const seconds = readFileSync(turns, "utf8").split("\n").slice(1).map(Number);
-  const [longest = 0, next = 0] = seconds.sort((one, other) => other - one);
-  check(
+});
+
+scenario("no document blocks the gateway's event loop", () => {
+  // Because other load can inflate CPU times, one second above the limit is tolerated.
+  const [longest = 0, next = 0] = turnsMs.toSorted((one, other) => other - one);
+  return expectNoFaults(
     `the gateway's longest turn took ${longest.toFixed(0)} ms, that of any other second ${next.toFixed(0)} ms at most`,
     next < maxLoopBlockMs ? [] : [`${maxLoopBlockMs} ms at most`],
   );
-} finally {
-  await devnet.close();
-}
-if (failed === 0) rmSync(directory, { recursive: true, force: true });
-else console.log(`logs: ${directory}`);
-console.log(`${failed === 0 ? "everything" : "not everything"} holds`);
-process.exit(failed === 0 ? 0 : 1);
+});
 
 /** Writes the same number of documents for each version. */
 function generateDocuments(count: number): readonly TestDocument[] {
@@ -144,27 +173,6 @@ async function readFeed(bic: string, feed: "feed" | "reports", count: number): P
     isComplete = lines.length === 0 && entries.length >= count;
   }
   return entries;
-}
-
-function checkResponses(reports: ReadonlyMap<string, string>): void {
-  const valid = documents.filter(({ fault }) => fault === undefined);
-  const lastOf = ({ response }: TestDocument) => reports.get(originalMessageIdOf(response)) ?? response;
-  const others = valid.filter((one) => !lastOf(one).includes("<TxSts>ACSC<"));
-  check(
-    `${valid.length} valid documents: all settled but ${others.length}, which other rules than the schemas' refuse`,
-    others
-      .filter(
-        (one) => one.changed.length === 0 || !lastOf(one).includes("RJCT") || schemaErrorPattern.test(lastOf(one)),
-      )
-      .map((one) => `${lastOf(one)}\n${one.xml}`),
-  );
-  const invalid = documents.filter(({ fault }) => fault !== undefined);
-  check(
-    `${invalid.length} invalid documents: each answer names the fault`,
-    invalid
-      .filter((one) => !namesChangedElement(one))
-      .map(({ xml, response, fault }) => `${fault}\n${response}\n${xml}`),
-  );
 }
 
 /** The id of the message that a report is about. */

@@ -1,12 +1,11 @@
 /**
- * `npm run e2e:stores [-- CASE…]`: checks that objects are really locked, on two real object stores (versitygw and
+ * `npm run e2e:stores`: checks that objects are really locked, on two real object stores (versitygw and
  * SeaweedFS), or on another one: STORE_ENDPOINT, STORE_KEY, STORE_SECRET, and STORE_PID if that store may be stopped for
- * a while. Ends with `N passed, N failed`.
+ * a while.
  */
-import { mkdtempSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createScenarios } from "../scenario-runner.ts";
+import { beforeAll, describe } from "vitest";
+import { scenario, useLogDirectory } from "../fixtures.ts";
 import { testArchiveOutage } from "./archive-outage.ts";
 import { cases } from "./conformance-cases.ts";
 import { startSeaweedfs } from "./seaweedfs.ts";
@@ -15,7 +14,7 @@ import { openStoreFixture, type Server, type StoreFixture } from "./store-fixtur
 import { testTesseraFsck } from "./tessera-fsck.ts";
 
 const port = 30_990;
-const directory = mkdtempSync(join(tmpdir(), "stores-"));
+const directory = useLogDirectory("stores-");
 const { STORE_ENDPOINT, STORE_KEY = "", STORE_SECRET = "", STORE_PID } = process.env;
 
 const stores: Readonly<Record<string, () => Promise<Server>>> =
@@ -39,16 +38,16 @@ const firstStoreOnly: typeof cases = {
   "verification with Tessera fsck": () => testTesseraFsck(directory),
 };
 
-const { scenario, end } = createScenarios();
-const isWanted = (name: string) => process.argv.length < 3 || process.argv.includes(name);
-for (const [i, [store, start]] of Object.entries(stores).entries()) {
-  const wanted = Object.entries(i === 0 ? { ...cases, ...firstStoreOnly } : cases).filter(([name]) => isWanted(name));
-  if (wanted.length === 0) continue;
-  const fixture = openStoreFixture(await start(), directory);
-  for (const [name, run] of wanted) await scenario(`${name}, ${store}`, () => run(fixture));
-  await fixture.close();
-}
-end(directory);
+for (const [i, [store, start]] of Object.entries(stores).entries())
+  describe(store, () => {
+    let fixture: StoreFixture;
+    beforeAll(async () => {
+      fixture = openStoreFixture(await start(), directory);
+      return () => fixture.close();
+    });
+    for (const [name, run] of Object.entries(i === 0 ? { ...cases, ...firstStoreOnly } : cases))
+      scenario(name, () => run(fixture));
+  });
 
 async function runOutageCase({ signal, createBucket, ...server }: StoreFixture): Promise<string> {
   if (!signal) return "skipped: this external store cannot be suspended";

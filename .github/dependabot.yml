@@ -1,0 +1,22 @@
+version: 2
+updates:
+  - package-ecosystem: npm
+    directory: /
+    schedule:
+      interval: weekly
+    # The packages of each group share types or versions, and must be updated together.
+    groups:
+      libp2p:
+        patterns: ["*libp2p*", "@multiformats/*"]
+      opentelemetry:
+        patterns: ["@opentelemetry/*"]
+      aws:
+        patterns: ["@aws-sdk/*"]
+      protobuf:
+        patterns: ["@bufbuild/*", "@connectrpc/*"]
+      vitest:
+        patterns: ["vitest", "@vitest/*"]
+  - package-ecosystem: github-actions
+    directory: /
+    schedule:
+      interval: monthly

@@ -1,0 +1,65 @@
+/** vitest helpers of the end-to-end suites. Call the `use…` functions at the top of a file or of a `describe`. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeEach, expect, type RunnerTask, test } from "vitest";
+import { startStopwatch } from "../lib/testing/scaled-clock.ts";
+
+/** Defines a test that is annotated with the host's slowdown, and with the figures that `run` returns as a string. */
+export function scenario(name: string, run: () => unknown): void {
+  test(name, async ({ annotate }) => {
+    const watch = startStopwatch();
+    let figures: unknown;
+    try {
+      figures = await run();
+    } finally {
+      const host = `host slowdown ${watch().slowdown.toFixed(1)}`;
+      await annotate(typeof figures === "string" && figures !== "" ? `${figures} (${host})` : host);
+    }
+  });
+}
+
+/** Fails the test with the first five faults, if there are any. Returns `claim`. */
+export function expectNoFaults(claim: string, faults: readonly string[]): string {
+  expect(faults.slice(0, 5), claim).toEqual([]);
+  return claim;
+}
+
+/** Returns a function that registers a cleanup. All run after the last test, newest first, even if setup failed. */
+export function useCleanup(): (cleanup: () => unknown) => void {
+  const stack = new AsyncDisposableStack();
+  afterAll(() => stack.disposeAsync());
+  return (cleanup) => stack.defer(async () => void (await cleanup()));
+}
+
+/** Returns a function for hooks: whether a test of this scope has failed, or its setup, so that none has started. */
+export function useFailureCheck(): () => boolean {
+  const started: RunnerTask[] = [];
+  const failed = (task: RunnerTask) => task.result?.state === "fail";
+  beforeEach(({ task }) => void started.push(task));
+  return () => started.length === 0 || started.some(failed);
+}
+
+/** Creates a temporary directory that is kept if the file fails. Call it before `useCleanup`, so it is removed last. */
+export function useLogDirectory(prefix: string): string {
+  const directory = mkdtempSync(join(tmpdir(), prefix));
+  let tasks: readonly RunnerTask[] = [];
+  beforeEach(({ task }) => {
+    tasks = task.file.tasks;
+  });
+  // These listeners replace vitest's, which would report the errors only after the logs are gone.
+  const unhandled: unknown[] = [];
+  const record = (error: unknown) => {
+    console.error(error);
+    unhandled.push(error);
+  };
+  process.on("uncaughtException", record).on("unhandledRejection", record);
+  afterAll(() => {
+    process.off("uncaughtException", record).off("unhandledRejection", record);
+    const passed = tasks.length > 0 && unhandled.length === 0 && tasks.every(({ result }) => result?.state !== "fail");
+    if (passed) rmSync(directory, { recursive: true, force: true });
+    else console.log(`logs: ${directory}`);
+    if (unhandled.length > 0) throw new AggregateError(unhandled, "unhandled errors");
+  });
+  return directory;
+}

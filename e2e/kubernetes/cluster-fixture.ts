@@ -1,0 +1,71 @@
+/** The cluster of the Kubernetes suites: one on this machine, or an existing one. */
+import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { createSuite } from "../api/suite.ts";
+import { type AnyCluster, type Cluster, startCluster } from "../cluster/cluster.ts";
+import { buildBinary, type Tools } from "../control-plane/build.ts";
+import { useCleanup, useFailureCheck } from "../fixtures.ts";
+import { namespace } from "./bank-fixture.ts";
+import { findInstalledTools, openExistingCluster } from "./existing-cluster.ts";
+import { loadReleases } from "./upgrade.ts";
+
+/**
+ * Admin kubeconfig of an existing, disposable cluster: nothing is uninstalled. Its nodes have the labels of kind.yaml;
+ * kubectl and helm are in PATH, and Go for the chaos scenario.
+ */
+export const existingKubeconfig = process.env["E2E_KUBECONFIG"];
+/** Loads an OCI archive, passed as its last argument, into every node of the existing cluster. */
+const load = process.env["E2E_LOAD_COMMAND"] ?? "kind load image-archive";
+/** The last node is in the first one's region, so that one of them can be drained. */
+const regions = ["eu-west-1", "eu-north-1", "us-east-1", "ap-south-1", "eu-west-1"];
+const labels = { "bank.example/pool": "settlement" };
+const output = join(import.meta.dirname, "../output/kubernetes");
+
+/** Returns a function that opens the cluster. After a failure, diagnostics are saved before it stops. */
+export function useCluster() {
+  const defer = useCleanup();
+  const hasFailed = useFailureCheck();
+  return async ({ withNextRelease }: { readonly withNextRelease: boolean }) => {
+    const began = performance.now();
+    const { tools, cluster, own } = await openCluster();
+    defer(() => cluster.stop());
+    const suite = createSuite(cluster.plane);
+    defer(() => suite.close());
+    defer(() => hasFailed() && saveDiagnostics(cluster, own));
+    await loadReleases(cluster, withNextRelease);
+    console.log(`a cluster of ${cluster.nodes.length} nodes in ${((performance.now() - began) / 1_000).toFixed(1)} s`);
+    return { suite, tools, cluster, own };
+  };
+}
+
+/** `own` is set when the cluster's nodes run on this machine. */
+async function openCluster(): Promise<{ readonly tools: Tools; readonly cluster: AnyCluster; readonly own?: Cluster }> {
+  const kubeconfig = existingKubeconfig;
+  if (kubeconfig !== undefined) {
+    const tools = findInstalledTools();
+    return { tools, cluster: await openExistingCluster({ kubeconfig, load, regions, labels }, tools) };
+  }
+  const binary = await buildBinary(console.log);
+  const own = await startCluster(binary, { regions, labels }, console.log);
+  return { tools: binary, cluster: own, own };
+}
+
+/** Keeps objects and logs for the analysis of a failure. */
+async function saveDiagnostics(cluster: AnyCluster, own: Cluster | undefined): Promise<void> {
+  rmSync(output, { recursive: true, force: true });
+  mkdirSync(output, { recursive: true });
+  const dumps: Readonly<Record<string, readonly string[]>> = {
+    "objects.yaml": ["get", "vsw,pods,pvc,pv,pdb,deploy,svc,nodes", "-A", "-o", "yaml"],
+    "pods.txt": ["get", "pods", "-A", "-o", "wide"],
+    "events.txt": ["get", "events", "-A", "--sort-by=.lastTimestamp"],
+  };
+  for (const [file, args] of Object.entries(dumps))
+    writeFileSync(join(output, file), (await cluster.plane.kubectl(args)).stdout);
+  for (const { name, directory } of own?.nodes ?? []) {
+    const to = join(output, name);
+    cpSync(join(directory, "var/log/pods"), join(to, "pods"), { recursive: true });
+    for (const log of ["node", "kubelet", "containerd", "kube-proxy", "kube-router"])
+      cpSync(join(directory, `${log}.log`), join(to, `${log}.log`));
+  }
+  console.log(`logs and objects: ${output} (namespace ${namespace})`);
+}

@@ -1,0 +1,23 @@
+/** One project per end-to-end suite. Separate from vitest.config.ts, so that `vitest run operator` starts no cluster. */
+import { globSync } from "node:fs";
+import { basename } from "node:path";
+import { defineConfig } from "vitest/config";
+
+export default defineConfig({
+  test: {
+    projects: globSync("e2e/*/*.e2e.ts", { cwd: import.meta.dirname }).map((file) => ({
+      test: { name: basename(file, ".e2e.ts"), include: [file] },
+    })),
+    setupFiles: ["./e2e/setup.ts"],
+    // Suites measure latency and use fixed ports.
+    pool: "forks",
+    fileParallelism: false,
+    // Node loads the sources as in production. Vite would also rewrite the functions that Playwright sends to a page.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
+    // Scenarios have deadlines that scale with the host's speed, and `npm run verify` ends a suite that hangs.
+    testTimeout: 0,
+    hookTimeout: 0,
+    reporters: ["verbose"],
+    disableConsoleIntercept: true,
+  },
+});

@@ -1,7 +1,7 @@
 ------------------------------- MODULE Coverage -------------------------------
 (***************************************************************************)
-(* Checks when final blocks are settled (docs/internals/consensus.md): once each     *)
-(* required region has signed the block or a later one. Members report a   *)
+(* Checks settlement (docs/internals/consensus.md). A block settles once   *)
+(* each required region has signed it or a later one. Members report a     *)
 (* silent region, and a block with a quorum of reports takes it off the    *)
 (* list. It returns to the list in the same way. So one region can be      *)
 (* lost, and Byzantine votes alone degrade none.                           *)
@@ -19,7 +19,7 @@ Correct == Regions \ Faulty
 Quorum == IF Mutant = "one-vote-degrades-a-region" THEN 1 ELSE 5
 (* Number of final blocks after which a region counts as silent, or as present again. *)
 Enough == 2
-(* Most final blocks until one is settled. *)
+(* Maximum number of final blocks until one is settled. *)
 Wait == 7
 Blocks == 9
 
@@ -31,7 +31,7 @@ Covers(height) == Regions \ Off(height - 1) \subseteq chain[height].signers
 IsSettled(height) == \E later \in height..Newest : Covers(later)
 
 Last(count) == {chain[height].signers : height \in (Newest - count + 1)..Newest}
-(* Blocks that a region has not signed count in all, since the newest block with every required region. *)
+(* Blocks that a region has not signed accumulate since the newest block with every required region. *)
 Missed(region) == {height \in 1..Newest : region \notin chain[height].signers /\ \A later \in height..Newest : ~Covers(later)}
 IsSilent(region) ==
   IF Mutant = "silence-counts-in-a-row"

@@ -1,14 +1,14 @@
 ------------------------------- MODULE Progress -------------------------------
 (***************************************************************************)
-(* Checks that the chain goes on (docs/internals/consensus.md): a payment that one   *)
-(* correct member has taken becomes final, although leaders may lie, and   *)
+(* Checks liveness (docs/internals/consensus.md): a payment accepted by    *)
+(* one correct member becomes final, although leaders may be Byzantine and *)
 (* although no leader makes blocks while there is nothing to order.        *)
 (*                                                                         *)
 (* Three correct members and a faulty one have equal power, and three are  *)
 (* a quorum. The faulty one may help at any time, but need not. Safety is  *)
 (* checked in Simplex, so here each view has at most one block. A correct  *)
-(* member eventually does whatever it can do from some time on. Fairness   *)
-(* asks this of each rule and each member separately.                      *)
+(* member eventually takes every action that stays enabled: weak fairness  *)
+(* applies to each rule and each member separately.                        *)
 (***************************************************************************)
 EXTENDS Integers, FiniteSets
 
@@ -38,14 +38,14 @@ Parents(v) == {p \in {0} \cup notarized : p < v /\ \A between \in (p + 1)..(v - 
 Newest(v) == CHOOSE p \in Parents(v) : \A other \in Parents(v) : other <= p
 Pays(p) == p > 0 /\ block[p] = "pays"
 
-(* The member knows a reason for a block in the view. Without a reason no member proposes or gives up. *)
+(* The member knows a reason for a block in the view. Without a reason no member proposes or times out. *)
 HasReason(m, v) ==
   \/ m \in holders /\ ~Pays(Newest(v))
   \/ Newest(v) > 0 /\ ~IsFinal(Newest(v)) /\ Mutant # "unfinished-blocks-give-no-reason"
   \/ v - 1 \in nullified
 
 (* Eventually a view has a correct leader and long enough timeouts: everything that the leader waits for arrives, and
-   its proposal reaches the others before any of them gives up. *)
+   its proposal reaches the others before any of them times out. *)
 IsTimely(v) ==
   /\ v = Last /\ Mutant # "timeouts-do-not-grow"
   /\ HasReason(Leader(v), v) \/ Mutant # "payments-are-not-shared"

@@ -70,7 +70,7 @@ Variable message : Type.
 Variable correct : member -> bool.
 Variable same : forall a b : member, {a = b} + {a <> b}.
 
-(* A public key as a sum of correct members' secrets, which no other party knows: the factor of each. Parts that the owner
+(* A public key as a sum of correct members' secrets, which no other party knows: the coefficient of each. Parts that the owner
    knows itself are left out. *)
 Variable key : member -> member -> scalar.
 Hypothesis own_key : forall m of, correct m = true -> key m of = if same m of then one else zero.
@@ -81,7 +81,7 @@ Fixpoint sum_of_keys (signers : list member) (of : member) : scalar :=
   | m :: rest => add (key m of) (sum_of_keys rest of)
   end.
 
-(* The statements that correct members signed, and a signature that any party made: the factor in it of the product of
+(* The statements that correct members signed, and a signature that any party made: its coefficient of the product of
    each member's secret and a message's point. *)
 Variable signed : member -> message -> Prop.
 Definition signature := message -> member -> scalar.

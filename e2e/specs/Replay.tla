@@ -1,7 +1,7 @@
 -------------------------------- MODULE Replay --------------------------------
 (***************************************************************************)
 (* Replays what the shipped validators signed in a simulated world. Each   *)
-(* line must be a step of Simplex. A line that is none has no successor,   *)
+(* line must be a step of Simplex. Any other line has no successor,        *)
 (* which TLC reports as a deadlock.                                        *)
 (* The module Trace is written for each world (traces.ts):                 *)
 (*   Steps   sequence of [rule, member, of]                                *)

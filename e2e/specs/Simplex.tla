@@ -1,13 +1,13 @@
 ------------------------------- MODULE Simplex -------------------------------
 (***************************************************************************)
-(* Checks the rules for what a validator may sign (docs/internals/consensus.md):     *)
+(* Checks the signing rules (docs/internals/consensus.md) over             *)
 (* blocks, views and epochs, for any leader, any timing and any loss of    *)
 (* messages. A correct member may cast any vote that the rules allow, at   *)
 (* any time. Faulty members have signed everything from the start, which   *)
 (* is the most that they can do. So the votes of correct members are the   *)
 (* only state, and certificates follow from them.                          *)
 (*                                                                         *)
-(* The module World is written for each check and each trace (model-instances.ts):  *)
+(* model-instances.ts generates the module World for each check and trace: *)
 (*   Correct, Faulty   sets of members                                     *)
 (*   Power             [epoch -> [member -> power]]                        *)
 (*   Quorum            [epoch -> power]                                    *)
@@ -20,7 +20,7 @@ EXTENDS Integers, FiniteSets, World
 
 VARIABLES notarize, nullify, finalize
 vars == <<notarize, nullify, finalize>>
-(* notarize[m] and finalize[m] are blocks, nullify[m] are turns. *)
+(* notarize[m] and finalize[m] are blocks, nullify[m] are <<epoch, view>> pairs. *)
 
 Genesis == 0
 Blocks == DOMAIN Header

@@ -254,7 +254,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "timeout reset by a nullification",
-    breaks: "Why the chain goes on: timeouts double since the last final block, not since the last nullification",
+    breaks: "Liveness: timeouts double since the last final block, not since the last nullification",
     edits: [
       {
         file: "protocol/consensus/view-timers.ts",

@@ -1,6 +1,6 @@
 /**
  * Every message takes far longer than the first timeout. Timeouts must grow until a view is long enough (internals/consensus.md,
- * Why the chain goes on).
+ * Liveness).
  */
 import { createHarness } from "../harness.ts";
 import type { Scenario } from "../violation.ts";

@@ -48,7 +48,7 @@ export interface Endpoints {
 /** An unexpected process exit. */
 export interface Crash {
   readonly pod: string;
-  /** `SIGKILL`, or `exit code 1`. */
+  /** `signal 9`, or `exit code 1`. */
   readonly cause: string;
 }
 

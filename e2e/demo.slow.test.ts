@@ -11,7 +11,7 @@ test("the demo settles payments while a region is down, and the region returns",
     expect(await devnet.stop()).toBe(0);
     rmSync(directory, { recursive: true });
   });
-  await devnet.waitForLine(/quickstart-us-east-0\S* ended \(SIGKILL\)/);
+  await devnet.waitForLine(/quickstart-us-east-0\S* ended \(signal 9\)/);
   await devnet.waitForLine(/voting 36\/48 +not waiting for us-east/);
   const [, duringOutage] = await devnet.waitForLine(/(\d+) payments settled without us-east/);
   expect(Number(duringOutage)).toBeGreaterThan(30);

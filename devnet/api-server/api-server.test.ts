@@ -185,7 +185,7 @@ test("a watch that is closed unread no longer counts against the limit", async (
   onTestFinished(() => opened.server.close());
   const api = opened.server.client("test");
   const path = pathOf(configMaps, "default");
-  const watch = { method: "GET", path, query: { watch: "true" }, signal, deadlineMs: 10_000 } as const;
+  const watch = { method: "GET", path, query: { watch: "true" }, signal, deadlineMs: 10_000, idleMs: 10_000 } as const;
   expect(await api.request(watch)).toMatchObject({ failure: { message: "the response is not a JSON object" } });
   expect(await api.stream(watch)).toMatchObject({ kind: "stream" });
   expect(await api.stream(watch)).toMatchObject({ failure: { status: 429 } });

@@ -16,9 +16,7 @@ const maxCrdBytes = 256 * 1024;
 const quickstart: unknown = parse(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
 
 export function defineAdmissionScenarios(suite: Suite): void {
-  scenario("kubectl apply -f crds/: accepted with every rule, within the cost limits", () =>
-    testCrdInstall(suite),
-  );
+  scenario("kubectl apply -f crds/: accepted with every rule, within the cost limits", () => testCrdInstall(suite));
   scenario("kubectl apply of every manifest, again and unchanged", () => testIdempotentApply(suite));
   scenario("every invalid spec is rejected with its expected message", () => testInvalidSpecs(suite));
   scenario("specs that only the planner can reject are admitted", () => testPlannerSpecsAdmitted(suite));

@@ -68,9 +68,7 @@ export function defineElectionScenarios(suite: Suite<ControlPlane>): void {
       follower = startCandidate(suite, next);
       await pollUntil(`${next} waits`, takeoverMs, () => follower.state() !== "");
     }
-    const early = took.filter(
-      (ms) => ms < electionConfig.times.leaseDurationMs - electionConfig.times.renewDeadlineMs,
-    );
+    const early = took.filter((ms) => ms < electionConfig.times.leaseDurationMs - electionConfig.times.renewDeadlineMs);
     assertThat(early.length === 0, `took over after ${early} ms: before the lease can have run out`);
     assertTermsIncrease(history);
     return `first write of the next after ${took.join(", ")} ms with a lease of ${electionConfig.times.leaseDurationMs} ms`;

@@ -29,12 +29,8 @@ export function defineListWatchScenarios(suite: Suite<ControlPlane>): void {
 
   scenario("an idle watch advances by bookmarks and resumes without a relist", () => testBookmarks(suite));
   scenario("a compacted resource version triggers a relist", () => testCompaction(suite));
-  scenario("an expired continue token falls back to an unpaginated list", () =>
-    testExpiredContinueToken(suite),
-  );
-  scenario("kill -9 of the API server under load: no change lost, no storm", () =>
-    testServerRestarts(suite),
-  );
+  scenario("an expired continue token falls back to an unpaginated list", () => testExpiredContinueToken(suite));
+  scenario("kill -9 of the API server under load: no change lost, no storm", () => testServerRestarts(suite));
 }
 
 interface Watcher {

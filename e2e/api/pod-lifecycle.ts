@@ -18,9 +18,7 @@ const finalizer = "validatorswarm.io/identity";
 const name = "identity";
 
 export function definePodLifecycleScenarios(suite: Suite): void {
-  scenario("a faked kubelet: bound claims, ready pods, lost disks, held deletions", () =>
-    testPodLifecycle(suite),
-  );
+  scenario("a faked kubelet: bound claims, ready pods, lost disks, held deletions", () => testPodLifecycle(suite));
   scenario("a validator behind a faked pod: keys stay with the disk", () => testKeysPersistOnVolume(suite));
 }
 

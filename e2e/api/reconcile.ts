@@ -72,9 +72,7 @@ interface Environment {
 }
 
 export function defineReconcileScenarios(suite: Suite<ControlPlane>): void {
-  scenario("a namespace-scoped operator needs no permissions in other namespaces", () =>
-    testNamespacedOperator(suite),
-  );
+  scenario("a namespace-scoped operator needs no permissions in other namespaces", () => testNamespacedOperator(suite));
   describe("quickstart", () => defineQuickstartSteps(suite));
 }
 

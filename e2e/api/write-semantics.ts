@@ -23,12 +23,8 @@ import { assertThat, bodyOf, namespace, pollUntil, type Suite } from "./suite.ts
 const signal = new AbortController().signal;
 
 export function defineWriteScenarios(suite: Suite): void {
-  scenario("server-side apply: conflicts by field and manager, preconditions", () =>
-    testFieldOwnership(suite),
-  );
-  scenario("the garbage collector removes the dependents of a deleted owner", () =>
-    testGarbageCollection(suite),
-  );
+  scenario("server-side apply: conflicts by field and manager, preconditions", () => testFieldOwnership(suite));
+  scenario("the garbage collector removes the dependents of a deleted owner", () => testGarbageCollection(suite));
   scenario("Events: once, then a series", () => testEventSeries(suite));
   scenario("a disruption budget refuses an eviction", () => testDisruptionBudget(suite));
 }

@@ -26,6 +26,10 @@ ls out.json .bench/profiles/*.cpuprofile`,
 
 /** Commands for the swarm of `npm start`, after README.md's. */
 export const quickstartCommands = `
+npx swarm --version
+npx swarm check --today manifests/samples/pacs.008.001.02.xml
+npx swarm status quickstart | grep "tolerates 1 of 4 validators"
+npx swarm scale quickstart --replicas 7 --wait
 npx swarm explain quickstart
 npx swarm verify-chain quickstart
 # The chain does not know the trails of validators yet that joined a moment ago.

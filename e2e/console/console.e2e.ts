@@ -144,7 +144,9 @@ function inspectRollout(): void {
 
   test("shows the rollback window and the rollback reason, then hides the rollout", async () => {
     rollout.write(rolloutStatus("Promoted", 4, { until: new Date(Date.now() + 9_000_000).toISOString() }), {});
-    await section().getByText(/^2 h (30|29) min left/).waitFor();
+    await section()
+      .getByText(/^2 h (30|29) min left/)
+      .waitFor();
     rollout.write(rolloutStatus("Idle", 0, { seats: [], message: "It computed another state." }), {});
     await section().getByText("It computed another state.").waitFor();
     rollout.write(undefined, {});

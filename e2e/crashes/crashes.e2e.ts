@@ -244,6 +244,4 @@ for (const index of [0, 1, 2, 3]) scenario(`kill -9 of seat ${index + 1} under l
 scenario("kill -9 of two of four: commits stop, then resume", () => killTwo(devnet));
 scenario("kill -9 of all four at once", () => killAll(devnet));
 // The new seat joins a chain whose first blocks are pruned everywhere, and whose validator set has changed since.
-scenario("a fifth seat joins the chain as it is now and leaves, under load", () =>
-  scaleUnderLoad(devnet, [5, 4]),
-);
+scenario("a fifth seat joins the chain as it is now and leaves, under load", () => scaleUnderLoad(devnet, [5, 4]));

@@ -146,6 +146,4 @@ async function assertPaidOnce(): Promise<void> {
 
 const scenarios = { "a gateway killed in the middle": killOne, "first with a UETR, then without": resubmitWithoutUetr };
 for (const [name, run] of Object.entries(scenarios))
-  scenario(name, () =>
-    withScaledTimeout(settleTimeoutMs, () => "not every payment was reported in time", run()),
-  );
+  scenario(name, () => withScaledTimeout(settleTimeoutMs, () => "not every payment was reported in time", run()));

@@ -80,36 +80,33 @@ export function defineChartScenarios(suite: Suite, program: string): void {
     return "for a whole cluster and for one namespace";
   });
 
-  scenario(
-    "alerts and dashboards are monitoring/'s, and lead to the runbooks where they are served",
-    async () => {
-      const rendered = await helm(
-        "template",
-        release,
-        packed,
-        "--values",
-        all,
-        "--show-only",
-        "templates/monitoring.yaml",
+  scenario("alerts and dashboards are monitoring/'s, and lead to the runbooks where they are served", async () => {
+    const rendered = await helm(
+      "template",
+      release,
+      packed,
+      "--values",
+      all,
+      "--show-only",
+      "templates/monitoring.yaml",
+    );
+    const here = (file: string) =>
+      readFileSync(join(root, "tools/monitoring", file), "utf8").replaceAll(
+        "/d/swarm-runbooks",
+        allValues.monitoring.runbooks,
       );
-      const here = (file: string) =>
-        readFileSync(join(root, "tools/monitoring", file), "utf8").replaceAll(
-          "/d/swarm-runbooks",
-          allValues.monitoring.runbooks,
-        );
-      const objects = parseAllDocuments(rendered).map((document) => document.toJS());
-      const specs = parseAllDocuments(here("prometheus-operator.yaml")).map((document) => document.toJS().spec);
-      const dashboards = readdirSync(join(root, "tools/monitoring/dashboards")).map((file) => [
-        file,
-        here(`dashboards/${file}`),
-      ]);
-      // Helm sorts objects by kind.
-      const wanted = [Object.fromEntries(dashboards), ...specs];
-      const found = objects.map(({ spec, data }) => spec ?? data);
-      assertThat(isDeepStrictEqual(found, wanted), `${stringify(found)}\nis not\n${stringify(wanted)}`);
-      return `${objects.length} objects`;
-    },
-  );
+    const objects = parseAllDocuments(rendered).map((document) => document.toJS());
+    const specs = parseAllDocuments(here("prometheus-operator.yaml")).map((document) => document.toJS().spec);
+    const dashboards = readdirSync(join(root, "tools/monitoring/dashboards")).map((file) => [
+      file,
+      here(`dashboards/${file}`),
+    ]);
+    // Helm sorts objects by kind.
+    const wanted = [Object.fromEntries(dashboards), ...specs];
+    const found = objects.map(({ spec, data }) => spec ?? data);
+    assertThat(isDeepStrictEqual(found, wanted), `${stringify(found)}\nis not\n${stringify(wanted)}`);
+    return `${objects.length} objects`;
+  });
 
   scenario("each release has its own lease, even in a shared namespace", async () => {
     const leaseOf = async (name: string, ...args: readonly string[]) => {

@@ -37,9 +37,7 @@ export function defineReleaseScenarios({ plane }: Suite, { kubectl, helm }: Tool
     const again = join(home, "again");
     for (const directory of [files, again]) await make(directory);
     const names = readdirSync(files);
-    const differing = names.filter(
-      (name) => !readFileSync(join(files, name)).equals(readFileSync(join(again, name))),
-    );
+    const differing = names.filter((name) => !readFileSync(join(files, name)).equals(readFileSync(join(again, name))));
     assertThat(differing.length === 0, `${differing.join(", ")} differ in the second build`);
     return names.join(", ");
   });

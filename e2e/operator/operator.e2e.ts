@@ -11,7 +11,6 @@ import { afterAll } from "vitest";
 import { lastVotes, votesAfter } from "../../chaos/runner/vote-log.ts";
 import { createRandom } from "../../lib/random.ts";
 import { scaledNow, scaleInterval, sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
-import { createRandom as randomFrom } from "../../operator/plan/model-checker/random-walks.ts";
 import { scenario, useFailureCheck, useLogDirectory } from "../fixtures.ts";
 import {
   createDevnetHarness,
@@ -33,7 +32,7 @@ const recoveryTimeoutMs = 90_000;
 const maxLastVoteDelayMs = 5_000;
 
 const seed = Number(process.env["SEED"] ?? Date.now() % 1_000_000);
-const random = randomFrom(seed);
+const random = createRandom(seed);
 const directory = useLogDirectory("e2e-operator-");
 const harness = createDevnetHarness(join(directory, "swarm"), portBase);
 /** Lost identities by name, each with the time since when it must not vote. */

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { quickstartText } from "./testing/quickstart.ts";
@@ -63,4 +64,9 @@ describe("a mistake is named with its field and its fix", () => {
     expect(parseValidatorSwarm("- 1\n- 2").kind).toBe("invalid");
     expect(parseValidatorSwarm("").kind).toBe("invalid");
   });
+});
+
+test("the swarm in the README is valid", () => {
+  const [, manifest = ""] = /```yaml\n(.*?)```/s.exec(readFileSync(new URL("../../README.md", import.meta.url), "utf8")) ?? [];
+  expect(parseValidatorSwarm(manifest)).toMatchObject({ swarm: { spec: { replicas: 4 } } });
 });

@@ -27,7 +27,8 @@ test("final blocks that are not durable yet are not reported as missing", async 
 
 test("a peer's checkpoint on the disk counts, although the process died before the log called its block final", async () => {
   const disk = createSimDisk(createRandom(1));
-  const open = async (seed: number) => unwrapStore(await openStore(disk, "/v", { random: bytesFrom(createRandom(seed)) }));
+  const open = async (seed: number) =>
+    unwrapStore(await openStore(disk, "/v", { random: bytesFrom(createRandom(seed)) }));
   const [own, first, after] = [testBlock(1), testBlock(7), testBlock(8)];
   const last = sealBlock({ ...after.header, parent: first.hash }, after.body, undefined);
   const finalization = testCertificate("finalize", 8, last.hash);
@@ -53,7 +54,8 @@ test("a peer's checkpoint on the disk counts, although the process died before t
 
 test("nothing that waits for a failing volume is dropped: when it is too much the process ends, and starts again", async () => {
   const disk = createSimDisk(createRandom(1));
-  const open = async (seed: number) => unwrapStore(await openStore(disk, "/v", { random: bytesFrom(createRandom(seed)) }));
+  const open = async (seed: number) =>
+    unwrapStore(await openStore(disk, "/v", { random: bytesFrom(createRandom(seed)) }));
   const store = await open(1);
   await store.persist([]);
   disk.failing = "no-space";

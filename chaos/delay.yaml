@@ -1,4 +1,4 @@
-# A region's distance to all others grows: 150 ms in each direction.
+# Adds 150 ms of latency in each direction between one region and all others.
 apiVersion: chaos-mesh.org/v1alpha1
 kind: NetworkChaos
 metadata:

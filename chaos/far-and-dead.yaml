@@ -1,4 +1,4 @@
-# A region is far away; meanwhile a validator of another region is killed.
+# One region has high latency while a validator of another region is killed.
 apiVersion: chaos-mesh.org/v1alpha1
 kind: Workflow
 metadata:

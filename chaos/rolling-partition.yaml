@@ -1,4 +1,4 @@
-# One region after the other is cut off, with a pause in between in which the last one recovers.
+# Regions are partitioned one at a time, with a pause for each to recover.
 apiVersion: chaos-mesh.org/v1alpha1
 kind: Workflow
 metadata:

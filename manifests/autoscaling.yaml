@@ -1,5 +1,6 @@
-# Autoscalers for manifests/production.yaml. They need a Prometheus adapter with tools/monitoring/prometheus-adapter.yaml. Scale
-# gateways first: they parse, check and sign, so more of them accept more files. The operator leaves their number alone.
+# Autoscalers for manifests/production.yaml. They need a Prometheus adapter configured with
+# tools/monitoring/prometheus-adapter.yaml. Scale gateways first: they parse, validate and sign, so more gateways accept
+# more files. The operator does not override their replica count.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:

@@ -1,8 +1,10 @@
-# Four banks with a quarter of the votes each: none can manipulate settlement alone. Each of the two in the EU's zone can
-# stop it, because payments private to the EU need both: leave out `zones` if you have none. The bank in Frankfurt applies
-# this file, which starts the chain. The others run their validators themselves (docs/operations/running-a-validator.md). First each of
-# them starts its validator, which makes its keys, and sends the public halves to Frankfurt. After this file was applied,
-# each gives its validator the genesis document from the ConfigMap consortium-genesis.
+# Four banks with a quarter of the votes each, so none can manipulate settlement alone. Either bank in the EU zone can
+# halt it, because payments private to the EU need both. Omit `zones` if you have no such payments.
+#
+# 1. The other three banks start their own validators (docs/operations/running-a-validator.md) and send the generated
+#    public keys to the bank in Frankfurt.
+# 2. Frankfurt applies this file, which starts the chain.
+# 3. Each other bank gives its validator the genesis document from the ConfigMap consortium-genesis.
 apiVersion: validatorswarm.io/v1alpha1
 kind: ValidatorSwarm
 metadata:
@@ -21,7 +23,7 @@ spec:
   disruption:
     allowSettlementPause: true
 
-  # The other banks' validators, with the answers of their `GetIdentity`.
+  # The other banks' validators, as their `GetIdentity` reports them.
   members:
     - id: consortium-stockholm-0
       power: 12

@@ -1,4 +1,4 @@
-# Three validators in three data centres of one institution that trusts its own machines: members may stop, but not lie.
+# Three validators in three data centres of one institution. Tolerates crashes, but no Byzantine faults.
 # Any one of the three may fail; the Byzantine model needs four validators for that. The fault model cannot be changed
 # later: choose `Crash` only if one party runs every seat.
 apiVersion: validatorswarm.io/v1alpha1

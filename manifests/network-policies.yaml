@@ -17,7 +17,7 @@ spec:
     matchExpressions: [{ key: app.kubernetes.io/name, operator: In, values: [validator-swarm, validator-swarm-operator] }]
   policyTypes: [Egress]
   egress:
-    # The cluster's DNS, but none on the internet: it runs in pods of some namespace, in OpenShift at port 5353, or on nodes.
+    # Cluster DNS only. It runs in pods of any namespace (port 5353 on OpenShift) or on the nodes.
     - ports:
         - { port: 53, protocol: UDP }
         - { port: 53, protocol: TCP }

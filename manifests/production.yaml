@@ -1,7 +1,8 @@
-# Eight validators in four regions of one cluster, two in each: settlement continues while one of them restarts, and any
-# region may fail. Payments private to the EU, and all after them, wait while one of its two regions is down: a zone can
-# spare a region if it has four. Replace names, keys, buckets and addresses with your own. docs/operations/operator.md names the
-# Secrets it needs.
+# Eight validators in four regions of one cluster, two in each. Settlement continues while a validator restarts, and any
+# region may fail. However, payments private to the EU, and all payments after them, wait while either EU region is down:
+# a zone needs four regions to tolerate the loss of one.
+#
+# Replace names, keys, buckets and addresses with your own. docs/operations/operator.md lists the required Secrets.
 apiVersion: validatorswarm.io/v1alpha1
 kind: ValidatorSwarm
 metadata:
@@ -65,7 +66,7 @@ spec:
   rollout:
     strategy: BlueGreen
 
-  # Nobody can delete a checkpoint for 35 days, not even with the bucket's keys.
+  # Checkpoints cannot be deleted for 35 days, even with the bucket's credentials.
   checkpoints:
     schedule: "0 */6 * * *"
     retention: 56
@@ -91,11 +92,11 @@ spec:
     minSeats: 8
     maxSeats: 16
 
-  # The operator's key. It governs validators, and no money.
+  # The operator's key. It manages validators and cannot move money.
   authority:
     keySecretName: production-operator
   genesis:
-    # Any two of these keys together can create money, add banks and change who governs. Keep their secret halves offline.
+    # Any two of these keys together can create money, add banks and change who governs. Keep their private keys offline.
     governance:
       threshold: 2
       keys:

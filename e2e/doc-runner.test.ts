@@ -95,7 +95,7 @@ test("untested blocks are few and each gives a reason", () => {
     "operations/governance.md#a-bank-that-lost-its-only-validator: another bank",
     "operations/hardware-keys.md#a-key-in-aws-kms: an AWS account",
     "operations/install.md#the-image: a registry",
-    "operations/install.md#tried-on-a-real-kubernetes: kind",
+    "operations/install.md#end-to-end-tests: kind",
   ]);
 });
 

@@ -2,6 +2,7 @@
  * Renders, installs, upgrades and uninstalls the Helm chart on a real API server; the operator runs with the chart's
  * RBAC permissions.
  */
+
 import { execFile } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,6 +11,7 @@ import { parse, parseAllDocuments, stringify } from "yaml";
 import { type ProcessResult, runProcess } from "../../lib/testing/run-process.ts";
 import { pods } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, type JsonRecord, numberAt, pathOf, textAt } from "../../operator/kube/objects.ts";
+import packageJson from "../../package.json" with { type: "json" };
 import { startOperatorProcess, writeAccountKubeconfig } from "../api/operator-process.ts";
 import { loadQuickstartManifest } from "../api/quickstart-manifest.ts";
 import { assertThat, bodyOf, pollUntil, type Suite } from "../api/suite.ts";

@@ -179,7 +179,7 @@ export async function testSecretAccess({ suite }: ScenarioContext): Promise<stri
  * let this host call validators and receive traces, and allow all egress from pods outside the swarm.
  */
 export async function applyDefaultDeny(suite: Suite, host: string): Promise<void> {
-  await runDocCommands("operations/operator.md#who-reaches-whom", terminalOf(suite));
+  await runDocCommands("operations/operator.md#network-access", terminalOf(suite));
   const machine = { ipBlock: { cidr: `${host}/32` } };
   const component = "app.kubernetes.io/component";
   const specs = {

@@ -14,7 +14,7 @@ const seats = 8;
 const recoveryTimeoutMs = 240_000;
 
 export async function testScale({ suite, watcher }: ScenarioContext): Promise<string> {
-  const printed = await runDocCommands("operations/on-call.md#more-or-fewer-seats", terminalOf(suite));
+  const printed = await runDocCommands("operations/on-call.md#scale-the-swarm", terminalOf(suite));
   await watcher.waitFor(`${seats} seats`, recoveryTimeoutMs, isReconciled(seats));
   return `one more ${printed.match(/ready after .*/g)?.join(", one less ")}`;
 }
@@ -32,7 +32,7 @@ export async function testDrain({ suite, watcher }: ScenarioContext): Promise<st
   await watcher.waitFor("the first is back", recoveryTimeoutMs, isReconciled(seats));
 
   const started = performance.now();
-  await runDocCommands("operations/on-call.md#empty-a-node", terminalOf(suite));
+  await runDocCommands("operations/on-call.md#drain-a-node", terminalOf(suite));
   const drained = Math.round(performance.now() - started);
   const recoveryMs = await watcher.waitFor("every seat votes again", recoveryTimeoutMs, isReconciled(seats));
   return `a node was empty after ${drained} ms, every seat back ${recoveryMs} ms later; ${first} could be evicted, ${second} beside it not`;

@@ -24,7 +24,7 @@ export async function testFirstPayment(suite: Suite): Promise<string> {
   const output = await runDocCommands("operations/install.md#a-first-payment", { directory, env });
   const seconds = ((performance.now() - started) / 1_000).toFixed(0);
   const healthStatuses = await testArgoHealth(suite, { directory, env });
-  await runDocCommands("operations/install.md#taking-it-away", { directory, env });
+  await runDocCommands("operations/install.md#clean-up", { directory, env });
   return [`${/^pacs\.002.*/m.exec(output)} after ${seconds} s`, ...healthStatuses].join("\n        ");
 }
 

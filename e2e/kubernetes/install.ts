@@ -45,7 +45,7 @@ export async function applySwarm(suite: Suite, watcher: SwarmWatcher, { objects 
   const { kubectl } = suite;
   for (const object of objects) await kubectl(["apply", "-f", "-"], JSON.stringify(object));
   const started = performance.now();
-  await runDocCommands("operations/on-call.md#a-swarm", terminalOf(suite));
+  await runDocCommands("operations/on-call.md#create-a-swarm", terminalOf(suite));
   await watcher.waitFor("every seat votes", readyTimeoutMs, isReconciled(8));
   const ms = Math.round(performance.now() - started);
   return `${swarm} is ready after ${ms} ms\n        ${indented(await kubectl(["get", "vsw", "-n", namespace]))}`;

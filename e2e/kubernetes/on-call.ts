@@ -23,7 +23,7 @@ const recoveryTimeoutMs = 240_000;
 const formatElapsed = (since: number) => `${((performance.now() - since) / 1_000).toFixed(1)} s`;
 
 export async function testRunbooks({ suite }: ScenarioContext): Promise<string> {
-  const status = await runDocCommands("operations/on-call.md#does-money-settle", terminalOf(suite));
+  const status = await runDocCommands("operations/on-call.md#check-settlement", terminalOf(suite));
   const output = await runDocCommands("operations/runbooks.md", terminalOf(suite));
   return `${status.split("\n")[1]}; the runbooks' commands print ${output.split("\n").length} lines`;
 }
@@ -60,7 +60,7 @@ export async function testGovernance({ suite, bank, gateways, ca }: ScenarioCont
     await payments.stop();
   }
   const paid = formatElapsed(started);
-  await runDocCommands("operations/on-call.md#keys-that-govern", terminalOf(suite));
+  await runDocCommands("operations/on-call.md#governance-keys", terminalOf(suite));
   await runDocCommands("operations/on-call.md#the-operators-key", terminalOf(suite));
   await runDocCommands("operations/on-call.md#a-banks-key", terminalOf(suite));
   return `the new bank's payment is settled after ${paid}, three keys are replaced after ${formatElapsed(started)}`;
@@ -81,7 +81,7 @@ export async function testCertificateRotation({ suite, bank }: ScenarioContext):
   };
   const before = new Set(await fetchFingerprints());
   const started = performance.now();
-  await runDocCommands("operations/on-call.md#certificates-towards-clients", terminal);
+  await runDocCommands("operations/on-call.md#client-facing-certificates", terminal);
   await runDocCommands("operations/on-call.md#certificates", terminal);
   await pollUntil("no pod presents an old certificate", recoveryTimeoutMs, async () =>
     (await fetchFingerprints()).every((each) => !before.has(each)),

@@ -46,7 +46,7 @@ export async function testUpgrade({ suite, watcher }: ScenarioContext): Promise<
   const volume = ["get", "pv", await suite.kubectl(claim), "-o", "jsonpath={.spec.persistentVolumeReclaimPolicy}"];
   assertThat((await suite.kubectl(volume)) === "Retain", `the volume of ${holder} is not kept`);
 
-  await runDocCommands("operations/on-call.md#back-to-the-old-release", terminalOf(suite));
+  await runDocCommands("operations/on-call.md#roll-back", terminalOf(suite));
   await watcher.waitFor(
     "every seat is blue's again",
     rolloutTimeoutMs,

@@ -54,10 +54,10 @@ test("the page loads no external resources and has no inline scripts", async () 
 });
 
 describe("invalid and cross-site requests", () => {
-  const requestStatus = (path: string, options: { method?: string; host?: string } = {}) => {
+  const requestStatus = (path: string, options: { method?: string; host?: string; origin?: string } = {}) => {
     const { promise, resolve, reject } = Promise.withResolvers<number | undefined>();
     const url = new URL(path, server.url);
-    const headers = { host: options.host ?? url.host };
+    const headers = { host: options.host ?? url.host, origin: options.origin ?? url.origin };
     const call = request(url, { method: options.method ?? "GET", headers }, (response) => {
       response.resume();
       resolve(response.statusCode);
@@ -67,9 +67,10 @@ describe("invalid and cross-site requests", () => {
     return promise;
   };
 
-  test.each<[string, string, { method?: string; host?: string }, number]>([
+  test.each<[string, string, { method?: string; host?: string; origin?: string }, number]>([
     ["another site's name", "/", { host: "evil.example:80" }, 403],
     ["a name that begins like ours", "/", { host: "127.0.0.1.evil.example" }, 403],
+    ["another site's page", "/", { origin: "https://evil.example" }, 403],
     ["another method", "/", { method: "POST" }, 405],
     ["another path", "/../package.json", {}, 404],
     ["an encoded path", "/%2e%2e/package.json", {}, 404],

@@ -1,5 +1,7 @@
 /** Serves the page on the loopback address: its files, events and proofs. */
+
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { checkHostAndOrigin } from "../../lib/net/host-check.ts";
 import { type Asset, buildAssets } from "./assets.ts";
 import type { ConsoleEvent, ConsoleSource } from "./data-source.ts";
 
@@ -42,8 +44,8 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
   });
 
   const handleRequest = async (request: IncomingMessage, response: ServerResponse) => {
-    // Another site whose name resolves to this machine (DNS rebinding) sends its own name.
-    if (!isOwnHost(request.headers.host)) return sendResponse(response, 403, "text/plain", "Unknown host.\n");
+    const refusal = checkHostAndOrigin(request);
+    if (refusal) return sendResponse(response, 403, "text/plain", `${refusal}\n`);
     if (request.method !== "GET" && request.method !== "HEAD")
       return sendResponse(response, 405, "text/plain", "Only GET and HEAD.\n");
     const { pathname, searchParams } = new URL(request.url ?? "/", "http://localhost");
@@ -103,10 +105,6 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
       await closed.promise;
     },
   };
-}
-
-function isOwnHost(host: string | undefined): boolean {
-  return host !== undefined && /^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host);
 }
 
 function serveAsset(response: ServerResponse, { type, content }: Asset): void {

@@ -1,4 +1,5 @@
 /** The whole gateway: real HTTP requests in front, real settlement services behind. */
+
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { Code, ConnectError } from "@connectrpc/connect";
@@ -12,6 +13,7 @@ import { deriveSalts } from "./chain/signing.ts";
 import { parseCreditTransfer } from "./iso20022/parse.ts";
 import { longestRemittance, uetrAt, writeFile, writeHeader } from "./testing/files.ts";
 import { asSender, harness, until } from "./testing/harness.ts";
+import { fetchChecked, loadContract, readCheckedStatus } from "./testing/openapi-client.ts";
 
 const it = harness();
 
@@ -330,12 +332,12 @@ test("a bank has one large message in flight at a time, and its other payments o
 });
 
 test("unauthorized callers are refused", async () => {
-  expect((await fetch(`${it.base}/messages/FILE-1`)).status).toBe(401);
+  expect((await fetchChecked(`${it.base}/messages/FILE-1`)).status).toBe(401);
   expect((await it.get("/messages/FILE-1", "DEUTDEFFXXX")).status).toBe(403);
   expect((await it.get("/messages/FILE-1")).status).toBe(404);
   expect((await it.get("/nothing")).status).toBe(404);
   expect((await it.get("/messages/%ff")).status).toBe(400);
-  expect((await fetch(`${it.base}/iso20022`, { headers: asSender })).status).toBe(405);
+  expect((await fetchChecked(`${it.base}/iso20022`, { headers: asSender })).status).toBe(405);
   expect((await it.post("{}", { ...asSender, "content-type": "application/json" })).status).toBe(415);
   expect((await it.get("/healthz")).status).toBe(200);
   expect((await it.get("/readyz")).status).toBe(200);
@@ -417,7 +419,7 @@ test("one bank's slow uploads and idle readers leave capacity for the others", a
     return file;
   });
   const [refused] = (await Promise.race(slow.map((file) => once(file, "response")))) as [IncomingMessage];
-  expect(refused.statusCode).toBe(429);
+  expect(await readCheckedStatus(await loadContract(it.base), "POST", "/iso20022", refused)).toBe(429);
   const readers = Array.from({ length: 4 }, () => it.get("/institutions/QSWADEFFXXX/feed?wait=60"));
   expect((await Promise.race(readers)).status).toBe(429);
 

@@ -5,13 +5,13 @@ import type { Logger } from "pino";
 import { sleep } from "../lib/async/sleep.ts";
 import { createKeyring, type Keyring } from "../lib/keys/keyring.ts";
 import { ALL_INSTITUTIONS, followSettlements } from "./chain/block-follower.ts";
-import type { Directory } from "./chain/directory.ts";
 import { watchDirectory } from "./chain/directory-watch.ts";
 import { type Keys, watchKeyFile } from "./chain/signing.ts";
-import { type Connections, connectValidators, type Validator } from "./chain/validator-client.ts";
+import { type Connections, connectValidators } from "./chain/validator-client.ts";
 import { findNewInstitutions, startBackfill } from "./delivery/backfill.ts";
 import { createDispatcher, type DispatcherOptions } from "./delivery/dispatcher.ts";
-import { type InstitutionFeeds, openFeeds, pushFeeds } from "./delivery/institution-feeds.ts";
+import { openFeeds, pushFeeds } from "./delivery/institution-feeds.ts";
+import type { GatewayContext, Institution } from "./http/context.ts";
 import type { GatewayConfig } from "./runtime/config.ts";
 import { createMetrics, type Metrics } from "./runtime/metrics.ts";
 import { runAsInstitution } from "./runtime/scheduler.ts";
@@ -22,29 +22,10 @@ import type { Store } from "./store/store.ts";
 import { createBundles } from "./submission/bundles.ts";
 import { createResubmitter } from "./submission/resubmission.ts";
 import { createFileSubmitter, type FileSubmitter } from "./submission/submit.ts";
-import type { ClientInstitution } from "./submission/validate.ts";
 
-export interface Institution extends ClientInstitution, InstitutionFeeds {
-  readonly webhook: string | undefined;
-  /** True if this gateway did not serve it before. */
-  readonly isNew: boolean;
-}
-
-export interface Gateway {
-  readonly config: GatewayConfig;
-  readonly metrics: Metrics;
-  readonly files: FileSubmitter;
-  readonly store: Store;
-  readonly validators: readonly Validator[];
+export interface Gateway extends GatewayContext {
   /** Replaces the gateway's validators after a membership change. */
   readonly useValidators: Connections["use"];
-  readonly institutions: ReadonlyMap<string, Institution>;
-  readonly directory: () => Directory | undefined;
-  /** Returns why the gateway cannot serve now; undefined when it can. */
-  readonly notReady: () => string | undefined;
-  /** BICs of institutions whose key cannot be used now: they get feeds and answers, but cannot send files. */
-  readonly withoutKey: () => readonly string[];
-  readonly records: ChainFolders;
   /**
    * Resolves when the validators are on a different chain than the records, after a restore. The gateway then stops
    * serving: it must be closed, and opens the right records next time.

@@ -1,4 +1,5 @@
 /** The process says why it cannot start, and stops when asked. */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -11,6 +12,7 @@ import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v
 import { startSwarm, type TestSwarm } from "./testing/fake-swarm.ts";
 import { writeFile as writePayments } from "./testing/files.ts";
 import { asSender } from "./testing/harness.ts";
+import { fetchChecked } from "./testing/openapi-client.ts";
 
 let folder: string;
 
@@ -84,12 +86,12 @@ test("on shutdown it first reports the outcomes of accepted payments, because it
     swarm.scripts.set(seat, { submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
   const url = `http://127.0.0.1:${port}`;
   const headers = { ...asSender, "content-type": "application/xml" };
-  await expect.poll(() => fetch(`${url}/readyz`).then(({ status }) => status, String)).toBe(200);
-  expect((await fetch(`${url}/iso20022`, { method: "POST", headers, body: writePayments() })).status).toBe(202);
-  const reports = await fetch(`${url}/institutions/QSWADEFFXXX/reports?follow=true`, { headers });
+  await expect.poll(() => fetchChecked(`${url}/readyz`).then(({ status }) => status, String)).toBe(200);
+  expect((await fetchChecked(`${url}/iso20022`, { method: "POST", headers, body: writePayments() })).status).toBe(202);
+  const reports = await fetchChecked(`${url}/institutions/QSWADEFFXXX/reports?follow=true`, { headers });
 
   child.kill("SIGTERM");
-  await expect.poll(() => fetch(`${url}/healthz`).then(String, () => "closed")).toBe("closed");
+  await expect.poll(() => fetchChecked(`${url}/healthz`).then(String, () => "closed")).toBe("closed");
   swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
   expect(await reports.text()).toContain("<Cd>AB03</Cd>");
   expect(await exited).toEqual([0, null]);
@@ -108,7 +110,7 @@ test("it starts again by itself, on the same port, when the chain was restored",
     swarm.settle();
     swarm.restore(1);
   }
-  expect((await fetch(`http://127.0.0.1:${port}/readyz`)).status).toBe(200);
+  expect((await fetchChecked(`http://127.0.0.1:${port}/readyz`)).status).toBe(200);
   child.kill("SIGTERM");
   const [code] = await once(child, "exit");
   expect(code).toBe(0);

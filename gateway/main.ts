@@ -6,7 +6,7 @@ import { pino } from "pino";
 import { openGateway } from "./gateway.ts";
 import { awaitPendingOutcomes } from "./graceful-shutdown.ts";
 import { createGatewayServer, createMetricsServer } from "./http/server.ts";
-import { readConfig } from "./runtime/config.ts";
+import { overridePorts, readConfig } from "./runtime/config.ts";
 import { startTelemetry } from "./runtime/telemetry.ts";
 
 const { values } = parseArgs({ options: { config: { type: "string" } } });
@@ -35,14 +35,15 @@ async function main(): Promise<void> {
 
 /** Serves until a stop signal arrives, or the gateway must open another chain's records. */
 async function serve(file: string): Promise<"stopped" | "outdated"> {
-  const read = await readConfig(file);
+  const stored = await readConfig(file);
+  const read = stored.kind === "ok" ? overridePorts(stored.config, process.env) : stored;
   if (read.kind === "invalid") return fail(read.message);
   const { config } = read;
   const opened = await openGateway(config, log);
   if (opened.kind === "invalid") return fail(opened.message);
   const { gateway } = opened;
 
-  const { server, drain } = createGatewayServer(gateway, log);
+  const { server, drain } = await createGatewayServer(gateway, log);
   await listen(server, config.listen);
   const metrics = createMetricsServer(gateway);
   if (config.metrics) await listen(metrics, config.metrics);

@@ -50,7 +50,7 @@ beforeAll(async () => {
   if (config.kind === "invalid") throw new Error(config.message);
   const opened = await openGateway(config.config, pino({ level: "silent" }));
   if (opened.kind === "invalid") throw new Error(opened.message);
-  const { server } = createGatewayServer(opened.gateway, pino({ level: "silent" }));
+  const { server } = await createGatewayServer(opened.gateway, pino({ level: "silent" }));
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   await until(() => opened.gateway.notReady() === undefined);

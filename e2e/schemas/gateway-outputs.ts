@@ -1,4 +1,5 @@
 /** Collects everything that a gateway writes (answers, reports, deliveries) for valid and invalid files. */
+
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -12,6 +13,7 @@ import { createGatewayServer } from "../../gateway/http/server.ts";
 import { parseConfig } from "../../gateway/runtime/config.ts";
 import { BANKS, startSwarm } from "../../gateway/testing/fake-swarm.ts";
 import { writeFile } from "../../gateway/testing/files.ts";
+import { fetchChecked } from "../../gateway/testing/openapi-client.ts";
 import { mutateDocument } from "./mutations.ts";
 
 const cases = join(import.meta.dirname, "../../gateway/cases");
@@ -41,7 +43,7 @@ export async function collectGatewayOutputs(
   const opened = await openGateway(config.config, log, () => NOW);
   if (opened.kind === "invalid") throw new Error(opened.message);
   const { gateway } = opened;
-  const { server } = createGatewayServer(gateway, log);
+  const { server } = await createGatewayServer(gateway, log);
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -57,14 +59,14 @@ export async function collectGatewayOutputs(
   };
   for (const [at, file] of buildInputFiles(random, mutated).entries()) {
     const headers = { "x-institution": BANKS[0], "content-type": "application/xml" };
-    collect(await (await fetch(`${base}/iso20022`, { method: "POST", headers, body: file })).text());
+    collect(await (await fetchChecked(`${base}/iso20022`, { method: "POST", headers, body: file })).text());
     if (at % 50 === 0) swarm.settle((payment) => (payment % 3 === 2 ? 9 : 0), NOW);
   }
   const last = swarm.settle(() => 0, NOW);
   await until(() => last.messages.length === 0 || gateway.store.height >= Number(last.height));
   for (const bic of BANKS)
     for (const feed of ["feed", "reports"]) {
-      const answer = await fetch(`${base}/institutions/${bic}/${feed}?limit=1000`, {
+      const answer = await fetchChecked(`${base}/institutions/${bic}/${feed}?limit=1000`, {
         headers: { "x-institution": bic },
       });
       for (const line of (await answer.text()).split("\n").filter(Boolean)) collect(JSON.parse(line).xml);

@@ -81,7 +81,7 @@ test("a client that disconnects before its feed is opened leaks no stream", asyn
   const served = Promise.withResolvers<void>();
   const server = createServer(async (_, response) => {
     await once(response, "close");
-    const parameters = new URLSearchParams("follow=true");
+    const parameters = { from: "0", limit: 1000, wait: 0, follow: "true" } as const;
     const { signal } = new AbortController();
     served.resolve(serveFeed({ feed, chain: undefined }, async () => undefined, parameters, response, signal));
   });

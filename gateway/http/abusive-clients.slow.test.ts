@@ -1,4 +1,5 @@
 /** Abusive traffic from unauthenticated peers or banks does not affect other clients. */
+
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -6,6 +7,7 @@ import { expect, test } from "vitest";
 import { uetrAt, writeFile } from "../testing/files.ts";
 import { asSender, harness } from "../testing/harness.ts";
 import { LARGE_FILES } from "../testing/large-files.ts";
+import { loadContract, readCheckedStatus } from "../testing/openapi-client.ts";
 import { createMetricsServer } from "./server.ts";
 
 const it = harness();
@@ -15,7 +17,7 @@ test("an invalid path gets a response on every port", async () => {
   await once(metrics, "listening");
   const statusOf = async (port: number) => {
     const [answer] = await once(request({ port, path: "//" }).end(), "response");
-    return answer.resume().statusCode;
+    return readCheckedStatus(await loadContract(it.base), "GET", "//", answer);
   };
   expect(await statusOf((metrics.address() as AddressInfo).port)).toBe(404);
   expect(await statusOf(Number(new URL(it.base).port))).toBe(400);

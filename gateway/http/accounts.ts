@@ -1,11 +1,11 @@
 /** An institution's balances and limits, by quorum read. */
 import { currencyOf } from "../../protocol/ledger/currencies.ts";
 import { readAccounts } from "../chain/account-lookup.ts";
-import type { Gateway } from "../gateway.ts";
 import { formatMinorUnits } from "../iso20022/money.ts";
 import { type HttpResponse, retryLater } from "../runtime/responses.ts";
+import type { GatewayContext } from "./context.ts";
 
-export async function getAccountsResponse(gateway: Gateway, institution: number): Promise<HttpResponse> {
+export async function getAccountsResponse(gateway: GatewayContext, institution: number): Promise<HttpResponse> {
   const states = await readAccounts(gateway.validators, gateway.directory, institution);
   if (states === undefined) return retryLater(503, 1000, "too few validators agree on these accounts");
   const accounts = states.accounts.map(({ currency, balance, debitCap, paymentLimit, dayLimit, paidToday }) => {

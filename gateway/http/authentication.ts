@@ -1,8 +1,8 @@
 /** Authenticates the institution that sends a request: by client certificate, or in development by a header. */
 import type { IncomingMessage } from "node:http";
 import type { TLSSocket } from "node:tls";
-import type { Gateway, Institution } from "../gateway.ts";
 import { normalizeBic } from "../iso20022/fields.ts";
+import type { GatewayContext, Institution } from "./context.ts";
 
 export type Caller =
   | { readonly kind: "institution"; readonly institution: Institution; readonly index: number }
@@ -12,7 +12,11 @@ const AMBIGUOUS_CERTIFICATE =
   "this certificate speaks for several institutions: name one by its BIC, in the header x-institution";
 
 /** `feedBic`: the institution whose feed is requested. It selects the caller as the header does. */
-export function authenticateCaller(gateway: Gateway, request: IncomingMessage, feedBic: string | undefined): Caller {
+export function authenticateCaller(
+  gateway: GatewayContext,
+  request: IncomingMessage,
+  feedBic: string | undefined,
+): Caller {
   const directory = gateway.directory();
   if (directory === undefined)
     return { kind: "refused", status: 503, reason: "the gateway does not know the participants yet; try again" };
@@ -51,7 +55,7 @@ export function authenticateCaller(gateway: Gateway, request: IncomingMessage, f
 }
 
 /** Returns the subject of the verified client certificate in RFC 4514 form; undefined without one. */
-function certificateSubject(request: IncomingMessage): string | undefined {
+export function certificateSubject(request: IncomingMessage): string | undefined {
   const socket = request.socket as Partial<TLSSocket>;
   if (socket.encrypted !== true || socket.authorized !== true) return undefined;
   return socket.getPeerX509Certificate?.()?.subject.split("\n").reverse().join(",");

@@ -1,4 +1,5 @@
 /** Serves a feed over HTTP as newline-delimited JSON from a cursor: as a page, a long poll or a stream. */
+
 import type { ServerResponse } from "node:http";
 import {
   type ChainFeed,
@@ -9,44 +10,31 @@ import {
   resolveLostRange,
 } from "../delivery/cursor.ts";
 import type { FeedItem } from "../delivery/feed.ts";
-import { type HttpResponse, onResponseClosed, problem, sendResponse, writeChunks } from "../runtime/responses.ts";
+import { type HttpResponse, onResponseClosed, sendResponse, writeChunks } from "../runtime/responses.ts";
+import type { FeedQuery } from "./schemas.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
-const MAX_WAIT_SECONDS = 60;
 const HEARTBEAT_MS = 15_000;
 
 /**
- * Query parameters:
- * - `from`: cursor to continue after, from any gateway; 0 or absent starts at the oldest entry kept.
- * - `limit`: most entries (1 … 1000).
- * - `wait`: seconds to wait for a first entry (0 … 60).
- * - `follow=true`: keep the connection open; an empty line every 15 s shows that it is alive.
- * - `lost=true`: only entries of a chain before its restoration that the restored ledger does not have.
- *
  * The response ends normally when `stopping` is aborted: the reader continues from its cursor at another gateway.
  */
 export async function serveFeed(
   source: ChainFeed,
   former: () => Promise<ChainFeed | undefined>,
-  parameters: URLSearchParams,
+  query: FeedQuery,
   response: ServerResponse,
   stopping: AbortSignal,
 ): Promise<void> {
-  const from = parameters.get("from") ?? "0";
-  const limit = Number(parameters.get("limit") ?? "1000");
-  const wait = Number(parameters.get("wait") ?? "0");
-  if (!Number.isInteger(limit) || limit < 1 || limit > 1000)
-    return sendResponse(response, problem(400, "`limit` is 1 to 1000"));
-  if (!(wait >= 0 && wait <= MAX_WAIT_SECONDS))
-    return sendResponse(response, problem(400, "`wait` is 0 to 60 seconds"));
+  const { from, limit, wait } = query;
   const range =
-    parameters.get("lost") === "true"
+    query.lost === "true"
       ? await resolveLostRange(from, source.chain, former)
       : await resolveCursor(from, source, former);
   if ("status" in range) return sendResponse(response, range);
   // Nothing is added to the feed of a chain that was restored.
   const isOpen = range.feed === source.feed;
-  const follow = isOpen && parameters.get("follow") === "true";
+  const follow = isOpen && query.follow === "true";
 
   const disconnected = new AbortController();
   onResponseClosed(response, () => disconnected.abort());
@@ -54,7 +42,7 @@ export async function serveFeed(
   const entries = await openFeedIterator(range);
   let items = await entries.next();
   if (isOpen && !follow && wait > 0) {
-    const waited = AbortSignal.any([ended, AbortSignal.timeout(wait * 1000)]);
+    const waited = AbortSignal.any([ended, AbortSignal.timeout(Math.ceil(wait * 1000))]);
     for (; items?.length === 0 && !waited.aborted; items = await entries.next()) await entries.waitForAppend(waited);
   }
   const gap = items === undefined ? entries.gap() : undefined;

@@ -1,12 +1,12 @@
 /** Answers status requests (pacs.028) with the current pacs.002. */
 import type { IncomingMessage } from "node:http";
-import type { Gateway } from "../gateway.ts";
 import { type HttpResponse, type ReserveCapacity, rejectResponse, wantsJson } from "../runtime/responses.ts";
+import type { GatewayContext } from "./context.ts";
 import { getFileStatus, getPaymentStatus } from "./status.ts";
 
 /** Answers the institution with this index. `references` are those of the request, by element name. */
 export async function handleStatusRequest(
-  gateway: Gateway,
+  gateway: GatewayContext,
   institution: number,
   references: ReadonlyMap<string, string>,
   request: IncomingMessage,

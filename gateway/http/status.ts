@@ -7,7 +7,6 @@ import { quorumRead } from "../chain/quorum-read.ts";
 import { reasonOf } from "../chain/receipts.ts";
 import { readFromAny, type Validator } from "../chain/validator-client.ts";
 import { lastCursorOfBlock } from "../delivery/feed.ts";
-import type { Gateway } from "../gateway.ts";
 import type { StatusReport, TransactionStatus } from "../iso20022/pacs002.ts";
 import { normalizeUuid, uuidToBytes } from "../iso20022/uetr.ts";
 import {
@@ -24,6 +23,7 @@ import type { FileRecord } from "../store/records.ts";
 import { type RebuiltFile, rebuildFile, rebuildSettledMessage } from "../submission/rebuild.ts";
 import { reconcileAbandoned } from "../submission/reconciliation.ts";
 import { buildStatusReport, groupStatus } from "../submission/status.ts";
+import type { GatewayContext } from "./context.ts";
 
 /** Maximum messages of a file that are looked up at validators per query. */
 const MAX_LOOKUPS = 8;
@@ -31,7 +31,7 @@ const QUERY_TIMEOUT_MS = 2_000;
 
 /** Returns the status of a file that the institution sent. */
 export async function getFileStatus(
-  gateway: Gateway,
+  gateway: GatewayContext,
   institution: number,
   messageId: string,
   xml: boolean,
@@ -51,7 +51,7 @@ const NOT_ACCEPTED_YET = retryLater(503, 1000, "the file has come, but is not ac
 
 /** Replaces a 404 for a file that is in the store: its sender might pay again under another message id. */
 function overrideNotFound(
-  { store }: Gateway,
+  { store }: GatewayContext,
   institution: number,
   messageId: string,
   response: HttpResponse,
@@ -61,7 +61,7 @@ function overrideNotFound(
 
 /** Returns the current report on a file in this gateway's store; `full` without capacity for its payments. */
 async function reportFromStore(
-  gateway: Gateway,
+  gateway: GatewayContext,
   institution: number,
   messageId: string,
   reserveCapacity: ReserveCapacity,
@@ -85,7 +85,7 @@ async function reportFromStore(
 
 /** Returns the status of a file of another gateway: settled messages as on the chain, pending ones as accepted. */
 async function fileStatusFromChain(
-  gateway: Gateway,
+  gateway: GatewayContext,
   institution: number,
   messageId: string,
   xml: boolean,
@@ -112,7 +112,7 @@ async function fileStatusFromChain(
 
 /** Returns the status of a payment that the institution sent or received. */
 export async function getPaymentStatus(
-  gateway: Gateway,
+  gateway: GatewayContext,
   institution: number,
   text: string,
   xml: boolean,
@@ -136,7 +136,7 @@ export async function getPaymentStatus(
 }
 
 /** Returns whether the ledger made the payment that the institution sent, under whatever message id. */
-async function isPaymentSettled(gateway: Gateway, institution: number, uetr: string): Promise<boolean> {
+async function isPaymentSettled(gateway: GatewayContext, institution: number, uetr: string): Promise<boolean> {
   const directory = gateway.directory();
   const sent = directory && (await readSentPayment(gateway.validators, directory, institution, uuidToBytes(uetr)));
   return sent?.reason === 0;
@@ -156,7 +156,7 @@ function settledAt(state: Pick<FileState, "parts">): { heights: readonly number[
 
 /** Finds pending messages that are already in a block. One validator's reply suffices for this intermediate status. */
 async function findOrderedParts(
-  { validators }: Gateway,
+  { validators }: GatewayContext,
   record: FileRecord,
   state: FileState,
 ): Promise<(part: number) => boolean> {
@@ -180,7 +180,7 @@ const PAYMENT_NOT_FOUND =
 
 /** Returns the status of a payment without a local record, by quorum read. */
 async function paymentStatusFromLedger(
-  gateway: Gateway,
+  gateway: GatewayContext,
   caller: number,
   uetr: string,
   xml: boolean,
@@ -208,7 +208,7 @@ async function paymentStatusFromLedger(
 
 /** Returns the report on the payment's message, with the sender's references, if validators serve the message. */
 async function reportFromChain(
-  { validators }: Gateway,
+  { validators }: GatewayContext,
   directory: Directory,
   institution: number,
   { messageKey }: AgreedPayment,
@@ -246,7 +246,11 @@ function ledgerReport(uetr: string, outcome: Pick<TransactionStatus, "status" | 
 const MAX_HEIGHT_SKEW = 1_000;
 
 /** True if a feed cursor points beyond the chain's current height. */
-export async function isEarlierChainCursor(gateway: Gateway, institution: number, cursor: number): Promise<boolean> {
+export async function isEarlierChainCursor(
+  gateway: GatewayContext,
+  institution: number,
+  cursor: number,
+): Promise<boolean> {
   const isBeyond = (height: number) => cursor > lastCursorOfBlock(height + MAX_HEIGHT_SKEW);
   const directory = gateway.directory();
   if (directory === undefined || !isBeyond(gateway.store.appliedHeight)) return false;

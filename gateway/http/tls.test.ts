@@ -1,12 +1,14 @@
 /** The client certificate decides which institution calls, whatever a header says. */
+
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile as writeToDisk } from "node:fs/promises";
-import type { Server } from "node:http";
-import { request } from "node:https";
+import type { IncomingMessage, Server } from "node:http";
+import { type RequestOptions, request } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { connect, type TLSSocket } from "node:tls";
 import { pino } from "pino";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
@@ -21,6 +23,7 @@ import { type Gateway, openGateway } from "../gateway.ts";
 import { parseConfig } from "../runtime/config.ts";
 import { BANKS, startSwarm, type TestSwarm } from "../testing/fake-swarm.ts";
 import { writeFile } from "../testing/files.ts";
+import { type Contract, parseContract, readCheckedStatus } from "../testing/openapi-client.ts";
 import { createGatewayServer } from "./server.ts";
 
 let folder: string;
@@ -28,6 +31,7 @@ let swarm: TestSwarm;
 let gateway: Gateway;
 let server: Server;
 let root: Authority;
+let contract: Contract;
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "gateway-tls-"));
@@ -48,10 +52,11 @@ beforeAll(async () => {
   const opened = await openGateway(config.config, pino({ level: "silent" }));
   if (opened.kind === "invalid") throw new Error(opened.message);
   gateway = opened.gateway;
-  ({ server } = createGatewayServer(gateway, pino({ level: "silent" }), 10));
+  ({ server } = await createGatewayServer(gateway, pino({ level: "silent" }), 10));
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   while (gateway.notReady() !== undefined) await new Promise((resolve) => setImmediate(resolve));
+  contract = parseContract(await text(await send({ path: "/openapi.json", ...own })));
 });
 
 afterAll(async () => {
@@ -62,30 +67,26 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** Returns the answer's status, or `refused` when the TLS handshake fails. */
-function post(issued: Partial<Issued>, headers: Record<string, string> = {}): Promise<number | "refused"> {
+async function send(options: RequestOptions, body?: string): Promise<IncomingMessage> {
   const { port } = server.address() as AddressInfo;
-  return new Promise((resolve) => {
-    const call = request(
-      {
-        host: "127.0.0.1",
-        port,
-        path: "/iso20022",
-        method: "POST",
-        ca: root.cert,
-        agent: false,
-        headers: { "content-type": "application/xml", ...headers },
-        ...issued,
-      },
-      (response) => {
-        response.resume();
-        resolve(response.statusCode ?? 0);
-      },
-    );
-    call.on("error", () => resolve("refused"));
-    call.end(writeFile());
-  });
+  const call = request({ host: "127.0.0.1", port, ca: root.cert, agent: false, ...options });
+  // The gateway may close the connection after an early response.
+  call.on("error", () => {});
+  return (await once(call.end(body), "response"))[0];
 }
+
+/** Returns the answer's status, or `refused` when the TLS handshake fails. */
+function post(issued: Partial<Issued>, more: Record<string, string> = {}): Promise<number | "refused"> {
+  const headers = { "content-type": "application/xml", ...more };
+  return send({ path: "/iso20022", method: "POST", headers, servername: "", ...issued }, writeFile()).then(
+    (response) => readCheckedStatus(contract, "POST", "/iso20022", response),
+    () => "refused",
+  );
+}
+
+test("a client with a certificate may use any host name", async () => {
+  expect(await post(await issueCertificate(root, "CN=QSWADEFFXXX"), { host: "pay.example" })).toBe(202);
+});
 
 test("the registered certificate authenticates its institution", async () => {
   expect(await post(await issueCertificate(root, "CN=QSWADEFFXXX"))).toBe(202);
@@ -108,11 +109,8 @@ test("a certificate of several institutions authenticates the one that the heade
   expect([await named("QSWADEFFXXX"), await named("QSWDSESSXXX")]).toEqual([202, 422]);
   expect([await post(all), await named("QSWDSES")]).toEqual([401, 401]);
   // A feed's path names the institution.
-  const { port } = server.address() as AddressInfo;
   const path = "/institutions/QSWDSESSXXX/feed";
-  const call = request({ host: "127.0.0.1", port, path, ca: root.cert, agent: false, ...all });
-  const [feed] = await once(call.end(), "response");
-  expect(feed.resume().statusCode).toBe(200);
+  expect(await readCheckedStatus(contract, "GET", path, await send({ path, ...all }))).toBe(200);
   Object.assign(gateway, { directory });
 });
 

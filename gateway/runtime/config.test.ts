@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseConfig } from "./config.ts";
+import { overridePorts, parseConfig } from "./config.ts";
 
 const good = {
   listen: { port: 8443 },
@@ -7,6 +7,19 @@ const good = {
   institutions: [{ bic: "QSWADEFF", keyFile: "key" }],
   dataDir: "data",
 };
+
+test("the environment overrides ports, and an invalid variable is named", () => {
+  const read = parseConfig({ ...good, metrics: { port: 9090 } });
+  if (read.kind === "invalid") throw new Error(read.message);
+  expect(overridePorts(read.config, { PORT_METRICS: "7" })).toMatchObject({
+    config: { listen: { port: 8443 }, metrics: { port: 7 } },
+  });
+  for (const PORT_CLIENTS of ["", "http", "65536"])
+    expect(overridePorts(read.config, { PORT_CLIENTS })).toHaveProperty(
+      "message",
+      expect.stringMatching("PORT_CLIENTS"),
+    );
+});
 
 test("a bank whose BIC begins with digits is served like any other", () => {
   const institutions = [{ bic: "E097AEXX", keyFile: "key" }];

@@ -117,6 +117,19 @@ export function parseConfig(value: unknown, environment: NodeJS.ProcessEnv = {})
   return { kind: "ok", config: parsed.data };
 }
 
+/**
+ * Replaces the configured ports by `PORT_CLIENTS` and `PORT_METRICS`, where set. Replicas on one host, as in the
+ * devnet, share a configuration file but cannot share ports.
+ */
+export function overridePorts(config: GatewayConfig, { PORT_CLIENTS, PORT_METRICS }: NodeJS.ProcessEnv): ConfigResult {
+  const variable = z.string().regex(/^\d+$/, "not a port").transform(Number).pipe(port).optional();
+  const parsed = z.object({ PORT_CLIENTS: variable, PORT_METRICS: variable }).safeParse({ PORT_CLIENTS, PORT_METRICS });
+  if (!parsed.success) return { kind: "invalid", message: z.prettifyError(parsed.error) };
+  const listen = { ...config.listen, port: parsed.data.PORT_CLIENTS ?? config.listen.port };
+  const metrics = config.metrics && { ...config.metrics, port: parsed.data.PORT_METRICS ?? config.metrics.port };
+  return { kind: "ok", config: { ...config, listen, metrics } };
+}
+
 export async function readConfig(file: string): Promise<ConfigResult> {
   let value: unknown;
   try {

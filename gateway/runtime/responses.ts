@@ -69,6 +69,8 @@ export function problem(status: number, detail: string): HttpResponse {
   return { status, type: "application/problem+json", body: `${JSON.stringify({ status, detail })}\n` };
 }
 
+export const NOT_FOUND = problem(404, "there is nothing here");
+
 /** Returns a temporary problem, with a `retry-after` header. */
 export function retryLater(status: 429 | 503, delayMs: number, detail: string): HttpResponse {
   return {

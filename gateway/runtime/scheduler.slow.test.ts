@@ -1,4 +1,5 @@
 /** Files that are large in any respect do not block the gateway's event loop or delay other clients. */
+
 import { type ChildProcess, fork } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
@@ -12,6 +13,7 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { BANKS, startSwarm, type TestSwarm } from "../testing/fake-swarm.ts";
 import { uetrAt } from "../testing/files.ts";
 import { LARGE_FILES } from "../testing/large-files.ts";
+import { fetchChecked } from "../testing/openapi-client.ts";
 import { runAsInstitution, runCooperatively, stringifyChunks } from "./scheduler.ts";
 
 /** Longest allowed turn, ms of CPU time. */
@@ -69,7 +71,8 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-const get = (path: string, bic = "QSWADEFFXXX") => fetch(`${base}${path}`, { headers: { "x-institution": bic } });
+const get = (path: string, bic = "QSWADEFFXXX") =>
+  fetchChecked(`${base}${path}`, { headers: { "x-institution": bic } });
 
 /** Returns the longest turn since the last call. */
 async function longestTurn(): Promise<number> {
@@ -101,7 +104,7 @@ const kinds = Object.entries(LARGE_FILES).map(([kind, make], at) => {
 
 async function post(body: Buffer<ArrayBuffer>): Promise<number> {
   const headers = { "x-institution": "QSWADEFFXXX", "content-type": "application/xml" };
-  const answer = await fetch(`${base}/iso20022`, { method: "POST", body, headers });
+  const answer = await fetchChecked(`${base}/iso20022`, { method: "POST", body, headers });
   await answer.text();
   return answer.status;
 }

@@ -1,4 +1,5 @@
 /** A gateway with its HTTP server in front of a small swarm, new for each test. */
+
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile as writeToDisk } from "node:fs/promises";
@@ -12,6 +13,7 @@ import { type Gateway, openGateway } from "../gateway.ts";
 import { createGatewayServer } from "../http/server.ts";
 import { parseConfig } from "../runtime/config.ts";
 import { BANKS, startSwarm, type TestSwarm } from "./fake-swarm.ts";
+import { fetchChecked } from "./openapi-client.ts";
 
 export const asSender = { "x-institution": "QSWADEFFXXX" };
 
@@ -99,7 +101,7 @@ export function harness(): Harness {
       const opened = await openGateway(config.config, log, now);
       if (opened.kind === "invalid") throw new Error(opened.message);
       gateway = opened.gateway;
-      ({ server } = createGatewayServer(gateway, log));
+      ({ server } = await createGatewayServer(gateway, log));
       server.listen(0, "127.0.0.1");
       await once(server, "listening");
       base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -117,13 +119,13 @@ export function harness(): Harness {
       await it.start({ institutions: bics.map((bic) => ({ bic, keyFile: join(folder, bic), zone })), ...more });
     },
     post: (body, headers = asSender, query = "") =>
-      fetch(`${base}/iso20022${query}`, {
+      fetchChecked(`${base}/iso20022${query}`, {
         method: "POST",
         body,
         headers: { "content-type": "application/xml", ...headers },
       }),
     get: (path, bic = "QSWADEFFXXX", headers = {}) =>
-      fetch(`${base}${path}`, { headers: { "x-institution": bic, ...headers } }),
+      fetchChecked(`${base}${path}`, { headers: { "x-institution": bic, ...headers } }),
     async feedOf(bic, query = "", feed = "feed") {
       const text = await (await it.get(`/institutions/${bic}/${feed}${query}`, bic)).text();
       return text

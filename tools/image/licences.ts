@@ -16,6 +16,7 @@ const licenceOverrides: Readonly<Record<string, readonly string[]>> = {
   "@bufbuild/protobuf": [ownLicence, "node_modules/@bufbuild/protobuf/dist/esm/wire/varint.js"],
   [`@chainsafe/hashtree-${process.platform}-${process.arch}-gnu`]: ["node_modules/@chainsafe/hashtree/LICENSE"],
   [`@koromix/koffi-${process.platform}-${process.arch}`]: ["node_modules/koffi/LICENSE.txt"],
+  "abstract-logging": ["tools/image/abstract-logging.licence.txt"],
   saxes: ["tools/image/saxes.licence.txt"],
 };
 

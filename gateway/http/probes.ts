@@ -1,0 +1,26 @@
+/** Health and metrics by path. Both the client port and the metrics port serve them, without authentication. */
+import { missingZoneError } from "../chain/directory.ts";
+import type { HttpResponse } from "../runtime/responses.ts";
+import type { GatewayContext } from "./context.ts";
+
+export const PROBES = {
+  "/healthz": async () => ({ status: 200, type: "text/plain", body: "ok\n" }),
+  "/readyz": getReadiness,
+  "/metrics": async ({ metrics }) => ({ status: 200, ...(await metrics.scrape()) }),
+} satisfies Record<string, (gateway: GatewayContext) => Promise<HttpResponse>>;
+
+async function getReadiness(gateway: GatewayContext): Promise<HttpResponse> {
+  const reason = gateway.notReady();
+  // A missing key does not make the gateway unready: that institution still receives payments, and others can send.
+  const without = gateway.withoutKey().map((bic) => `${bic} cannot send: its key cannot be used; the log says why`);
+  const directory = gateway.directory();
+  const misplaced = [...gateway.institutions.values()].flatMap(({ bic, zone }) => {
+    const why = directory && missingZoneError(directory, zone);
+    return why === undefined ? [] : [`${bic} cannot send: ${why}`];
+  });
+  return {
+    status: reason === undefined ? 200 : 503,
+    type: "text/plain",
+    body: `${[reason ?? "ready", ...without, ...misplaced].join("\n")}\n`,
+  };
+}

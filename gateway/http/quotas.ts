@@ -1,0 +1,45 @@
+/** Per-institution quotas on the gateway's memory and open requests. */
+import type { IncomingMessage } from "node:http";
+import { createQuota, type Quota } from "../../lib/async/quota.ts";
+import type { GatewayConfig } from "../runtime/config.ts";
+
+/**
+ * Quota units per file slot. A file declared as small, like an instant payment, takes one unit; any other takes all.
+ */
+export const UNITS_PER_FILE = 32;
+const SMALL_BYTES = 64 * 1024;
+export const quotaUnitsOf = ({ headers }: IncomingMessage): number =>
+  Number(headers["content-length"] ?? Number.POSITIVE_INFINITY) <= SMALL_BYTES ? 1 : UNITS_PER_FILE;
+
+/** Capacity shared by institutions. Each has a quota, so that its slow senders and idle readers cannot exhaust it. */
+export interface Quotas {
+  /** Files in flight, until their response has been read, in quota units. */
+  readonly files: Quota;
+  /** Bytes of files in memory, being read or awaiting their response. Small files are exempt: they all fit. */
+  readonly bytes: Quota;
+  /** Readers of feeds. */
+  readonly waiting: Quota;
+  /** Payments in other responses, from before these are built until they have been read. */
+  readonly responsePayments: Quota;
+}
+
+/** Files of the largest size that may be in memory at once, in all and of one institution. */
+const MAX_BUFFERED = 4;
+const MAX_BUFFERED_PER_INSTITUTION = 2;
+/** One institution's maximum share of files and readers: it leaves capacity, and lets autoscalers see a peak. */
+const MAX_INSTITUTION_SHARE = 3 / 4;
+
+export function createQuotas({
+  maxConcurrentFiles,
+  maxFileBytes,
+  maxTransactions,
+  maxWaiting,
+}: GatewayConfig["limits"]): Quotas {
+  const shared = (total: number) => createQuota(total, Math.max(1, Math.floor(total * MAX_INSTITUTION_SHARE)));
+  return {
+    files: shared(UNITS_PER_FILE * maxConcurrentFiles),
+    bytes: createQuota(MAX_BUFFERED * maxFileBytes, MAX_BUFFERED_PER_INSTITUTION * maxFileBytes),
+    waiting: shared(maxWaiting),
+    responsePayments: createQuota(2 * maxTransactions, maxTransactions),
+  };
+}

@@ -59,7 +59,7 @@ export interface SwarmObserver {
   readonly rpcOf: (identity: string) => string | undefined;
   /** Returns the names of the existing pods. */
   readonly pods: () => readonly string[];
-  /** True when the gateway accepts files, or the swarm has none. */
+  /** True when every gateway accepts files, or the swarm has none. */
   readonly gatewayReady: () => boolean;
   /** Calls the listener after every change in the API. */
   readonly watch: (listener: () => void) => () => void;
@@ -124,8 +124,7 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
   const ownPods = () =>
     objects.list(pods).filter((pod) => swarmOf(pod) === name && pod.metadata.deletionTimestamp === undefined);
   const podNamed = (pod: string) => objects.get(pods, `${namespace}/${pod}`);
-  const gateway = () =>
-    ownPods().find(({ metadata }) => metadata.labels?.["app.kubernetes.io/component"] === "gateway");
+  const gateways = () => selectGateways(ownPods());
 
   function rpcOf(identity: string): string | undefined {
     const pod = podNamed(identity);
@@ -204,7 +203,7 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
   }
 
   function endpoints(): Endpoints {
-    const found = gateway();
+    const [found] = gateways();
     const address = found && portAddress(found, "clients");
     return {
       chainId: status?.chainId ?? "",
@@ -239,7 +238,7 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
     status: () => status,
     rpcOf,
     pods: () => ownPods().map(({ metadata }) => metadata.name),
-    gatewayReady: () => swarm.spec.gateway.replicas === 0 || isReady(gateway()),
+    gatewayReady: () => swarm.spec.gateway.replicas === 0 || (gateways().length > 0 && gateways().every(isReady)),
     watch(listener) {
       listeners.add(listener);
       return () => listeners.delete(listener);
@@ -285,4 +284,11 @@ function readOrEmpty(file: string): string {
   } catch {
     return "";
   }
+}
+
+/** Returns the gateways' pods by name. The first one has the swarm's well-known port. */
+function selectGateways(all: readonly StoredObject[]): readonly StoredObject[] {
+  return all
+    .filter(({ metadata }) => metadata.labels?.["app.kubernetes.io/component"] === "gateway")
+    .sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
 }

@@ -14,7 +14,7 @@ import { latency } from "./figures/latency.ts";
 import { leaderKill } from "./figures/leader-kill.ts";
 import { overload } from "./figures/overload.ts";
 import { resources, singlePaymentResources } from "./figures/resources.ts";
-import { saturation, screenSaturation } from "./figures/saturation.ts";
+import { fileSaturation, screenSaturation, singlePaymentSaturation } from "./figures/saturation.ts";
 import { describeHost, isInMemory, loadAverage } from "./host-info.ts";
 import { type BenchOptions, parseOptions, usage } from "./options.ts";
 import { prepareBuilds } from "./peers/build/build.ts";
@@ -25,7 +25,8 @@ import { formatNumber } from "./table.ts";
 import { validatorSwarmSystem } from "./validator-swarm.ts";
 
 const figures: readonly Figure[] = [
-  saturation,
+  fileSaturation,
+  singlePaymentSaturation,
   latency,
   idleLatency,
   gatewayXml,
@@ -123,16 +124,16 @@ function prepareSystems(peer: string | undefined, progress: (line: string) => vo
 
 /** Measures every figure and system in every run, until it is stopped. */
 async function measureAll(
-  { runs, figures: letters }: BenchOptions,
+  { runs, figures: figureNames }: BenchOptions,
   contexts: readonly RunContext[],
   signal: AbortSignal,
 ): Promise<readonly RunRecord[]> {
   const records: RunRecord[] = [];
   for (let run = 1; run <= runs; run++)
     // The order alternates from run to run, so that none always gets the warmer machine.
-    for (const figure of figures.filter(({ letter }) => letters.includes(letter)))
+    for (const figure of figures.filter(({ name }) => figureNames.includes(name)))
       for (const context of run % 2 === 1 ? contexts : contexts.toReversed()) {
-        if (!context.system.figures.includes(figure.letter)) continue;
+        if (!context.system.figures.includes(figure.name)) continue;
         const record = await measureFigure(figure, run, context);
         if (signal.aborted) return records;
         records.push(record);
@@ -144,8 +145,8 @@ async function measureAll(
 async function measureFigure(figure: Figure, run: number, context: RunContext): Promise<RunRecord> {
   const { system, progress } = context;
   const load = loadAverage();
-  const record = { system: system.name, figure: figure.letter, run, load };
-  progress(`run ${run}, ${system.name}, (${figure.letter}) ${figure.title}; load ${load.toFixed(2)}`);
+  const record = { system: system.name, figure: figure.name, run, load };
+  progress(`run ${run}, ${system.name}, ${figure.name}: ${figure.title}; load ${load.toFixed(2)}`);
   try {
     const { measurements, details } = await figure.run(context, run);
     for (const { name, value, unit } of measurements) progress(`  ${name}: ${formatNumber(value)} ${unit}`);

@@ -9,19 +9,32 @@ function figuresOf(...args: string[]): readonly string[] {
 test("defaults to three runs of every figure, or of the figures that the peer supports", () => {
   const parsed = parseOptions([]);
   expect(parsed).toMatchObject({ kind: "run", options: { runs: 3, peer: undefined } });
-  expect(figuresOf()).toEqual(["a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k"]);
-  expect(figuresOf("--peer", "cometbft")).toEqual(["a", "b", "c", "f"]);
-  expect(figuresOf("--figure", "c, a", "--peer", "cometbft")).toEqual(["c", "a"]);
+  expect(figuresOf()).toEqual([
+    "files",
+    "singles",
+    "latency",
+    "alone",
+    "xml",
+    "resources",
+    "leader-kill",
+    "cpu",
+    "documents",
+    "audit",
+    "overload",
+    "resources-singles",
+  ]);
+  expect(figuresOf("--peer", "cometbft")).toEqual(["files", "singles", "latency", "alone", "leader-kill"]);
+  expect(figuresOf("--figure", "alone, files", "--peer", "cometbft")).toEqual(["alone", "files"]);
 });
 
 test("with a commit as the peer, defaults to many short runs to detect small differences", () => {
-  const short = { figures: ["c", "g"], runs: 10, measureMs: 6_000, warmupMs: 4_000 };
+  const short = { figures: ["alone", "cpu"], runs: 10, measureMs: 6_000, warmupMs: 4_000 };
   expect(parseOptions(["--peer", "098f20d"])).toMatchObject({ options: { peer: "098f20d", ...short } });
   const explicit = parseOptions([
     "--peer",
     "HEAD~3",
     "--figure",
-    "a",
+    "files",
     "--runs",
     "2",
     "--seconds",
@@ -29,12 +42,15 @@ test("with a commit as the peer, defaults to many short runs to detect small dif
     "--warmup",
     "0",
   ]);
-  expect(explicit).toMatchObject({ options: { figures: ["a"], runs: 2, measureMs: 3_000, warmupMs: 0 } });
+  expect(explicit).toMatchObject({ options: { figures: ["files"], runs: 2, measureMs: 3_000, warmupMs: 0 } });
 });
 
 test.each([
-  [["--figure", "a,x"], "no figure x"],
-  [["--peer", "098f20d", "--figure", "e"], "no figure e: there are a, b, c, f, g, h"],
+  [["--figure", "files,x"], "no figure x"],
+  [
+    ["--peer", "098f20d", "--figure", "resources"],
+    "no figure resources: there are files, singles, latency, alone, leader-kill, cpu, documents",
+  ],
   [["--runs", "0"], "--runs"],
   [["--runs", "1.5"], "--runs"],
   [["--seconds", "soon"], "--seconds"],

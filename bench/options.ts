@@ -1,13 +1,13 @@
 /** Parses the command line. */
 import { parseArgs } from "node:util";
-import { buildLetters, letters } from "./figures/figure.ts";
+import { buildFigureNames, figureNames } from "./figures/figure.ts";
 
 export interface BenchOptions {
   readonly figures: readonly string[];
   readonly runs: number;
   readonly warmupMs: number;
   readonly measureMs: number;
-  /** Duration of the measurement of figures (e) and (k). */
+  /** Duration of the measurement of the resource figures. */
   readonly soakMs: number;
   /** `cometbft`, or a commit of this repository. */
   readonly peer: string | undefined;
@@ -25,7 +25,9 @@ export type ParsedOptions =
 
 export const usage = `npm run bench -- [options]
 
-  --figure a,b,…    which figures (default: all, a to k; with --peer cometbft a,b,c,f, with --peer COMMIT c,g)
+  --figure NAME,…   which figures (default: all; with --peer cometbft files,singles,latency,alone,leader-kill;
+                    with --peer COMMIT alone,cpu). The names:
+                    ${figureNames.join(", ")}
   --peer cometbft   builds it (needs Go) and measures it in turns with this project, doing the same work
   --peer COMMIT     installs that commit of this repository and measures it in turns with the working tree:
                     what a change costs, in latency of one payment alone and in CPU per payment
@@ -33,7 +35,7 @@ export const usage = `npm run bench -- [options]
                     small difference from noise)
   --seconds S       measured time of a load (default 10; with --peer COMMIT 6)
   --warmup S        before it, not counted (default 8; with --peer COMMIT 4)
-  --soak MINUTES    measured time of figures (e) and (k) (default 0.5; 10 shows whether memory stays flat)
+  --soak MINUTES    measured time of the resource figures (default 0.5; 10 shows whether memory stays flat)
   --json FILE       writes everything that was measured
   --write FILE      puts the table into this Markdown file, between its two "bench" comments
   --directory DIR   where the validators keep their data (default .bench): a disk, not memory
@@ -49,10 +51,10 @@ interface Defaults {
   readonly warmup: number;
 }
 
-const withoutPeer: Defaults = { figures: letters, runs: 3, seconds: 10, warmup: 8 };
-const withCometBft: Defaults = { ...withoutPeer, figures: ["a", "b", "c", "f"] };
+const withoutPeer: Defaults = { figures: figureNames, runs: 3, seconds: 10, warmup: 8 };
+const withCometBft: Defaults = { ...withoutPeer, figures: ["files", "singles", "latency", "alone", "leader-kill"] };
 /** Many short runs, because the ratio of each pair counts; all together take 15 minutes. */
-const withCommit: Defaults = { figures: ["c", "g"], runs: 10, seconds: 6, warmup: 4 };
+const withCommit: Defaults = { figures: ["alone", "cpu"], runs: 10, seconds: 6, warmup: 4 };
 
 export function parseOptions(args: readonly string[]): ParsedOptions {
   let values: ReturnType<typeof readArguments>;
@@ -64,9 +66,9 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   if (values.help) return { kind: "help" };
   const { peer } = values;
   const defaults = peer === undefined ? withoutPeer : peer === "cometbft" ? withCometBft : withCommit;
-  const figures = values.figure?.split(",").map((letter) => letter.trim()) ?? defaults.figures;
-  const possible: readonly string[] = defaults === withCommit ? buildLetters : letters;
-  const unknown = figures.find((letter) => !possible.includes(letter));
+  const figures = values.figure?.split(",").map((name) => name.trim()) ?? defaults.figures;
+  const possible: readonly string[] = defaults === withCommit ? buildFigureNames : figureNames;
+  const unknown = figures.find((name) => !possible.includes(name));
   if (unknown !== undefined) return { kind: "wrong", reason: `no figure ${unknown}: there are ${possible.join(", ")}` };
   const runs = Number(values.runs ?? defaults.runs);
   const seconds = Number(values.seconds ?? defaults.seconds);

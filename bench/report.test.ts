@@ -6,7 +6,7 @@ const goal = { bound: "at-most", value: 12 } as const;
 
 function record(system: string, run: number, value: number): RunRecord {
   const measurements = [{ name: "one alone", value, unit: "ms", goal }];
-  return { system, figure: "c", run, load: 0.5, measurements, details: undefined };
+  return { system, figure: "alone", run, load: 0.5, measurements, details: undefined };
 }
 
 const runs = [
@@ -34,10 +34,10 @@ describe("rows", () => {
   });
 
   test("with the same name in two figures stay separate, in insertion order", () => {
-    const rows = collectRows([record("ours", 1, 10), { ...record("ours", 1, 11), figure: "f" }], "ours");
+    const rows = collectRows([record("ours", 1, 10), { ...record("ours", 1, 11), figure: "leader-kill" }], "ours");
     expect(rows.map(({ figure, spread }) => [figure, spread.median])).toEqual([
-      ["c", 10],
-      ["f", 11],
+      ["alone", 10],
+      ["leader-kill", 11],
     ]);
   });
 });
@@ -46,9 +46,9 @@ describe("the table", () => {
   test("has the peer's columns only when there is one", () => {
     expect(formatResultTable(collectRows(runs.slice(0, 1), "ours"))).toBe(
       [
-        "|   | figure    | unit | ours, min / median / max | goal      |",
-        "|---|-----------|------|--------------------------|-----------|",
-        "| c | one alone | ms   | 10 / 10 / 10             | ≤ 12, met |",
+        "|       | figure    | unit | ours, min / median / max | goal      |",
+        "|-------|-----------|------|--------------------------|-----------|",
+        "| alone | one alone | ms   | 10 / 10 / 10             | ≤ 12, met |",
       ].join("\n"),
     );
   });
@@ -56,8 +56,8 @@ describe("the table", () => {
   test("has a line for each peer", () => {
     const both = [...runs, record("other set-up", 1, 5)];
     expect(formatResultTable(collectRows(both, "ours")).split("\n").slice(2)).toEqual([
-      "| c | one alone | ms   | 10 / 12 / 14             | ≤ 12, met | peer         | 20 / 35 / 60           | 0.2 / 0.4 / 0.5                 |",
-      "| c | one alone | ms   | 10 / 12 / 14             | ≤ 12, met | other set-up | 5 / 5 / 5              | 2 / 2 / 2                       |",
+      "| alone | one alone | ms   | 10 / 12 / 14             | ≤ 12, met | peer         | 20 / 35 / 60           | 0.2 / 0.4 / 0.5                 |",
+      "| alone | one alone | ms   | 10 / 12 / 14             | ≤ 12, met | other set-up | 5 / 5 / 5              | 2 / 2 / 2                       |",
     ]);
   });
 
@@ -93,7 +93,7 @@ describe("the document", () => {
     const text = renderReport(report);
     expect(text).toContain("2 cores (a CPU), 8 GiB, Linux 6.1, Node v24, data on ext4");
     expect(text).toContain("load average before each run: 0.50 0.50");
-    expect(text).toContain("- run 2 of ours, (c), failed and is not counted: a message was refused");
+    expect(text).toContain("- run 2 of ours, figure alone, failed and is not counted: a message was refused");
     expect(text).toContain(formatResultTable(report.rows));
   });
 

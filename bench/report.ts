@@ -70,13 +70,13 @@ export function renderReport(report: Report): string {
   const { machine, runs, systems, startedAt, warmupMs, measureMs, rows } = report;
   const loads = runs.map(({ load }) => load.toFixed(2));
   const failures = runs.flatMap(({ system, figure, run, failed }) =>
-    failed === undefined ? [] : [`- run ${run} of ${system}, (${figure}), failed and is not counted: ${failed}`],
+    failed === undefined ? [] : [`- run ${run} of ${system}, figure ${figure}, failed and is not counted: ${failed}`],
   );
   const compared = rows.some(({ peers }) => peers.length > 0);
   return [
     ...systems.map(({ name, description }) => `- ${name}: ${description}`),
     `- ${startedAt}; ${machine.cores} cores (${machine.cpu}), ${Math.round(machine.memoryBytes / 2 ** 30)} GiB, Linux ${machine.kernel}, Node ${machine.node}, data on ${machine.filesystem}`,
-    `- warm-up ${warmupMs / 1000} s, measured ${measureMs / 1000} s (e, k: ${report.soakMs / 1000} s), a fresh chain each run; load average before each run: ${loads.join(" ")}`,
+    `- warm-up ${warmupMs / 1000} s, measured ${measureMs / 1000} s (soak: ${report.soakMs / 1000} s), a fresh chain each run; load average before each run: ${loads.join(" ")}`,
     ...failures,
     ...(compared && !hasEnoughRuns(rows) ? ["- runs are fewer than 8: a small difference may be noise"] : []),
     "",

@@ -40,7 +40,7 @@ export interface System {
   readonly name: string;
   /** A sentence with the system's name, version and relevant settings. */
   readonly description: string;
-  /** Letters of the figures that can measure this system. */
+  /** Names of the figures that can measure this system. */
   readonly figures: readonly string[];
   readonly start: (options: StartOptions) => Promise<Chain>;
 }

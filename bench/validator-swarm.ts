@@ -1,5 +1,5 @@
 /** This project as a measured system. */
-import { letters } from "./figures/figure.ts";
+import { figureNames } from "./figures/figure.ts";
 import { startBenchFleet } from "./fleet.ts";
 import { workingTree } from "./peers/build/checkout.ts";
 import type { System } from "./system.ts";
@@ -8,6 +8,6 @@ import { startWithGateway } from "./with-gateway.ts";
 export const validatorSwarmSystem: System = {
   name: "validator-swarm",
   description: "four validator processes, every region required, durable votes",
-  figures: letters,
+  figures: figureNames,
   start: (options) => (options.withGateway ? startWithGateway(workingTree, options) : startBenchFleet(options)),
 };

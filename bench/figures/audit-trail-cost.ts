@@ -1,5 +1,5 @@
 /**
- * (i) CPU time that an audit trail costs a validator. Two of a chain's four validators keep one and two do not, so that
+ * CPU time that an audit trail costs a validator. Two of a chain's four validators keep one and two do not, so that
  * whatever else the machine does affects both.
  */
 import { instrumentedValidator, startBenchFleet } from "../fleet.ts";
@@ -22,7 +22,7 @@ const pairs = [
 ] as const;
 
 export const trailCost: Figure = {
-  letter: "i",
+  name: "audit",
   title: "CPU of validators with an audit trail against those without",
   async run(context, run) {
     const { spec, ...rest } = benchmarkSwarm("bench");

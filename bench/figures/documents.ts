@@ -1,5 +1,5 @@
 /**
- * (h) Throughput of single-payment documents, as with instant payments: from POST until both banks are notified of
+ * Throughput of single-payment documents, as with instant payments: from POST until both banks are notified of
  * settlement.
  */
 import { setTimeout as delay } from "node:timers/promises";
@@ -17,7 +17,7 @@ const minWarmupMs = 30_000;
 const drainMs = 120_000;
 
 export const instantPayments: Figure = {
-  letter: "h",
+  name: "documents",
   title: "documents of one payment, from POST until both banks know",
   async run(context) {
     const chain = await context.system.start({ ...context, withGateway: true });

@@ -23,11 +23,32 @@ export interface FigureRun {
   readonly details: unknown;
 }
 
-/** Letters of all figures. */
-export const letters = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k"] as const;
+/** Names of all figures. */
+export const figureNames = [
+  "files",
+  "singles",
+  "latency",
+  "alone",
+  "xml",
+  "resources",
+  "leader-kill",
+  "cpu",
+  "documents",
+  "audit",
+  "overload",
+  "resources-singles",
+] as const;
 
-/** Letters of the figures that can also measure an earlier build of this project. */
-export const buildLetters: readonly string[] = ["a", "b", "c", "f", "g", "h"];
+/** Names of the figures that can also measure an earlier build of this project. */
+export const buildFigureNames: readonly string[] = [
+  "files",
+  "singles",
+  "latency",
+  "alone",
+  "leader-kill",
+  "cpu",
+  "documents",
+];
 
 /** Settings and shared results for a run. */
 export interface RunContext {
@@ -37,16 +58,16 @@ export interface RunContext {
   readonly profile: string | undefined;
   readonly warmupMs: number;
   readonly measureMs: number;
-  /** Duration of the measurement of figures (e) and (k). */
+  /** Duration of the measurement of the resource figures. */
   readonly soakMs: number;
   readonly signal: AbortSignal;
   readonly progress: (line: string) => void;
   /**
-   * The saturation with messages of that many payments: the last result of figure (a), or one found now on a separate
+   * The saturation with messages of that many payments: the last one measured, or one found now on a separate
    * chain.
    */
   readonly saturation: (payments: number) => Promise<Saturation>;
-  /** Called with each result of figure (a). */
+  /** Called with each result of a saturation figure. */
   readonly saturated: (payments: number, now: Saturation) => void;
 }
 
@@ -57,7 +78,7 @@ export interface Saturation {
 }
 
 export interface Figure {
-  readonly letter: (typeof letters)[number];
+  readonly name: (typeof figureNames)[number];
   readonly title: string;
   /** `run` counts from 1. */
   readonly run: (context: RunContext, run: number) => Promise<FigureRun>;

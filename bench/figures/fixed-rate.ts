@@ -1,5 +1,5 @@
 /**
- * (g) CPU time of the validators per payment, at the same rate for every system, so that changes of a few percent show.
+ * CPU time of the validators per payment, at the same rate for every system, so that changes of a few percent show.
  */
 import type { LoadGenerator } from "../load/generator.ts";
 import { cpuSeconds } from "../process-stats.ts";
@@ -15,7 +15,7 @@ const perSecond = 20;
 export const payments = 500;
 
 export const fixedRate: Figure = {
-  letter: "g",
+  name: "cpu",
   title: `CPU per payment at ${perSecond * payments} payments/s`,
   async run(context) {
     const { warmupMs, measureMs } = context;

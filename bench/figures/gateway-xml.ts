@@ -1,4 +1,4 @@
-/** (d) Payments per second that one core of the gateway accepts as XML: over HTTP, with the swarm behind it. */
+/** Payments per second that one core of the gateway accepts as XML: over HTTP, with the swarm behind it. */
 import { awaitSettlement, submitFile } from "../../cli/client/gateway-client.ts";
 import { benchmarkFile, benchmarkRun } from "../../gateway/xml.bench.ts";
 import { workingTree } from "../peers/build/checkout.ts";
@@ -12,7 +12,7 @@ const uploads = 2;
 const sender = "QSWADEFFXXX";
 
 export const gatewayXml: Figure = {
-  letter: "d",
+  name: "xml",
   title: "payments from XML per gateway core",
   async run(context) {
     const chain = await startWithGateway(workingTree, context);

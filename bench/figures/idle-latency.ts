@@ -1,4 +1,4 @@
-/** (c) Latency of a single payment in an idle swarm, measured repeatedly. */
+/** Latency of a single payment in an idle swarm, measured repeatedly. */
 import { type Figure, onFreshChain } from "./figure.ts";
 import { assertAllSettled, withoutSamples } from "./saturation.ts";
 
@@ -14,7 +14,7 @@ const everyMs = 50;
 const warmupEveryMs = 200;
 
 export const idleLatency: Figure = {
-  letter: "c",
+  name: "alone",
   title: "one payment alone",
   async run(context) {
     const count = Math.ceil(context.measureMs / everyMs);

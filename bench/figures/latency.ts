@@ -1,4 +1,4 @@
-/** (b) From acceptance to settlement at fixed rates: 100 messages a second, and half of saturation. */
+/** From acceptance to settlement at fixed rates: 100 messages a second, and half of saturation. */
 import { createClient } from "@connectrpc/connect";
 import { createSession } from "../../lib/net/http2-session.ts";
 import { createValidatorTransport } from "../../lib/net/validator-transport.ts";
@@ -16,7 +16,7 @@ const lightPayments = 1;
 const minWarmupMs = 30_000;
 
 export const latency: Figure = {
-  letter: "b",
+  name: "latency",
   title: "latency at fixed rates, open loop",
   async run(context) {
     const { warmupMs, measureMs } = context;

@@ -1,5 +1,5 @@
 /**
- * (f) Kills the leader under 100 messages a second: the longest pause in commits, and the latency while the leader
+ * Kills the leader under 100 messages a second: the longest pause in commits, and the latency while the leader
  * stays down.
  */
 import type { Sample } from "../load/protocol.ts";
@@ -23,7 +23,7 @@ const warmupMs = 10_000 + healthyMs;
 const deadMs = 20_000;
 
 export const leaderKill: Figure = {
-  letter: "f",
+  name: "leader-kill",
   title: `the leader is killed under ${perSecond} messages/s`,
   async run(context) {
     return onFreshChain(context, { watch: watched, finality: true }, async (chain, load) => {

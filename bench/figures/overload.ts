@@ -1,5 +1,5 @@
 /**
- * (j) Offers twice the swarm's capacity, with and without a competing process on one core. Measures settled throughput
+ * Offers twice the swarm's capacity, with and without a competing process on one core. Measures settled throughput
  * and vote delay.
  */
 import { spawn } from "node:child_process";
@@ -32,7 +32,7 @@ interface Outcome {
 }
 
 export const overload: Figure = {
-  letter: "j",
+  name: "overload",
   title: "twice the capacity, and one core fewer",
   async run(context) {
     const light = await offerLoad(context, { payments: 1, paymentsPerSecond: lightRate, busy: false });

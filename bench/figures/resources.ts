@@ -1,5 +1,5 @@
 /**
- * (e) Memory, CPU by stage and disk usage of a validator at half of saturation, for the time that `--soak` sets; (k) the
+ * Memory, CPU by stage and disk usage of a validator at half of saturation, for the time that `--soak` sets; and the
  * same with messages of one payment.
  */
 import { setInterval as every } from "node:timers/promises";
@@ -42,12 +42,12 @@ interface Usage {
   readonly stages: ReadonlyMap<string, number>;
 }
 
-export const resources = createResourceFigure("e", fullMessagePayments);
-export const singlePaymentResources = createResourceFigure("k", 1);
+export const resources = createResourceFigure("resources", fullMessagePayments);
+export const singlePaymentResources = createResourceFigure("resources-singles", 1);
 
-function createResourceFigure(letter: Figure["letter"], payments: number): Figure {
+function createResourceFigure(name: Figure["name"], payments: number): Figure {
   const title = `memory, CPU by stage and disk at half of saturation, messages of ${payments}`;
-  return { letter, title, run: (context) => measureResources(context, payments) };
+  return { name, title, run: (context) => measureResources(context, payments) };
 }
 
 async function measureResources(context: RunContext, perMessage: number): Promise<FigureRun> {

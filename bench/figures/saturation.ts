@@ -1,4 +1,4 @@
-/** (a) Settled payments per second with as many simultaneous messages as needed for the highest rate. */
+/** Settled payments per second with as many simultaneous messages as needed for the highest rate. */
 import type { LoadGenerator } from "../load/generator.ts";
 import type { LoadResult } from "../load/protocol.ts";
 import {
@@ -55,28 +55,27 @@ export async function screenSaturation(
   });
 }
 
-export const saturation: Figure = {
-  letter: "a",
-  title: "saturation, closed loop",
-  async run(context) {
-    const sizes = [fullMessagePayments, 1];
-    for (const payments of sizes) await context.saturation(payments);
-    return onFreshChain(context, {}, async (chain, load) => {
-      const results: { readonly payments: number; readonly window: number; readonly result: LoadResult }[] = [];
-      for (const payments of sizes) {
-        const screened = await context.saturation(payments);
+export const fileSaturation = createSaturationFigure("files", fullMessagePayments);
+export const singlePaymentSaturation = createSaturationFigure("singles", 1);
+
+function createSaturationFigure(name: Figure["name"], payments: number): Figure {
+  return {
+    name,
+    title: "saturation, closed loop",
+    async run(context) {
+      const screened = await context.saturation(payments);
+      return onFreshChain(context, {}, async (chain, load) => {
         const result = await saturate(load, context, payments, screened);
         for (const entry of result.rows ?? []) await chain.verifyEntry?.(entry);
         context.saturated(payments, { ...screened, paymentsPerSecond: result.paymentsPerSecond });
-        results.push({ payments, window: screened.window, result });
-      }
-      return {
-        measurements: results.flatMap(({ payments, result }) => saturationRows(payments, result)),
-        details: results.map(({ window, result }) => ({ window, ...withoutSamples(result) })),
-      };
-    });
-  },
-};
+        return {
+          measurements: saturationRows(payments, result),
+          details: { window: screened.window, ...withoutSamples(result) },
+        };
+      });
+    },
+  };
+}
 
 async function saturate(
   load: LoadGenerator,

@@ -15,7 +15,7 @@ npm run simulate -- --minutes 0.01
 npm run simulate -- --seed 42 --everything`,
   explore: "npm run explore -- --scenario repair --max-states 500 --walks 1",
   bench: `
-npm run bench -- --figure c --runs 1 --seconds 1 --warmup 0 --soak 1 \\
+npm run bench -- --figure alone --runs 1 --seconds 1 --warmup 0 --soak 1 \\
   --json out.json --write docs/internals/benchmarks.md --profile .bench/profiles
 npm run bench -- --help
 ls out.json .bench/profiles/*.cpuprofile`,

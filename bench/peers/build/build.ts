@@ -2,7 +2,7 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { join, resolve } from "node:path";
-import { buildLetters } from "../../figures/figure.ts";
+import { buildFigureNames } from "../../figures/figure.ts";
 import type { Chain, StartOptions, System } from "../../system.ts";
 import { validatorSwarmSystem } from "../../validator-swarm.ts";
 import { checkOut, describeCommit, describeWorkingTree, resolveCommit, workingTree } from "./checkout.ts";
@@ -23,7 +23,7 @@ export function prepareBuilds(
 }
 
 function createBuildSystem(name: string, description: string, root: string): System {
-  return { name, description, figures: buildLetters, start: (options) => startBuild(root, options) };
+  return { name, description, figures: buildFigureNames, start: (options) => startBuild(root, options) };
 }
 
 async function startBuild(root: string, { directory, portBase, signal, withGateway }: StartOptions): Promise<Chain> {

@@ -13,7 +13,7 @@ const startMs = 60_000;
 /**
  * Settings by their place in config.toml, as TOML literals. Timers that only slow it down are zero or as short as is
  * sensible, buffers are large, nothing is indexed, transactions are not checked twice. The write-ahead log is synced as
- * shipped. The proposal timeout also stays as shipped (3 s), because figure (f) measures the reaction to a dead leader.
+ * shipped. The proposal timeout also stays as shipped (3 s), because `leader-kill` measures the reaction to a dead leader.
  */
 const settings: Readonly<Record<string, string>> = {
   proxy_app: '"kvstore"',
@@ -50,17 +50,22 @@ interface Variant {
 }
 
 const variants: readonly Variant[] = [
-  { name: "cometbft", summary: "timeouts as shipped", figures: ["a", "b", "c", "f"], settings: {} },
+  {
+    name: "cometbft",
+    summary: "timeouts as shipped",
+    figures: ["files", "singles", "latency", "alone", "leader-kill"],
+    settings: {},
+  },
   {
     name: "cometbft, no mempool gossip",
     summary: "a transaction stays at the node that took it until that node leads: fastest, and lost with the node",
-    figures: ["a"],
+    figures: ["files", "singles"],
     settings: { "mempool.broadcast": "false" },
   },
   {
     name: "cometbft, 300 ms timeouts",
     summary: "timeouts for a network as near as this one: a dead proposer costs less, a slow one its turn",
-    figures: ["f"],
+    figures: ["leader-kill"],
     settings: {
       "consensus.timeout_propose": '"300ms"',
       "consensus.timeout_propose_delta": '"100ms"',

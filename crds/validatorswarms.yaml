@@ -676,6 +676,13 @@ spec:
                       format: int32
                       minimum: 1
                       maximum: 10000
+                    gossip:
+                      description: Consensus messages that are published on gossipsub. With `proposals`, votes, certificates and retransmissions use direct streams, which takes less CPU time.
+                      type: string
+                      enum:
+                        - proposals
+                        - all
+                      default: proposals
                     coverage:
                       description: Signatures that settlement waits for in addition to a quorum.
                       type: object

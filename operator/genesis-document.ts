@@ -55,7 +55,7 @@ export function buildGenesisDocument(input: GenesisInput): GenesisResult {
   const { seatOwner } = authority;
   const ownership = seatOwner === undefined ? {} : { owner: seatOwner, delegate: operatorKey };
 
-  const { coverage, ...parameters } = consensus;
+  const { coverage, gossip: _, ...parameters } = consensus;
   const { requiredRegions } = coverage;
   const owners = new Map(spec.members.map(({ id, owner }) => [id, owner]));
   const document: GenesisDocument = {

@@ -108,6 +108,10 @@ const configSchema = z.strictObject({
       .array(multiaddress)
       .default([])
       .meta({ description: "Addresses at which members should connect, if they differ from `listen`." }),
+    gossip: z
+      .enum(["proposals", "all"])
+      .default("proposals")
+      .meta({ description: "Consensus messages that are published on gossipsub. The others use direct streams." }),
   }),
   peers: z
     .array(

@@ -38,7 +38,7 @@ import { startHealthServer } from "./rpc/health.ts";
 import type { GenesisResult, Host } from "./rpc/host.ts";
 import { createLog, type Log } from "./rpc/logging.ts";
 import { createMetrics, type Metrics } from "./rpc/metrics.ts";
-import { createObservation, type Observation, observeStore } from "./rpc/observer.ts";
+import { createObservation, type Observation, observeBroadcasts, observeStore } from "./rpc/observer.ts";
 import { startRpc } from "./rpc/rpc.ts";
 import type { RpcServer, TlsPems } from "./rpc/server.ts";
 import { noTelemetry, startTelemetry, type Telemetry } from "./rpc/telemetry.ts";
@@ -146,7 +146,6 @@ async function run(
       return startOn(chain);
     }
     chainClosers.push(() => opened.store.close(), trail.begin(opened.store));
-    observeStore(metrics, opened.store);
     services = await startChain({
       store: opened.store,
       config,
@@ -154,6 +153,7 @@ async function run(
       signers,
       peerSeed: identity.peerSecret,
       log,
+      metrics,
       observation,
       telemetry,
       trail,
@@ -262,6 +262,7 @@ interface StartChainOptions {
   readonly signers: Signers;
   readonly peerSeed: Uint8Array;
   readonly log: Log;
+  readonly metrics: Metrics;
   readonly observation: Observation;
   readonly telemetry: Telemetry;
   readonly trail: ProcessTrail;
@@ -272,12 +273,14 @@ interface StartChainOptions {
 /** Joins the network, and runs the driver with it and the volume's record. */
 async function startChain(options: StartChainOptions): Promise<ValidatorServices> {
   const { store, config, chain, log, observation, telemetry, closers } = options;
+  observeStore(options.metrics, store);
   const clock = createSystemClock();
   closers.push(watchVolume(store, clock, volumeCheckMs, (fault) => exitProcess(reportVolumeFault(log, fault).exit)));
   const network = await createNetwork({
     peerKeySeed: options.peerSeed,
     listen: config.p2p.listen,
     announce: config.p2p.announce,
+    gossipOnly: config.p2p.gossip === "all",
     chainId: chain.chainId,
     limits: {
       unreachableAfterMs: config.unreachableAfterMs,
@@ -286,6 +289,7 @@ async function startChain(options: StartChainOptions): Promise<ValidatorServices
     },
   });
   closers.push(() => network.stop());
+  observeBroadcasts(options.metrics, () => network.stats().gossip);
 
   const observers = [
     observation.observe,

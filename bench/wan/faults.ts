@@ -29,23 +29,23 @@ export function withFault(network: Network, fault: Fault): Network {
     case "slow-leading":
       return {
         ...network,
-        broadcast(bytes) {
-          if (kindOf(bytes) === "proposal") setTimeout(() => network.broadcast(bytes), slowMs);
-          else network.broadcast(bytes);
+        broadcast(bytes, path) {
+          if (kindOf(bytes) === "proposal") setTimeout(() => network.broadcast(bytes, path), slowMs);
+          else network.broadcast(bytes, path);
         },
       };
     case "finalize-withholding":
       return {
         ...network,
-        broadcast(bytes) {
-          if (kindOf(bytes) !== "finalize") network.broadcast(bytes);
+        broadcast(bytes, path) {
+          if (kindOf(bytes) !== "finalize") network.broadcast(bytes, path);
         },
       };
     case "payload-withholding":
       return {
         ...network,
-        broadcast(bytes) {
-          if (kindOf(bytes) !== "batch") network.broadcast(bytes);
+        broadcast(bytes, path) {
+          if (kindOf(bytes) !== "batch") network.broadcast(bytes, path);
         },
         // Pretends to its own driver that the push arrived.
         request: (peer, protocol, bytes, timeoutMs) =>

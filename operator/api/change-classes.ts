@@ -68,6 +68,7 @@ const rows: readonly Row[] = [
             "Each validator reads it from its configuration; validators may differ during the change.",
           ],
   ),
+  ["consensus.gossip", "rolling", atStart],
   ["consensus.coverage.requiredRegions", "chain-governed", "What settlement waits for is chain state."],
   ["rollout", "live", operatorOnly],
   ["canary.seats", "rolling", "The pods of canary seats are replaced."],

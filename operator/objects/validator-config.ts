@@ -89,6 +89,7 @@ function validatorConfig({ swarm, spec, identity, region, genesis, others }: Con
     p2p: {
       listen: [`/ip4/${platform.bindAddress}/tcp/${ports.p2p}`],
       announce: announcedAddresses(spec, name, identity.seat),
+      gossip: spec.consensus.gossip,
     },
     peers: [...addresses].map(([seat, list]) => ({ seat, addresses: list })),
     rpc: {

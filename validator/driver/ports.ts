@@ -46,8 +46,11 @@ export interface Network {
   readonly self: PeerName;
   /** Replaces the set of peers that may connect and are dialled. Other connections are closed. */
   setPeers(peers: readonly PeerAddress[]): void;
-  /** Gossips a sealed message to every allowed peer. It never blocks and does not deliver to the sender. */
-  broadcast(bytes: Uint8Array): void;
+  /**
+   * Sends a message to every allowed peer. It never blocks and does not deliver to the sender. With the path "gossip"
+   * the message is published on gossipsub; otherwise the network may use direct streams.
+   */
+  broadcast(bytes: Uint8Array, path?: "gossip"): void;
   /** Sends one request on the long-lived stream to the peer and returns the answer. */
   request(peer: PeerName, protocol: StreamProtocol, bytes: Uint8Array, timeoutMs: number): Promise<Reply>;
   /** Sends one request to the peer at a multiaddress, allowed or not, over a connection used for nothing else. */

@@ -36,6 +36,16 @@ describe("relaying is needed", () => {
     expect(reach.needsRelay).toBe(false);
   });
 
+  test("for an author that lacks a link to a member, also one that was a learner", () => {
+    const reach = reachOf("b", "c", "learner");
+    expect(reach.needsRelayFor("b")).toBe(true);
+    reach.receiveList("b", encodeList("a", "c", "learner"));
+    reach.receiveList("c", encodeList("a", "b"));
+    expect(["b", "c"].map(reach.needsRelayFor)).toEqual([false, false]);
+    reach.setPeers(new Set([...all, "learner"]));
+    expect(["b", "c"].map(reach.needsRelayFor)).toEqual([false, true]);
+  });
+
   test("not for names that are no members", () => {
     const reach = reachOf("b", "c", "d");
     reach.receiveList("b", encodeList("a", "stranger"));

@@ -1,7 +1,6 @@
 /**
  * Tracks which members are connected to each other: every member sends its peers the list of its connections.
- * Broadcasts go over the direct streams. They are also relayed, but only if a peer is connected to a member that this
- * process is not.
+ * The lists show when gossipsub has to relay messages around a broken link.
  */
 import type { PeerName } from "../driver/ports.ts";
 
@@ -25,6 +24,8 @@ export interface Connectivity {
   changes(): readonly { readonly peer: PeerName; readonly event: "gone" | "relayed" }[];
   /** True if a member is out of this process's reach but within a peer's. */
   readonly needsRelay: boolean;
+  /** Returns whether this process is connected to a member that `author` is not known to reach. */
+  needsRelayFor(author: PeerName): boolean;
 }
 
 export function createConnectivity(self: PeerName): Connectivity {
@@ -36,7 +37,7 @@ export function createConnectivity(self: PeerName): Connectivity {
   let allowed: ReadonlySet<PeerName> = new Set();
   let needsRelay = false;
 
-  const reached = (name: PeerName) => [...others.values()].some((peers) => peers.has(name));
+  const reached = (name: PeerName) => allowed.has(name) && [...others.values()].some((peers) => peers.has(name));
 
   function updateNeedsRelay(): void {
     needsRelay = [...allowed].some((name) => name !== self && !own.has(name) && reached(name));
@@ -48,7 +49,8 @@ export function createConnectivity(self: PeerName): Connectivity {
       if (bytes.length > maxListBytes) return false;
       const names = Buffer.from(bytes).toString("latin1").split("\n", maxNames);
       if (names.some((name) => name.length > maxNameLength)) return false;
-      others.set(by, new Set(names.filter((name) => allowed.has(name))));
+      // Learners stay on the list: the peer sends no new one when they become members.
+      others.set(by, new Set(names));
       updateNeedsRelay();
       return true;
     },
@@ -77,6 +79,8 @@ export function createConnectivity(self: PeerName): Connectivity {
       for (const name of lost.keys()) if (!names.has(name)) lost.delete(name);
       updateNeedsRelay();
     },
+    needsRelayFor: (author) =>
+      [...own].some((name) => name !== author && allowed.has(name) && !others.get(author)?.has(name)),
     get needsRelay() {
       return needsRelay;
     },

@@ -1,7 +1,7 @@
 import { peerIdFromString } from "@libp2p/peer-id";
 import { expect, test } from "vitest";
 import { createGossipCipher } from "./gossip-encryption.ts";
-import { createGossipRateLimiter } from "./gossip-rate-limit.ts";
+import { createGossipPacer, createGossipRateLimiter } from "./gossip-rate-limit.ts";
 import { peerName } from "./peer-name.ts";
 
 const nameOf = (byte: string) => peerName(byte.repeat(32));
@@ -16,8 +16,8 @@ function start() {
   const authors = createGossipRateLimiter(sealing, { allowed }, () => clock.now);
   const sealings = new Map([alice, mallory, stranger].map((name) => [name, createGossipCipher("chain", name)]));
   for (const [name, { ownKey }] of sealings) if (allowed.has(name)) sealing.addSenderKey(name, ownKey);
-  const seal = (name: string, count: number) =>
-    Array.from({ length: count }, () => sealings.get(name)!.seal(Buffer.from("vote")));
+  const seal = (name: string, count: number, bytes = 4) =>
+    Array.from({ length: count }, () => sealings.get(name)!.seal(Buffer.alloc(bytes)));
   /** Returns how many of the frames had their signature checked, which was right. */
   const send = (name: string, frames: readonly Uint8Array[]) =>
     frames.filter((frame) => {
@@ -38,6 +38,24 @@ test("a flooding member gets 500 signature checks a second, and the others are u
     expect(send(alice, seal(alice, 100))).toBe(100);
   }
 });
+
+test.each([200, 256 * 1024])(
+  "a paced author of %i-byte messages stays within the limit, with a bounded backlog",
+  (bytes) => {
+    const { clock, seal, send } = start();
+    const frames = seal(alice, 1, bytes);
+    let offeredAt = 0;
+    const pace = createGossipPacer(() => offeredAt);
+    for (; offeredAt < 10_000; offeredAt++) {
+      const delayMs = pace(frames[0]!.length);
+      if (delayMs === undefined) continue;
+      clock.now = offeredAt + delayMs;
+      expect(send(alice, frames)).toBe(1);
+    }
+    expect(clock.now).toBeGreaterThan(11_000);
+    expect(clock.now).toBeLessThanOrEqual(12_000);
+  },
+);
 
 test("replaying a member's old frames does not use up its quota", () => {
   const { sealing, seal, send } = start();

@@ -7,7 +7,7 @@ import { peerIdFromString } from "@libp2p/peer-id";
 import type { PeerName } from "../driver/ports.ts";
 import type { GossipCipher } from "./gossip-encryption.ts";
 
-/** Limits per author. An honest one sends about five messages for each block. */
+/** Limits per author. An honest one stays below them by pacing its messages. */
 const maxMessagesPerSecond = 512;
 const maxBytesPerSecond = 4 * 1024 * 1024;
 
@@ -61,9 +61,36 @@ export function createGossipRateLimiter(
     admits: (id, frame) => (windowOf(id, frame)?.used ?? 1) < 1,
     count(id, frame) {
       const current = windowOf(id, frame);
-      if (current) current.used += 1 / maxMessagesPerSecond + frame.length / maxBytesPerSecond;
+      if (current) current.used += quotaFraction(frame.length);
     },
   };
+}
+
+/** Sustained rate and burst of a publisher, as fractions of the quota. Together they fit into any one-second window. */
+const pacedRate = 0.75;
+const pacedBurst = 0.2;
+const maxBacklogMs = 2_000;
+
+/**
+ * Keeps this process within the limit that its peers enforce (a token bucket), so that a fast chain slows down instead
+ * of losing messages. The returned function reserves quota for a frame and returns how long the frame has to wait, ms;
+ * undefined if the backlog is full.
+ */
+export function createGossipPacer(now = () => performance.now()): (frameBytes: number) => number | undefined {
+  const refillMs = (fraction: number) => (1_000 * fraction) / pacedRate;
+  let refilledAt = 0;
+  return (frameBytes) => {
+    const time = now();
+    const next = Math.max(refilledAt, time) + refillMs(quotaFraction(frameBytes));
+    const delayMs = Math.max(0, next - time - refillMs(pacedBurst));
+    if (delayMs > maxBacklogMs) return undefined;
+    refilledAt = next;
+    return delayMs;
+  };
+}
+
+function quotaFraction(frameBytes: number): number {
+  return 1 / maxMessagesPerSecond + frameBytes / maxBytesPerSecond;
 }
 
 function text(id: Uint8Array): string {

@@ -15,6 +15,7 @@ test("a message sealed with a wrong key penalizes its author, not the relay", ()
     limits,
     counters: {} as GossipCounters,
     allowed: () => true,
+    shouldForward: () => true,
     deliver() {},
     penalize: (peer) => void penalized.push(peer),
     requestKey() {},

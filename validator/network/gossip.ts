@@ -3,11 +3,12 @@
  * sender, sealed, and checked on arrival.
  */
 import { createHash } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type GossipSub, gossipsub, type Message, StrictSign, TopicValidatorResult } from "@chainsafe/libp2p-gossipsub";
 import type { PeerId } from "@libp2p/interface";
 import type { PeerName } from "../driver/ports.ts";
 import { type GossipCipher, sealOverhead } from "./gossip-encryption.ts";
-import type { GossipRateLimiter } from "./gossip-rate-limit.ts";
+import { createGossipPacer, type GossipRateLimiter } from "./gossip-rate-limit.ts";
 import type { NetworkLimits } from "./limits.ts";
 
 /** Returns the topic of a chain's consensus messages. */
@@ -140,6 +141,7 @@ function contentId(from: Uint8Array, data: Uint8Array): Uint8Array {
 }
 
 export interface GossipCounters {
+  /** Messages on gossipsub: received (without duplicates), and published (counted for each recipient). */
   messagesIn: number;
   messagesOut: number;
   bytesIn: number;
@@ -164,6 +166,8 @@ export interface GossipOptions {
   readonly limits: NetworkLimits;
   readonly counters: GossipCounters;
   readonly allowed: (peer: PeerName) => boolean;
+  /** Returns whether a message that came straight from this author has to be forwarded to the mesh. */
+  readonly shouldForward: (author: PeerName) => boolean;
   readonly deliver: (from: PeerName, bytes: Uint8Array) => void;
   readonly penalize: (peer: PeerName, reason: string) => void;
   readonly requestKey: (peer: PeerName) => void;
@@ -172,11 +176,33 @@ export interface GossipOptions {
 export interface Gossip {
   /** Subscribes to the topic, once the service runs. */
   join(): void;
-  broadcast(bytes: Uint8Array): void;
+  /** Publishes within the rate limit. Resolves to the peers that the message was written to; never rejects. */
+  publish(bytes: Uint8Array): Promise<readonly PeerName[]>;
   /** Takes a sender's key and delivers the frames that waited for it. Returns false if the bytes are no key. */
   addSenderKey(from: PeerName, key: Uint8Array): boolean;
   /** Returns whether the peer wants this chain's messages. It says so once its gossip stream to this process is up. */
   subscribed(peer: PeerName): boolean;
+}
+
+function createPublisher({ service, sealing, counters }: GossipOptions, topic: string): Gossip["publish"] {
+  const pace = createGossipPacer();
+  return async (bytes) => {
+    try {
+      const delayMs = pace(bytes.length + sealOverhead);
+      if (delayMs === undefined) throw rateLimitError;
+      if (delayMs > 0) await sleep(delayMs, undefined, { ref: false });
+      // Sealed after the delay, because the key may have been rotated meanwhile.
+      const frame = sealing.seal(bytes);
+      const { recipients } = await service.publish(topic, frame);
+      counters.messagesOut += recipients.length;
+      counters.bytesOut += frame.length;
+      return recipients.map(String);
+    } catch {
+      // The backlog is full or the service is stopping. Consensus retransmits what matters.
+      counters.publishFailed += 1;
+      return [];
+    }
+  };
 }
 
 export function createGossip(options: GossipOptions): Gossip {
@@ -185,7 +211,7 @@ export function createGossip(options: GossipOptions): Gossip {
   // The validator delivers messages: it runs once for each, before it is relayed, and its verdict scores the relay.
   service.topicValidators.set(topic, receive);
 
-  function receive(_relay: PeerId, message: Message): TopicValidatorResult {
+  function receive(relay: PeerId, message: Message): TopicValidatorResult {
     if (message.type !== "signed") return TopicValidatorResult.Reject;
     const from = message.from.toString();
     // The sender may have left the list while the message travelled, which is no fault of the relay.
@@ -197,7 +223,9 @@ export function createGossip(options: GossipOptions): Gossip {
     }
     counters.messagesIn += 1;
     counters.bytesIn += message.data.length;
-    return open(from, message.data);
+    const verdict = open(from, message.data);
+    // "Ignore" ends the propagation of a delivered message, and changes no score.
+    return relay.toString() === from && !options.shouldForward(from) ? TopicValidatorResult.Ignore : verdict;
   }
 
   function open(from: PeerName, frame: Uint8Array): TopicValidatorResult {
@@ -226,15 +254,7 @@ export function createGossip(options: GossipOptions): Gossip {
 
   return {
     join: () => service.subscribe(topic),
-    broadcast(bytes) {
-      const frame = sealing.seal(bytes);
-      counters.messagesOut += 1;
-      counters.bytesOut += frame.length;
-      // Publishing fails only while the service stops, and consensus repeats what matters.
-      service.publish(topic, frame).catch(() => {
-        counters.publishFailed += 1;
-      });
-    },
+    publish: createPublisher(options, topic),
     addSenderKey(from, key) {
       const waiting = sealing.addSenderKey(from, key);
       if (!waiting) return false;

@@ -4,6 +4,7 @@ import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { multiaddr } from "@multiformats/multiaddr";
 import { deadline } from "../../lib/async/deadline.ts";
 import type { Network, PeerName } from "../driver/ports.ts";
+import { createBroadcast } from "./broadcast.ts";
 import { createAdmission } from "./connection-gater.ts";
 import { createConnectivity } from "./connectivity.ts";
 import { createDialer, type Dialer } from "./dialer.ts";
@@ -26,6 +27,8 @@ export interface NetworkOptions {
   readonly listen: readonly string[];
   /** Addresses announced to peers, if they differ from `listen`. */
   readonly announce?: readonly string[];
+  /** Sends every broadcast through gossipsub, and none on the direct streams. */
+  readonly gossipOnly?: boolean;
   readonly limits?: Partial<NetworkLimits>;
 }
 
@@ -54,7 +57,7 @@ const noGossip: Readonly<GossipCounters> = {
 };
 
 /** Listens, and dials the peers set by `setPeers`. Rejects with the reason if an address cannot be bound. */
-export async function createNetwork(options: NetworkOptions): Promise<RunningNetwork> {
+export async function createNetwork({ gossipOnly = false, ...options }: NetworkOptions): Promise<RunningNetwork> {
   const limits: NetworkLimits = { ...defaultNetworkLimits, ...options.limits };
   const privateKey = await generateKeyPairFromSeed("Ed25519", options.peerKeySeed);
   const self = peerIdFromPrivateKey(privateKey).toString();
@@ -115,6 +118,7 @@ export async function createNetwork(options: NetworkOptions): Promise<RunningNet
     limits,
     counters,
     allowed: (name) => admission.allowed.has(name),
+    shouldForward: (author) => gossipOnly || reach.needsRelayFor(author),
     deliver: (from, bytes) => handlers.broadcast(from, bytes),
     penalize: links.penalize,
     requestKey: links.requestKey,
@@ -161,16 +165,7 @@ export async function createNetwork(options: NetworkOptions): Promise<RunningNet
       }
       dialer.setPeers([...allowed.values()]);
     },
-    broadcast(bytes) {
-      if (bytes.length > limits.gossipBytes) throw new Error(`a broadcast has at most ${limits.gossipBytes} bytes`);
-      for (const { ready, session } of links.all.values()) {
-        if (!ready || !session) continue;
-        counters.directOut += 1;
-        if (!session.message(bytes)) counters.directFailed += 1;
-      }
-      // In addition to the direct streams: a Byzantine member can flood gossip, which delays all of it.
-      if (reach.needsRelay) gossip.broadcast(bytes);
-    },
+    broadcast: createBroadcast({ gossipOnly, gossip, links: links.all, reach, limits, counters }),
     async request(name, protocol, bytes, timeoutMs) {
       const link = links.all.get(name);
       if (!link?.ready || !link.session) return failed("unreachable", "not connected");

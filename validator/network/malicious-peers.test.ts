@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import type { PrivateKey, Stream } from "@libp2p/interface";
 import { peerIdFromString } from "@libp2p/peer-id";
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { encodeFrameHeader, type Frame, frameHeaderLength } from "./frames.ts";
 import { consensusTopic } from "./gossip.ts";
 import type { RunningNetwork } from "./host.ts";
@@ -177,6 +177,38 @@ async function gossipRpc(from: Uint8Array, key: PrivateKey, data: Uint8Array): P
 }
 
 describe("a listed peer's gossip", () => {
+  test("that has gone one-way is bypassed at once, and its link is reset", async () => {
+    // The test triggers the periodic link check, so that it cannot run before the fault is complete.
+    vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const [host, raw] = [await startHost({ limits: { unreachableAfterMs: 600_000 } }), await startRawPeer()];
+    const halfClosed = Promise.withResolvers<unknown>();
+    await raw.host.handle("/meshsub/1.1.0", (stream) =>
+      stream.addEventListener("remoteCloseWrite", halfClosed.resolve),
+    );
+    const connected = peerEvent(host, raw.self, "connected");
+    host.setPeers([{ peer: raw.self, addresses: [] }]);
+    const [urgent] = await lanes(raw, host);
+    const [spare, live] = [await raw.open(host, "/meshsub/1.1.0"), await raw.open(host, "/meshsub/1.1.0")];
+    spare.send(subscription());
+    urgent.send(encode({ kind: "key", correlation: 0, protocol: "none", payload: randomBytes(32) }));
+    await connected;
+
+    // Gossipsub sees the end of a spare connection as a failed stream. Then the live stream's subscription arrives.
+    spare.abort(new Error("the spare connection closed"));
+    await halfClosed.promise;
+    live.send(subscription());
+    live.send(await gossipRpc(raw.host.peerId.toMultihash().bytes, raw.privateKey, randomBytes(100)));
+    while (host.stats().gossip.messagesIn === 0) await new Promise(setImmediate);
+    host.broadcast(Buffer.from("proposal"), "gossip");
+    await new Promise(setImmediate);
+    expect(host.stats().gossip).toMatchObject({ messagesIn: 1, messagesOut: 0, directOut: 1 });
+
+    vi.advanceTimersByTime(1_000);
+    await new Promise(setImmediate);
+    expect(host.stats().peers[raw.self]?.connected).toBe(false);
+  });
+
   test("in another's name is dropped, whatever it seals; the same frame is delivered once", async () => {
     const [a, b, raw] = [await startHost(), await startHost(), await startRawPeer()];
     await connectAll([a, b]);

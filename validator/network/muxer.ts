@@ -113,6 +113,7 @@ function applyReadBudget(stream: YamuxStream): YamuxStream {
     // The protocol is known once both sides have agreed on it.
     const format = receive ? undefined : formatOf(stream.protocol);
     if (format) receive = createBudgetedReader(stream, format, deliver);
+    if (format === gossipRpcs) batchWindowUpdates(stream);
     if (!receive) return dispatch(event);
     receive(event.data);
     return true;

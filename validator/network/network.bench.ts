@@ -84,7 +84,7 @@ async function runMember(index: number): Promise<void> {
       if (at >= end) break;
       await waitUntil(at);
       message.writeDoubleBE(performance.timeOrigin + performance.now());
-      network.broadcast(message);
+      network.broadcast(message, "gossip");
     }
     await waitUntil(end);
   }

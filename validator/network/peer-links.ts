@@ -169,11 +169,7 @@ export function createLinks(options: LinksOptions) {
   }
 
   function isGossipReady(name: PeerName, connection: Connection): boolean {
-    const sending = connection.streams.some(
-      ({ protocol, direction, status }) =>
-        protocol.startsWith("/meshsub/") && direction === "outbound" && status === "open",
-    );
-    return sending && gossip().subscribed(name);
+    return connection.streams.some(isWritableGossipStream) && gossip().subscribed(name);
   }
 
   function closed(connection: Connection): void {
@@ -258,6 +254,14 @@ export function createLinks(options: LinksOptions) {
       };
     },
   };
+}
+
+/**
+ * Gossipsub 17.1.1 keeps its state by peer, not by connection. When a spare or earlier connection ends, it half-closes
+ * its outbound stream on the live one and never reopens it, but keeps reading. That stream's `status` stays "open".
+ */
+function isWritableGossipStream({ protocol, direction, writeStatus }: Stream): boolean {
+  return protocol.startsWith("/meshsub/") && direction === "outbound" && writeStatus === "writable";
 }
 
 /** Ends a connection without waiting for queued data. */

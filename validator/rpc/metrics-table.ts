@@ -221,6 +221,13 @@ export const metricTable = {
     owner: "consensus",
     help: "1 while settlement does not wait for the region.",
   },
+  network_messages_total: {
+    type: "counter",
+    labels: { path: ["gossip", "direct"], direction: ["sent", "received"] },
+    unit: "messages",
+    owner: "network",
+    help: "Consensus messages by path: gossipsub or a direct stream. A sent message counts once for each recipient. Forwarded gossip, duplicates of it and requests do not count.",
+  },
   network_partition_events_total: {
     type: "counter",
     labels: { peer: "open" },

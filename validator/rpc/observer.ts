@@ -269,3 +269,21 @@ export function observeStore(
     metrics.set("storage_available_bytes", {}, store.space.left);
   });
 }
+
+type BroadcastTotals = Readonly<Record<"messagesIn" | "messagesOut" | "directIn" | "directOut", number>>;
+
+/** Exports the network's message counts by path. `readTotals` returns a copy of the totals since the start. */
+export function observeBroadcasts(metrics: Metrics, readTotals: () => BroadcastTotals): void {
+  let previous: BroadcastTotals | undefined;
+  metrics.beforeScrape(() => {
+    const totals = readTotals();
+    for (const [total, path, direction] of [
+      ["messagesIn", "gossip", "received"],
+      ["messagesOut", "gossip", "sent"],
+      ["directIn", "direct", "received"],
+      ["directOut", "direct", "sent"],
+    ] as const)
+      metrics.count("network_messages_total", { path, direction }, totals[total] - (previous?.[total] ?? 0));
+    previous = totals;
+  });
+}

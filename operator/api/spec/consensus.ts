@@ -53,6 +53,10 @@ export const consensus = z
     checkpointInterval: numericField("checkpointInterval"),
     revealInterval: numericField("revealInterval"),
     minReveals: numericField("minReveals"),
+    gossip: z.enum(["proposals", "all"]).default("proposals").meta({
+      description:
+        "Consensus messages that are published on gossipsub. With `proposals`, votes, certificates and retransmissions use direct streams, which takes less CPU time.",
+    }),
     coverage: z
       .strictObject({
         requiredRegions: mapOf(anyText(40), z.int().min(1).max(64_000_000), 96).optional().meta({

@@ -51,6 +51,14 @@ export const validator: Dashboard = {
       queries: [{ expr: `quantile by (peer) (0.5, ${of("peer_rtt_seconds")})`, legend: "{{peer}}" }],
     },
     {
+      title: "Consensus messages by path",
+      description:
+        "Received per second. Proposals use gossipsub; votes use direct streams unless spec.consensus.gossip is all.",
+      view: "lines",
+      unit: "ops",
+      queries: [{ expr: rate(of("network_messages_total", { direction: "received" }), "path"), legend: "{{path}}" }],
+    },
+    {
       title: "Waiting for the disk",
       description: "Share of the time. Every vote waits for the disk, so a disk near 100 % slows the swarm down.",
       view: "lines",

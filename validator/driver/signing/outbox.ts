@@ -51,10 +51,10 @@ export function createOutbox(options: OutboxOptions): Outbox {
       .catch(options.onFatal);
   }
 
-  function send(message: Broadcast): void {
+  function send(message: Broadcast, path?: "gossip"): void {
     const bytes = encodeGossip(message);
     auditLogger.logSent(bytes);
-    network.broadcast(bytes);
+    network.broadcast(bytes, path);
   }
 
   /**
@@ -114,7 +114,7 @@ export function createOutbox(options: OutboxOptions): Outbox {
       if (header.epoch !== current.config.epoch || header.view < current.view) return;
       const proposal = sign();
       if (!proposal) return;
-      send({ kind: "proposal", proposal });
+      send({ kind: "proposal", proposal }, "gossip");
       feed({ kind: "proposal", from: self, proposal });
     });
   }

@@ -1,0 +1,51 @@
+import { afterEach, expect, test } from "vitest";
+import type { RunningNetwork as Host } from "./host.ts";
+import { addressOf, connectAll, createInbox, freshSeed, peerEvent, startHost, stopAll } from "./testing.ts";
+
+afterEach(stopAll);
+
+async function startThree(gossipOnly = false): Promise<[Host, Host, Host]> {
+  const start = () => startHost({ gossipOnly, limits: { banMs: 600_000 } });
+  const hosts = await Promise.all([start(), start(), start()]);
+  await connectAll(hosts);
+  return hosts;
+}
+
+test("proposals of the largest size reach a member and a learner by gossip alone, across epochs", async () => {
+  const [leader, member, learner] = await startThree();
+  const inboxes = [member, learner].map(createInbox);
+  // 10 MiB exceed both a stream's window and the quota of two seconds.
+  for (let view = 0; view < 40; view++) {
+    if (view % 4 === 0) leader.setPeers([addressOf(member), { ...addressOf(learner), learner: true }]);
+    const proposal = String(view).padEnd(256 * 1024);
+    leader.broadcast(Buffer.from(proposal), "gossip");
+    for (const inbox of inboxes) expect(await inbox.next(proposal)).toBe(leader.self);
+  }
+  for (const host of [member, learner])
+    expect(host.stats()).toMatchObject({ penalties: 0, gossip: { messagesIn: 40, directIn: 0 } });
+});
+
+test("a gossip-only member sends nothing directly, and is relayed around a broken link", async () => {
+  const [a, b, c] = await startThree(true);
+  const cut = peerEvent(a, c.self, "disconnected");
+  for (let i = 0; i < 5; i += 1) c.penalize(a.self, "a test cuts the link");
+  await cut;
+  const inboxes = [b, c].map(createInbox);
+  a.broadcast(Buffer.from("vote"));
+  for (const inbox of inboxes) expect(await inbox.next("vote")).toBe(a.self);
+  expect(a.stats().gossip).toMatchObject({ messagesOut: 1, directOut: 0 });
+});
+
+test("a spare connection is refused, and gossip keeps working in both directions", async () => {
+  const peerKeySeed = freshSeed();
+  const [a, b, twin] = await Promise.all([startHost(), startHost({ peerKeySeed }), startHost({ peerKeySeed })]);
+  await connectAll([a, b]);
+  const refused = a.stats().refusedConnections;
+  twin.setPeers([addressOf(a)]);
+  await expect.poll(() => a.stats().refusedConnections).toBeGreaterThan(refused);
+  await twin.stop();
+  const received = [a, b].map((host) => createInbox(host).next("proposal"));
+  for (const host of [a, b]) host.broadcast(Buffer.from("proposal"), "gossip");
+  expect(await Promise.all(received)).toEqual([b.self, a.self]);
+  for (const host of [a, b]) expect(host.stats().gossip).toMatchObject({ messagesIn: 1, directIn: 0 });
+});

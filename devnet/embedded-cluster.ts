@@ -2,9 +2,10 @@
  * The devnet's cluster: an API server, a kubelet, links between members, and the production operator, all in this
  * process. Validators and gateways are separate processes.
  */
-import { mkdirSync } from "node:fs";
+
 import { join, resolve } from "node:path";
 import { lockFilePath } from "../cli/client/data-directory.ts";
+import { claimDirectory } from "../lib/fs/directory-format.ts";
 import type { ApiClient } from "../operator/kube/api-client.ts";
 import { systemClock } from "../operator/kube/clock.ts";
 import { createMetrics, type Metrics } from "../operator/kube/metrics.ts";
@@ -73,14 +74,28 @@ const sources = {
   checkpoint: join(import.meta.dirname, "../validator/checkpoint/main.ts"),
 };
 
+/** Format of the directory. Raised when stored objects or volumes of the previous format would be misread. */
+const directoryFormat = 1;
+
+/** Returns why this release must not touch the directory, as a sentence; "" if it may. Creates a missing one. */
+export const claimClusterDirectory = (directory: string) => claimDirectory(directory, directoryFormat, ["api"]);
+
+/** Checks the directory's format and locks it. Returns an error message on failure. */
+async function lockDirectory(directory: string) {
+  const refusal = await claimClusterDirectory(directory);
+  if (refusal !== "") return refusal;
+  const lock = acquireLock(lockFilePath(directory));
+  return lock.kind === "held"
+    ? `Process ${lock.pid} runs the swarms of ${directory} already. Stop it, or set SWARM_DIR.`
+    : lock;
+}
+
 export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Promise<OpenClusterResult> {
   const { direct = false, onProblem, onAction, operated = true } = options;
   const programs = { ...sources, ...options.programs };
   const directory = resolve(options.directory);
-  mkdirSync(directory, { recursive: true, mode: 0o700 });
-  const lock = acquireLock(lockFilePath(directory));
-  if (lock.kind === "held")
-    return failed(`Process ${lock.pid} runs the swarms of ${directory} already. Stop it, or set SWARM_DIR.`);
+  const lock = await lockDirectory(directory);
+  if (typeof lock === "string") return failed(lock);
 
   const fatal = Promise.withResolvers<never>();
   fatal.promise.catch(() => {});

@@ -1,7 +1,7 @@
 /** Early exits of `npm start`. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -20,6 +20,15 @@ test("the demo refuses a swarm that cannot lose a region", async () => {
   const args = [program, "--demo", "--file", join(import.meta.dirname, "../manifests/trial.yaml")];
   const { code, stderr } = await runProcess(process.execPath, args, { env: environment("/dev/null/swarm") });
   expect([code, stderr]).toEqual([2, expect.stringMatching(/^--demo needs a region /)]);
+});
+
+test("a directory of another format is refused and left untouched", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "start-"));
+  mkdirSync(join(directory, "api"));
+  const { code, stderr } = await runProcess(process.execPath, [program], { env: environment(directory) });
+  expect([code, stderr]).toEqual([1, expect.stringContaining(`${directory} has data of an unnumbered format`)]);
+  expect(readdirSync(directory, { recursive: true })).toEqual(["api"]);
+  rmSync(directory, { recursive: true });
 });
 
 test("Ctrl-C during startup is not reported as a manifest error", async () => {

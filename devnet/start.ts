@@ -12,7 +12,7 @@ import { parseValidatorSwarm, type ValidatorSwarm } from "../operator/api/valida
 import { gatewayName } from "../operator/objects/names.ts";
 import { startConsole } from "./console/server.ts";
 import { type DemoPlan, planDemo, runDemo } from "./demo.ts";
-import { type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
+import { claimClusterDirectory, type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
 import { type LiveStats, startLiveStats } from "./live-stats.ts";
 import { waitUntilAwake, waitUntilReady } from "./readiness.ts";
 import { openSwarmView, type SwarmObserver, type SwarmView } from "./swarm-view.ts";
@@ -94,9 +94,9 @@ async function main(options: StartOptions): Promise<number> {
   console.log(`\n  ${bold("Validator Swarm")}  ${dim(relative(process.cwd(), options.file))}\n`);
   const clients = `${gatewayName(swarm.metadata.name)} clients`;
   const auditor = developmentAuditorDirectory();
-  const keyError = await makeAuditorKeys(auditor).catch((error: Error) => error);
-  if (keyError instanceof Error) {
-    console.error(`\n${red("The operator did not start.")} ${keyError.message}`);
+  const problem = await prepareDirectory(auditor).catch((error: Error) => error.message);
+  if (problem !== "") {
+    console.error(`\n${red("The operator did not start.")} ${problem}`);
     return exit.failed;
   }
   const opened = await openEmbeddedCluster({
@@ -119,6 +119,14 @@ async function main(options: StartOptions): Promise<number> {
     if (!options.once || stopping.aborted) progress("ending every process");
     await cluster.close();
   }
+}
+
+/** Creates the directory and the auditor's keys in it. Returns why it must stay untouched; "" if it is ready. */
+async function prepareDirectory(auditor: string): Promise<string> {
+  const refusal = await claimClusterDirectory(swarmDirectory());
+  if (refusal !== "") return `${refusal} SWARM_DIR names the directory.`;
+  await makeAuditorKeys(auditor);
+  return "";
 }
 
 async function runSwarm(

@@ -167,7 +167,7 @@ test("records of an earlier chain are removed in time, but never those of the ch
   await expect.poll(room).toBeGreaterThan(0);
   expect(await folders()).toEqual(expect.arrayContaining(["feeds", "store", "reports"]));
   await restart(31);
-  await expect.poll(folders).toEqual(["04".repeat(8), "05".repeat(8), "chains.json"]);
+  await expect.poll(folders).toEqual(["04".repeat(8), "05".repeat(8), "chains.json", "format"]);
   await expect.poll(room).toBeGreaterThan(0);
   expect(uetrsOf(await it.feedOf(receiver, "?lost=true"))).toEqual([uetrAt(2)]);
 });

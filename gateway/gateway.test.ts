@@ -373,9 +373,9 @@ test("a receiver finds its payment however many banks might have sent it", async
 
 test("a receiver must retry while too few validators can look up its payment", async () => {
   const status = async () => (await it.get(`/payments/${uetrAt(1)}`, "QSWDSESSXXX")).status;
-  it.swarm.scripts.set("a", { isOld: true });
+  it.swarm.scripts.set("a", { failsLookups: true });
   expect(await status()).toBe(404);
-  for (const seat of ["b", "c"]) it.swarm.scripts.set(seat, { isOld: true });
+  for (const seat of ["b", "c"]) it.swarm.scripts.set(seat, { failsLookups: true });
   expect(await status()).toBe(503);
 });
 

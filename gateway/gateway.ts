@@ -3,6 +3,7 @@ import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "pino";
 import { sleep } from "../lib/async/sleep.ts";
+import { claimDirectory } from "../lib/fs/directory-format.ts";
 import { createKeyring, type Keyring } from "../lib/keys/keyring.ts";
 import { ALL_INSTITUTIONS, followSettlements } from "./chain/block-follower.ts";
 import { watchDirectory } from "./chain/directory-watch.ts";
@@ -43,8 +44,13 @@ export type OpenResult =
 
 const STREAM_RETRY_MS = 500;
 
-/** Reads keys and records, opens the feeds and starts to follow the chain. */
+/** Format of the data directory. Raised with every change of its files that another release would misread. */
+const DATA_FORMAT = 1;
+
+/** Reads keys and records, opens the feeds and starts to follow the chain. Data of another format is left untouched. */
 export async function openGateway(baseConfig: GatewayConfig, log: Logger, now = Date.now): Promise<OpenResult> {
+  const message = await claimDirectory(baseConfig.dataDir, DATA_FORMAT, ["chains.json", "served.json", "feeds"]);
+  if (message !== "") return { kind: "invalid", message };
   const records = await openChainFolders(baseConfig.dataDir, now);
   const config = { ...baseConfig, dataDir: records.folder };
   const institutions = new Map<string, Institution>();

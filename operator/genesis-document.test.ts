@@ -85,10 +85,9 @@ test("the operator governs validators alone; with an owner of its seats it is th
   ]);
 });
 
-test("a chain that former releases can read has one governance set for everything", () => {
-  const { governance, protocolVersion } = genesisOf({ ...order, spec: { ...spec, protocolVersion: 2 } });
-  expect([governance, protocolVersion]).toEqual([{ threshold: 1, keys: [order.operatorKey] }, undefined]);
-  expect(genesisOf(order).protocolVersion).toBe(8);
+test("a chain begins with the protocol version of its spec", () => {
+  expect(genesisOf(order).protocolVersion).toBe(1);
+  expect(genesisOf({ ...order, spec: { ...spec, protocolVersion: 2 } }).protocolVersion).toBe(2);
 });
 
 test("of a retained chain is compared with a later spec", () => {
@@ -160,16 +159,6 @@ test("a spec differs from the genesis exactly when another genesis would be made
       if (isOther) changed.add(path.replace("spec.genesis.", ""));
     }
   expect(changed.size).toBeGreaterThan(20);
-});
-
-test("a delegate is compared as the chain's rules and former releases wrote it", () => {
-  const { delegate } = spec.genesis;
-  const reversed = { ...delegate!, limits: delegate!.limits.toReversed() };
-  for (const former of [{ protocolVersion: 2 }, { genesis: { ...spec.genesis, delegate: reversed } }]) {
-    const made = buildGenesisDocument({ ...order, spec: { ...spec, ...former } });
-    if (made.kind === "invalid") throw new Error(made.reason);
-    expect(diffGenesis(made.bytes, spec)).toEqual([]);
-  }
 });
 
 test("refuses a validator that does not prove that it holds its key", () => {

@@ -7,7 +7,6 @@ import { minorUnits } from "./api/spec/amounts.ts";
 import type { Account } from "./api/spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "./api/validator-swarm.ts";
 import { delegateKey } from "./objects/names.ts";
-import { firstVersion } from "./plan/protocol-upgrade.ts";
 import type { MemberChange } from "./plan/transactions.ts";
 
 export type GenesisResult =
@@ -40,14 +39,13 @@ export interface GenesisInput {
 export function buildGenesisDocument(input: GenesisInput): GenesisResult {
   const { name, spec, members, managed, operatorKey, institutionKeys, swarmSubject = "", time, restored } = input;
   const { faultModel, genesis, consensus, authority } = spec;
-  const version = firstVersion(spec.protocolVersion);
   const impostor = members.find((member) => !provesPossession(member));
   if (impostor) return invalid(`${impostor.id} does not prove that it holds its key.`);
 
   const accounts = genesis.accounts.map(convertAccount);
   const wrong = accounts.find((account) => account.kind === "invalid");
   if (wrong) return wrong;
-  const delegate = version >= firstWithDelegates ? delegateOf(genesis.delegate, institutionKeys) : undefined;
+  const delegate = delegateOf(genesis.delegate, institutionKeys);
   if (delegate?.kind === "invalid") return delegate;
   const { threshold } = genesis.governance;
   // Seats with an owner belong to it, and the operator may rotate and repair them as its delegate; seats without one
@@ -77,8 +75,8 @@ export function buildGenesisDocument(input: GenesisInput): GenesisResult {
     }),
     ...(requiredRegions === undefined ? {} : { requiredRegions }),
     parameters,
-    ...(version > 1 && { protocolVersion: version }),
-    governance: { threshold, ...governorsOf(spec, operatorKey, version) },
+    protocolVersion: spec.protocolVersion,
+    governance: { threshold, ...governorsOf(spec, operatorKey) },
     zones: [...new Set([...spec.regions, ...spec.members].flatMap(({ zones }) => zones))].sort(),
     ...(restored
       ? { restored }
@@ -88,7 +86,6 @@ export function buildGenesisDocument(input: GenesisInput): GenesisResult {
               bic,
               key,
               certificateSubject: certificateSubject ?? swarmSubject,
-              // Former releases cannot read a genesis that names any.
               ...(reachableParties.length > 0 && { reachableParties }),
               ...(delegate && { delegate: delegate.delegate }),
             }),
@@ -103,10 +100,8 @@ export function buildGenesisDocument(input: GenesisInput): GenesisResult {
 }
 
 /** Public keys that govern everything, and those that govern validators alone. */
-function governorsOf({ genesis, authority }: ValidatorSwarmSpec, operatorKey: string, version: number) {
+function governorsOf({ genesis, authority }: ValidatorSwarmSpec, operatorKey: string) {
   const keys = [...genesis.governance.keys];
-  // Version 1 has no operators: the operator's key governs everything if the spec names no other.
-  if (version === 1) return { keys: keys.length > 0 ? keys : [operatorKey] };
   // Where seats have several owners, the operator is the delegate of one of them, and nothing more.
   const isDelegate = authority.seatOwner !== undefined && keys.length > 0;
   return isDelegate ? { keys } : { keys, operators: [operatorKey] };
@@ -122,9 +117,7 @@ export function diffGenesis(document: Uint8Array, spec: ValidatorSwarmSpec): rea
   if (original.restored) return [];
   const { genesis, faultModel, restoreFrom } = spec;
   const { threshold, keys } = genesis.governance;
-  // In version 1 the operator governs when the spec names no keys.
-  const isOperators = keys.length === 0 && original.protocolVersion === undefined;
-  const governs = isOperators || isDeepStrictEqual(keys.toSorted(), original.governance.keys.toSorted());
+  const governs = isDeepStrictEqual(keys.toSorted(), original.governance.keys.toSorted());
   const institutions = diffEntries(
     genesis.institutions,
     original.institutions,
@@ -189,9 +182,6 @@ function provesPossession({ keys, proofOfPossession }: MemberChange): boolean {
   );
 }
 
-/** The first protocol version with delegates of institutions. */
-const firstWithDelegates = 4;
-
 type GenesisDelegate = NonNullable<NonNullable<GenesisDocument["institutions"]>[number]["delegate"]>;
 
 function delegateOf(
@@ -212,14 +202,11 @@ function delegateOf(
 
 /** Whether a chain began with this delegate. A key that the spec leaves out is the one that was made for the swarm. */
 function isDelegate(wanted: ValidatorSwarmSpec["genesis"]["delegate"], began: GenesisDocument): boolean {
-  if ((began.protocolVersion ?? 1) < firstWithDelegates) return true;
   // All institutions begin with the same one.
   const was = began.institutions?.[0]?.delegate;
   if (!wanted || !was) return wanted === was;
   const made = delegateOf(wanted, new Map([[delegateKey, was.key]]));
-  // Former releases wrote the limits in the order of the manifest.
-  const limits = was.limits.toSorted((a, b) => (a.currency < b.currency ? -1 : 1));
-  return made?.kind === "ok" && isDeepStrictEqual(made.delegate, { ...was, limits });
+  return made?.kind === "ok" && isDeepStrictEqual(made.delegate, was);
 }
 
 type GenesisAccount = NonNullable<GenesisDocument["accounts"]>[number];

@@ -414,10 +414,8 @@ describe("a swarm that loses objects", () => {
   });
 
   test("is deleted pod by pod with its volumes retained, even if its spec is unsatisfiable", async () => {
-    // Earlier operators let the gateways' StatefulSet own their volumes, with which the garbage collector takes them.
     const [name, labels] = ["data-quickstart-gateway-1", swarmLabels("quickstart", "gateway")];
-    const owner = { apiVersion: "apps/v1", kind: "StatefulSet", name: "quickstart-gateway", uid: "former" };
-    const claim = { metadata: { name, namespace, labels, ownerReferences: [owner] }, spec: {} };
+    const claim = { metadata: { name, namespace, labels }, spec: {} };
     fixture.server.objects.create({ resource: "/v1/persistentvolumeclaims", namespace, name }, claim, "controller");
     change({ exposure: { announce: [{ seat: "unknown", addresses: ["/ip4/192.0.2.1/tcp/7100"] }] } });
     await waitForSwarm((each) => JSON.stringify(each["status"]).includes("No seat can be named unknown"));
@@ -425,7 +423,6 @@ describe("a swarm that loses objects", () => {
     await waitForSwarm((each) => textAt(each, "kind") === "Status");
     expect(list(pods)).toHaveLength(0);
     expect(list(persistentVolumeClaims)).toHaveLength(5);
-    expect(JSON.stringify(list(persistentVolumeClaims))).not.toContain("StatefulSet");
     expect(JSON.stringify(fixture.server.objects.list("/v1/configmaps", namespace))).toContain("delete the swarm");
   });
 

@@ -297,10 +297,10 @@ export const exitCodes = {
     meaning: "The process has fetched a checkpoint of a later epoch. Start it again: it continues from there.",
   },
   busy: { code: 6, meaning: "Another process uses this volume. Two processes must never sign with the same keys." },
-  later: {
+  format: {
     code: 8,
     meaning:
-      "A later release wrote this volume in a format that this release cannot read. Nothing was changed. Start the later release.",
+      "The volume has a format that this release cannot read. Nothing was changed. Start the release that wrote it.",
   },
 } as const;
 

@@ -204,15 +204,19 @@ describe("exit codes", () => {
     await launch("third", standaloneConfig("shared")).logged("waiting-for-genesis");
   });
 
-  test("8 on the volume of a later release, which stays as it is", async () => {
-    const volume = join(directory, "later");
-    mkdirSync(volume);
-    writeFileSync(join(volume, "format"), `${volumeFormats.reads + 1}\n`);
-    const seat = launch("later", standaloneConfig("later"));
-    expect(await seat.ended).toBe(8);
-    expect(await seat.logged("volume-format-unsupported")).toMatchObject({ level: "fatal" });
-    expect(readdirSync(volume)).toEqual(["format"]);
-  });
+  test.each([volumeFormats.oldest - 1, volumeFormats.reads + 1])(
+    "8 on a volume of format %i, which stays as it is",
+    async (format) => {
+      const name = `format-${format}`;
+      const volume = join(directory, name);
+      mkdirSync(volume);
+      writeFileSync(join(volume, "format"), `${format}\n`);
+      const seat = launch(name, standaloneConfig(name));
+      expect(await seat.ended).toBe(8);
+      expect(await seat.logged("volume-format-unsupported")).toMatchObject({ level: "fatal" });
+      expect(readdirSync(volume)).toEqual(["format"]);
+    },
+  );
 
   test("0 on SIGTERM while it waits for its genesis", async () => {
     const seat = launch("waiting", standaloneConfig("waiting"));

@@ -84,7 +84,7 @@ async function run(
   const formatError = await checkVolumeFormat(disk, dataDir);
   if (formatError !== "") {
     log("volume-format-unsupported", { path: dataDir, reason: formatError });
-    throw new ExitError(exitCodes.later, formatError);
+    throw new ExitError(exitCodes.format, formatError);
   }
   const opening = await openIdentity(disk, dataDir);
   if (opening.kind === "fault") throw reportVolumeFault(log, opening.fault);

@@ -151,7 +151,7 @@ test("every anchored trail must be present, under its own number", async () => {
 });
 
 test("a volume leads from genesis to the present validator set, even if its trail dropped the records that did", async () => {
-  const swarm = createSwarm({ seed: 95, protocolVersion: 5, trails: true, parameters: { idleInterval: 50 } });
+  const swarm = createSwarm({ seed: 95, trails: true, parameters: { idleInterval: 50 } });
   const status = () => swarm.driver(0).services.status();
   await swarm.startAll();
   const change = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 60 } });

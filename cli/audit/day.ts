@@ -173,7 +173,7 @@ function parseSignedDay(text: string): { readonly snapshot?: unknown; readonly n
 
 function formatDay(snapshot: Day): readonly string[] {
   const { day, time, height, stateRoot, settledPayments, totals, institutions, members, zones = [] } = snapshot;
-  const { blocks, limits = [], changes = [] } = snapshot;
+  const { blocks, limits, changes } = snapshot;
   const until = new Date(time).toISOString().slice(11, 19);
   const of = ({ currency, balance, paid }: Day["totals"][number]) =>
     `${money(balance, currency)}, paid that day ${money(paid, currency)}`;

@@ -124,7 +124,6 @@ async function launchProcesses(
       proofOfPossession: hex(proofOfPossession),
     })),
     parameters: {},
-    protocolVersion: 4,
     governance: { threshold: 1, keys: [hex(seedSigner(seedOf("governance")).publicKey)] },
     institutions: Object.values(banks).map((bic) => ({
       bic,

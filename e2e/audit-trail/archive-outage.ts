@@ -28,7 +28,7 @@ export interface OutageResult {
 
 /** Throws if payments slowed down, or a record is missing that a vote relied on. */
 export async function testArchiveOutage(directory: string): Promise<OutageResult> {
-  const swarm = createSwarm({ seed: 1, protocolVersion: 5, trails: true });
+  const swarm = createSwarm({ seed: 1, trails: true });
   const [archive, genesis] = [join(directory, "archive"), join(directory, "archive.json")];
   writeFileSync(genesis, canonicalJson(swarm.chain.genesis));
   await swarm.startAll();

@@ -19,8 +19,6 @@ const entry = "validator/main.ts";
 export interface Release {
   readonly name: string;
   readonly edits: readonly Edit[];
-  /** Directory of the sources; this repository's when absent. */
-  readonly sources?: string;
 }
 
 export interface BuiltRelease {
@@ -83,13 +81,13 @@ export const laterRelease: Release = {
     appendUnknownField("protocol/codec/peer-requests.ts"),
     {
       file: "protocol/ledger/rules.ts",
-      search: "  [8, eighth],\n",
-      replace: "  [8, eighth],\n  [9, { ...eighth, transferEach: transferAll }],\n",
+      search: "[1, version1]",
+      replace: "[1, version1], [2, { ...version1, transferEach: transferAll }]",
     },
     {
       file: "validator/storage/volume-format.ts",
-      search: "{ reads: 1, writes: 1 }",
-      replace: "{ reads: 2, writes: 1 }",
+      search: "reads: 2,",
+      replace: "reads: 3,",
     },
   ],
 };
@@ -172,12 +170,12 @@ export async function buildReleaseImage(
   programs: readonly string[] = ["validator"],
 ): Promise<BuiltRelease> {
   const began = performance.now();
-  const { name, sources = root } = release;
+  const { name } = release;
   const plugin = createPatchPlugin(release);
   const { bundles, compiled } = kubeletLayout(devnetDirectory);
   const staging = join(bundles, `making-${name}`);
   mkdirSync(staging, { recursive: true });
-  await bundleInto(staging, programs, { sources, plugins: [plugin] });
+  await bundleInto(staging, programs, { plugins: [plugin] });
   const digest = digestOfBundle(staging);
   const directory = join(bundles, `sha256-${digest}`);
   rmSync(directory, { recursive: true, force: true });
@@ -190,19 +188,19 @@ export async function buildReleaseImage(
 }
 
 /** Plugin that applies a release's edits while building. Throws when an edit no longer matches the sources. */
-export function createPatchPlugin({ name, edits, sources = root }: Release): Plugin {
-  const patched = patch(edits, (file) => readFileSync(join(sources, file), "utf8"));
+export function createPatchPlugin({ name, edits }: Release): Plugin {
+  const patched = patch(edits, (file) => readFileSync(join(root, file), "utf8"));
   if (patched.kind === "stale") throw new Error(`the release ${name} must be written anew: ${patched.reason}`);
-  return withFiles(sources, patched.files);
+  return withFiles(patched.files);
 }
 
 /** Replaces the content of these files, by their paths from the sources' root. */
-function withFiles(sources: string, files: ReadonlyMap<string, string>): Plugin {
+function withFiles(files: ReadonlyMap<string, string>): Plugin {
   return {
     name: "patched",
     setup({ onLoad }) {
       onLoad({ filter: /\.(ts|json)$/ }, ({ path }) => {
-        const contents = files.get(relative(sources, path));
+        const contents = files.get(relative(root, path));
         return contents === undefined ? undefined : { contents, loader: path.endsWith(".json") ? "json" : "ts" };
       });
     },

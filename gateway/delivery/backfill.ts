@@ -3,7 +3,7 @@
  * replays the chain from the beginning. The institutions join the live dispatcher once caught up, so others do not
  * wait.
  */
-import { readdir, readFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { sleep } from "../../lib/async/sleep.ts";
@@ -30,14 +30,10 @@ const MAX_BACKLOG_BLOCKS = 100;
 
 const servedListPath = (folder: string) => join(folder, "served.json");
 
-/** Returns which of these institutions are new. Call it before their feeds are opened, which makes their folders. */
+/** Returns which of these institutions are new. */
 export async function findNewInstitutions(folder: string, bics: readonly string[]): Promise<readonly string[]> {
   const list = await readFile(servedListPath(folder), "utf8").catch(() => undefined);
-  // Earlier releases kept no list, but a folder for each institution.
-  const served =
-    list === undefined
-      ? await readdir(join(folder, "feeds")).catch(() => [])
-      : z.array(z.string()).parse(JSON.parse(list));
+  const served = z.array(z.string()).parse(JSON.parse(list ?? "[]"));
   // An institution that is no longer served misses blocks, and counts as new when it returns.
   const known = bics.filter((bic) => served.includes(bic));
   // Writes only on a change, so that a gateway with a full volume still starts and serves reads.

@@ -59,7 +59,7 @@ export function readPrivateFields(content: Uint8Array): PrivateFields | undefine
 const DEBTOR_AGENT =
   /<DbtrAgt><FinInstnId>(?:<BIC(?:FI)?>([^<]*)|<ClrSysMmbId><ClrSysId><Cd>([^<]*)<\/Cd><\/ClrSysId><MmbId>([^<]*))/;
 
-/** Returns the debtor's agent, named as in `Transaction`: earlier releases could not read a field of its own. */
+/** Returns the debtor's agent, named as in `Transaction`, from the XML of the parties. */
 export function debtorAgentIn({ parties }: PrivateFields): string | undefined {
   const [, bic, system, member] = DEBTOR_AGENT.exec(parties) ?? [];
   return bic ?? (member === undefined ? undefined : `${system}/${member}`);

@@ -19,24 +19,17 @@ export function normalizeUuid(text: string): string | undefined {
   return ANY_UUID.test(text) ? text.toLowerCase() : undefined;
 }
 
-/** The first settlement date, yyyymmdd, from which banks behind one sender may use the same transaction ids. */
-const FIRST_WITH_AGENT = 20_270_201;
-
 /**
  * Derives the reference of a payment without one: a UUIDv5 of its instructing agent and transaction id, and of the
  * debtor's agent if that is another bank. The message id has no part in it, so a payment that is resent under another
- * message id keeps its reference. Earlier releases left the debtor's agent out, and all gateways have to derive the
- * same: so the date decides (docs/decisions/gateway-derived-references.md).
+ * message id keeps its reference.
  */
-export function deriveUetr(
-  instructingAgent: string,
-  transactionId: string,
-  debtorAgent: string | undefined,
-  settlementDate: number | undefined,
-): string {
+export function deriveUetr(instructingAgent: string, transactionId: string, debtorAgent: string | undefined): string {
   const agent = agentName(debtorAgent ?? instructingAgent);
-  const isLeftOut = agent === instructingAgent || (settlementDate ?? 0) < FIRST_WITH_AGENT;
-  return v5(JSON.stringify([instructingAgent, transactionId, ...(isLeftOut ? [] : [agent])]), NAMESPACE);
+  return v5(
+    JSON.stringify([instructingAgent, transactionId, ...(agent === instructingAgent ? [] : [agent])]),
+    NAMESPACE,
+  );
 }
 
 export function uuidToBytes(text: string): Uint8Array {

@@ -251,16 +251,15 @@ test("without a UETR the reference of a bank's own payment is derived from sende
   expect(first).toMatch(/^[0-9a-f]{8}-[0-9a-f]{4}-5[0-9a-f]{3}-[89ab]/);
 });
 
-test("a derived reference has the debtor's agent from a day on: before, it is the one of earlier releases", () => {
+test("a derived reference depends on the debtor's agent, not on the date", () => {
   const derived = (debtorAgent: string, date: string): string | undefined => {
     const checked = check(writeFile({ version: 2, payments: [{ debtorAgent, date }] }));
     return checked.kind === "checked" ? checked.payments[0]?.uetr : undefined;
   };
   const own = derived("QSWADEFFXXX", "2027-01-31");
   expect(own).toBeDefined();
-  expect(derived("KLNBDE33XXX", "2027-01-31")).toBe(own);
   expect(derived("QSWADEFF", "2027-02-01")).toBe(own);
   const [first, second] = ["KLNBDE33XXX", "QSWFCHZZXXX"].map((bank) => derived(bank, "2027-02-01"));
   expect(new Set([own, first, second]).size).toBe(3);
-  expect(derived("KLNBDE33", "2027-02-02")).toBe(first);
+  expect(derived("KLNBDE33", "2027-01-30")).toBe(first);
 });

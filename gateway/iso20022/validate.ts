@@ -217,7 +217,7 @@ function checkTransaction(context: Context, transaction: Transaction, index: num
   if (transaction.uetr !== undefined && knownUetr !== undefined && !isUetr(knownUetr))
     return refuse("DU03", "PmtId/TxId", "sent before without a UETR; if it was rejected, send it without one again");
   const valueDate = dateOf(context, transaction.settlementDate);
-  const uetr = transaction.uetr ?? knownUetr ?? derivedUetr(context, transaction, valueDate);
+  const uetr = transaction.uetr ?? knownUetr ?? derivedUetr(context, transaction);
   if (uetr === undefined) return refuse("CH21", "PmtId/UETR", "the element is missing, and TxId too");
   if (context.uetrs.has(uetr)) return refuse("DU03", "PmtId/UETR", "another payment of this file has this UETR");
   context.uetrs.add(uetr);
@@ -284,12 +284,8 @@ function addToSums(sums: Sum[], currency: string, amount: Scaled): void {
 }
 
 /** Derives the reference of a payment without a UETR from its TxId. */
-function derivedUetr(
-  { senderBic }: Context,
-  { transactionId, debtorAgent }: Transaction,
-  date: number | undefined,
-): string | undefined {
-  return transactionId === undefined ? undefined : deriveUetr(senderBic, transactionId, debtorAgent, date);
+function derivedUetr({ senderBic }: Context, { transactionId, debtorAgent }: Transaction): string | undefined {
+  return transactionId === undefined ? undefined : deriveUetr(senderBic, transactionId, debtorAgent);
 }
 
 interface Deadline {

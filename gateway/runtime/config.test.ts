@@ -52,9 +52,3 @@ test.each([
 ])("%s is refused", (_, value) => {
   expect(parseConfig(value)).toMatchObject({ kind: "invalid", message: expect.stringMatching(/\S/) });
 });
-
-test("an environment variable sets the retention of earlier chains' records", () => {
-  const parsed = (days: string) => parseConfig(good, { EARLIER_CHAIN_DAYS: days });
-  expect(parsed("3650")).toMatchObject({ kind: "ok", config: { earlierChainDays: 3650 } });
-  expect(parsed("ten")).toMatchObject({ kind: "invalid", message: expect.stringContaining("earlierChainDays") });
-});

@@ -102,11 +102,8 @@ export type ConfigResult =
   | { readonly kind: "ok"; readonly config: GatewayConfig }
   | { readonly kind: "invalid"; readonly message: string };
 
-export function parseConfig(value: unknown, environment: NodeJS.ProcessEnv = {}): ConfigResult {
-  // The operator sets this variable in place of the field: earlier releases refuse a field that they do not know, and
-  // could not start any more after a rollback.
-  const days = environment["EARLIER_CHAIN_DAYS"];
-  const parsed = schema.safeParse(days === undefined ? value : { earlierChainDays: Number(days), ...Object(value) });
+export function parseConfig(value: unknown): ConfigResult {
+  const parsed = schema.safeParse(value);
   if (!parsed.success) return { kind: "invalid", message: z.prettifyError(parsed.error) };
   const bics = parsed.data.institutions.map((institution) => institution.bic);
   const duplicate = bics.find((one, at) => bics.indexOf(one) !== at);
@@ -137,5 +134,5 @@ export async function readConfig(file: string): Promise<ConfigResult> {
   } catch (error) {
     return { kind: "invalid", message: `${file}: ${error instanceof Error ? error.message : String(error)}` };
   }
-  return parseConfig(value, process.env);
+  return parseConfig(value);
 }

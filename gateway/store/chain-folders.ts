@@ -11,7 +11,7 @@ import { replaceFile } from "../../lib/fs/durable-files.ts";
 import { toHex } from "../../protocol/codec/bytes.ts";
 
 const chainSchema = z.object({
-  /** Hexadecimal; "" for records of releases that did not note it. */
+  /** Hexadecimal. */
   id: z.string(),
   /** The chain that this one continues, and the newest block that both have; absent if it began empty. */
   restored: z.object({ id: z.string(), height: z.int() }).optional(),
@@ -56,7 +56,6 @@ export async function openChainFolders(dataDir: string, now = Date.now): Promise
   let chains: readonly RecordedChain[] = existsSync(file)
     ? z.array(chainSchema).parse(JSON.parse(await readFile(file, "utf8")))
     : [];
-  if (chains.length === 0 && existsSync(join(dataDir, "store"))) chains = [{ id: "", folder: ".", gaps: [] }];
   let changed = Promise.resolve();
   /** Updates the list. Updates from concurrent tasks are serialized. */
   const change = (of: (before: readonly RecordedChain[]) => readonly RecordedChain[]): Promise<void> => {
@@ -70,7 +69,7 @@ export async function openChainFolders(dataDir: string, now = Date.now): Promise
     return changed;
   };
   const folder = chains.at(-1)?.folder ?? ".";
-  const current = () => chains.findLast((chain) => chain.folder === folder && chain.id !== "");
+  const current = () => chains.findLast((chain) => chain.folder === folder);
   const located = (chain: RecordedChain) => ({ ...chain, folder: join(dataDir, chain.folder) });
   const within = (chain: RecordedChain | undefined) => chain && located(chain);
   return {
@@ -79,7 +78,7 @@ export async function openChainFolders(dataDir: string, now = Date.now): Promise
       return within(current());
     },
     get former() {
-      return within(chains.find(({ id }) => id !== "" && id === current()?.restored?.id));
+      return within(chains.find(({ id }) => id === current()?.restored?.id));
     },
     get earlier() {
       const own = current();
@@ -89,21 +88,14 @@ export async function openChainFolders(dataDir: string, now = Date.now): Promise
     async accept({ chainId, restored }) {
       const id = toHex(chainId);
       const origin = restored && { restored: { id: toHex(restored.chainId), height: restored.height } };
-      const known = chains.find((chain) => chain.id === id);
-      const isCurrent = known !== undefined && known === current();
-      // Validators of earlier releases do not tell where their chain comes from; gateways noted not when they left one.
-      const isComplete = chains.every((chain) => chain === known || chain.left !== undefined);
-      if (isCurrent && isComplete && (known.restored || !origin)) return true;
-      // Records without a chain id belong to this chain, unless it was restored: then their chain is unknown.
-      const isFirst = chains.length === 0 || (chains.length === 1 && chains[0]?.id === "" && restored === undefined);
+      if (current()?.id === id) return true;
+      const isFirst = chains.length === 0;
       const fresh = { id, folder: isFirst ? "." : id.slice(0, 16), gaps: [] };
       await change((before) => [
-        ...before
-          .filter((chain) => !isFirst && chain.id !== id)
-          .map((chain) => ({ ...chain, left: chain.left ?? now() })),
+        ...before.filter((chain) => chain.id !== id).map((chain) => ({ ...chain, left: chain.left ?? now() })),
         { ...(before.find((chain) => chain.id === id) ?? fresh), ...origin, left: undefined },
       ]);
-      return isCurrent || isFirst;
+      return isFirst;
     },
     recordGap: (first, last) =>
       change((before) =>

@@ -200,7 +200,7 @@ class JournalStore implements Store {
       const known = this.settledElsewhere.peek(keyOf(institution, key));
       const foreign = this.foreign.outcome(institution, key);
       if (known?.message.hash === hash) await this.adoptOutcome(known.height, known.time, known.message.outcome);
-      else if (foreign !== undefined && paid?.startsWith(foreign.paid) && this.isRecent(foreign.time))
+      else if (foreign !== undefined && paid === foreign.paid && this.isRecent(foreign.time))
         await this.adoptOutcome(foreign.height, foreign.time, [
           institution,
           key,
@@ -382,7 +382,7 @@ class JournalStore implements Store {
     const [done = this.journal.end] = this.open.keys();
     if (this.isCompacting || !this.index.hasPagesToSave(done)) return;
     this.isCompacting = true;
-    // A start reads only what follows, and an earlier release all that is left: both have to find the height.
+    // A start reads only what follows, and has to find the height.
     const { height, time } = this;
     await this.journal.append([JSON.stringify({ kind: "block", height, time, outcomes: [], expired: [] })]);
     await this.index.save(done);

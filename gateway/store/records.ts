@@ -7,12 +7,9 @@ const paymentSchema = z.object({
   instructionId: reference,
   endToEndId: reference,
   transactionId: reference,
-  /** Absent in records of older releases. */
   debtorAgent: reference,
   /** The payment's UETR, given or derived; absent when the payment was refused before it had one. */
   uetr: reference,
-  /** True when the sender gave the UETR, in this file or an earlier one. Only earlier releases read it. */
-  uetrGiven: z.boolean(),
   /** Why the payment was refused; such a payment is in no message. */
   refused: z.object({ code: z.string(), message: z.string() }).optional(),
 });
@@ -21,9 +18,9 @@ const messageSchema = z.object({
   key: z.string(),
   hash: z.string(),
   count: z.int(),
-  /** `paymentsDigest` of the message. In records of older releases, only its beginning, or absent. */
+  /** `paymentsDigest` of the message; absent if the file was rebuilt from the chain. */
   paid: z.string().optional(),
-  /** Absent in records of older releases, where the file's expiry applies. */
+  /** Absent if the file was rebuilt from the chain: the file's expiry applies. */
   expiry: z.number().optional(),
 });
 
@@ -34,7 +31,7 @@ const fileSchema = z.object({
   messageId: z.string(),
   /** SHA-256 of the file's bytes, hexadecimal. */
   digest: z.string(),
-  /** Digest of the payments, whatever their envelope; absent in records of older releases. */
+  /** Digest of the payments, whatever their envelope; absent if the file was rebuilt from the chain. */
   content: z.string().optional(),
   version: z.int(),
   /** ms since the Unix epoch. */
@@ -78,7 +75,7 @@ const foreignMessageSchema = z.object({
   outcome: z
     .object({
       key: z.string(),
-      /** `paymentsDigest` of the message; in records of older releases, only its beginning. */
+      /** `paymentsDigest` of the message. */
       paid: z.string(),
       height: z.int(),
       time: z.number(),

@@ -25,7 +25,7 @@ const SWEEP_INTERVAL_MS = 3_600_000;
 const DAY_MS = 86_400_000;
 
 /** What a chain's folder holds. The first chain's is the data folder itself, which also has those of later chains. */
-const CONTENTS = ["store", "feeds", "reports", "webhooks", "open-messages", "bundles", "served.json"] as const;
+const CONTENTS = ["store", "feeds", "reports", "webhooks", "open-messages", "served.json"] as const;
 
 /** Sweeps periodically until aborted. Never rejects: payments do not depend on it. */
 export async function runRetention(options: RetentionOptions): Promise<void> {

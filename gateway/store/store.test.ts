@@ -34,7 +34,6 @@ const fileOf = (i: number, count: number, received = 0): FileRecord => ({
   payments: Array.from({ length: count }, (_, at) => ({
     transactionId: `TX-${i}`,
     uetr: `U-${i}-${at}`,
-    uetrGiven: true,
   })),
   messages: Array.from({ length: count }, (_, at) => ({
     key: toHex(messageKey(`M-${i}`, at + 1)),
@@ -61,7 +60,7 @@ test("a journal of only foreign payments retains the newest, and the height", as
   await again.close();
 });
 
-test("a payment is known by TxId and debtor's agent, and one in an earlier release's journal by its TxId alone", async () => {
+test("a payment is known by TxId and debtor's agent, and one that names no agent by its TxId alone", async () => {
   const store = await openStore(folder, 16);
   await store.add(fileOf(0, 1));
   const file = fileOf(1, 1);
@@ -246,7 +245,7 @@ test("a store with a small cache behaves like one that keeps everything in memor
       await cp(before, next, { recursive: true });
       if (how !== "stop") await store.close();
       if (how === "old" || how === "new") await rm(join(next, "index"), { recursive: true });
-      // An earlier release wrote for a while, and left the index as it was.
+      // The journal has grown, and the index is as it was.
       if (how === "old" && starts > 1)
         await cp(join(base, String(starts - 2), "index"), join(next, "index"), { recursive: true });
       store = await openStore(next, maxPayments, segmentBytes);

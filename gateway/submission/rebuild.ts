@@ -6,7 +6,7 @@ import { isMessageKnown, readMessageOutcome } from "../chain/message-lookup.ts";
 import { fetchMessage, type MessageWithPayload } from "../chain/private-payloads.ts";
 import type { Validator } from "../chain/validator-client.ts";
 import { debtorAgentIn, readPrivateFields } from "../iso20022/private-fields.ts";
-import { isUetr, uuidFromBytes } from "../iso20022/uetr.ts";
+import { uuidFromBytes } from "../iso20022/uetr.ts";
 import type { ReserveCapacity } from "../runtime/responses.ts";
 import { runCooperatively } from "../runtime/scheduler.ts";
 import type { MessageState } from "../store/message-state.ts";
@@ -27,7 +27,7 @@ export function* rebuildRecord(
     const { instructionId, endToEndId, transactionId } = fields;
     const uetr = uuidFromBytes(readRecord(message.records, at).uetr);
     const references = { instructionId, endToEndId, transactionId, debtorAgent: debtorAgentIn(fields) };
-    payments.push({ ...references, uetr, uetrGiven: isUetr(uetr) });
+    payments.push({ ...references, uetr });
     yield;
   }
   if (first === undefined) return undefined;

@@ -206,7 +206,7 @@ async function resolveReasons(
     return outcome.settled === 0 ? "unsettled" : readReasonsPerPayment(options, directory, part, time);
   const { header, records } = opened.message;
   const { paid, expiry } = (await options.store.loadRecord(part.file))?.messages[part.part] ?? {};
-  const isSame = paid !== undefined && paymentsDigest(records, opened.items).startsWith(paid);
+  const isSame = paymentsDigest(records, opened.items) === paid;
   // The id stays free as long as no payment has settled under it, so a message of another gateway that was rejected
   // decides nothing. One with the same expiry is this one, signed by the bank's own key instead of its delegate's.
   if (outcome.settled === 0 && (!isSame || header.expiry !== expiry)) return "unsettled";

@@ -1,10 +1,3 @@
-/**
- * Resubmits accepted messages until a block includes them. Acceptance is one validator's claim: it may be Byzantine, or
- * lose the message. A message missing from later blocks goes to another validator byte for byte, and still executes
- * once. Payments that a bundle could not make are resubmitted under their banks' own keys: a bank may have changed its
- * delegate, or the daily limit was reached. Tracking ends when every payment has an outcome, at the latest on expiry.
- */
-import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { toHex } from "../../protocol/codec/bytes.ts";
@@ -79,9 +72,6 @@ export interface ResubmitterOptions {
 export function createResubmitter(options: ResubmitterOptions, backoffMs = CHECK_BACKOFF_MS): Resubmitter {
   const { includedUpTo, now, signal } = options;
   const outbox = createOutbox(join(options.dataDir, "open-messages"));
-  // Releases without `open-messages` kept bundles there. They hold private payloads, so they must not stay. This line
-  // can go when nobody upgrades from such a release any more.
-  void rm(join(options.dataDir, "bundles"), { recursive: true, force: true }).catch(() => {});
   /** Tracked messages, by hash in hexadecimal. */
   const tracked = new Map<string, Contents>();
 

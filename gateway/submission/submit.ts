@@ -171,8 +171,7 @@ async function signFile(
  */
 function matchesRecord({ messages: recorded }: FileRecord, messages: readonly SignedMessage[]): boolean {
   const isEquivalent = ({ hash, paid, expiry }: SignedMessage, first: FileRecord["messages"][number] | undefined) =>
-    first?.hash === toHex(hash) ||
-    (first?.paid !== undefined && paid.startsWith(first.paid) && first.expiry === expiry);
+    first?.hash === toHex(hash) || (first?.paid === paid && first.expiry === expiry);
   return recorded.length === messages.length && messages.every((one, at) => isEquivalent(one, recorded[at]));
 }
 

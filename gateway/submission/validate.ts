@@ -8,7 +8,6 @@ import type { Validator } from "../chain/validator-client.ts";
 import { parseDateTime } from "../iso20022/fields.ts";
 import type { CreditTransfer } from "../iso20022/message.ts";
 import type { ParseResult } from "../iso20022/reader.ts";
-import { isUetr } from "../iso20022/uetr.ts";
 import { type ValidationResult, validateIncrementally } from "../iso20022/validate.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 import { runCooperatively } from "../runtime/scheduler.ts";
@@ -265,8 +264,6 @@ export function* buildFileRecord(
       transactionId: transaction.transactionId,
       debtorAgent: transaction.debtorAgent,
       uetr,
-      // A payment without a UETR keeps the one that an earlier attempt gave it.
-      uetrGiven: uetr !== undefined && isUetr(uetr),
       refused: finding && reasonOfFinding(finding),
     });
     yield;

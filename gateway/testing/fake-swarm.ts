@@ -56,8 +56,8 @@ interface Script {
   report?: (block: SettledBlock) => SettledBlock | undefined;
   accounts?: () => MessageInitShape<typeof GetAccountsResponseSchema>;
   message?: () => MessageInitShape<typeof GetMessageResponseSchema>;
-  /** True for a release that cannot find payments by their receiver. */
-  isOld?: boolean;
+  /** True if the validator fails to find payments by their receiver. */
+  failsLookups?: boolean;
   /** Called when the validator is asked for a payment, which it never answers; aborted when the caller gives up. */
   hang?: (signal: AbortSignal) => void;
 }
@@ -227,7 +227,7 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
         );
       },
       getReceivedPayment({ institution, uetr }) {
-        if (scripts.get(seat)?.isOld) throw new ConnectError("no such method", Code.Unimplemented);
+        if (scripts.get(seat)?.failsLookups) throw new ConnectError("the lookup failed", Code.Internal);
         const kept = blocks.filter(({ height }) => Number(height) >= swarm.keptFrom);
         return findPayment(kept, held, uetr, ({ receiver }) => receiver === institution);
       },

@@ -45,8 +45,8 @@ const transactionKind = () =>
 
 const disruptionLock = z.strictObject({
   id: anyText(253).meta({ description: "Identifies the disruption." }),
-  purpose: z.enum(["restart", "drain", "membership", "parameters"]).meta({
-    description: "Why the disruption lock is held. Only former releases use `drain`.",
+  purpose: z.enum(["restart", "membership", "parameters"]).meta({
+    description: "Why the disruption lock is held.",
   }),
   seats: z.array(name()).max(100).meta({ description: "Seats whose voting power is at stake." }),
   identities: z
@@ -311,7 +311,6 @@ const operatorState = z.strictObject({
     200,
   ).meta({ description: "Identities that are missing." }),
   epoch: count().meta({ description: "Newest epoch that was proven by a certificate." }),
-  declinedDrains: z.array(anyText(253)).max(1_000).optional().meta({ description: "Only used by former releases." }),
   refused: z
     .strictObject({
       id: anyText(253).meta({ description: "Identifies the transaction." }),

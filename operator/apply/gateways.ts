@@ -4,20 +4,10 @@
  */
 
 import { configMaps, deployments, pods, statefulSets } from "../kube/kinds.ts";
-import {
-  arrayAt,
-  isRecord,
-  type Kind,
-  type KubeObject,
-  keyOf,
-  numberAt,
-  type StoredObject,
-  textAt,
-} from "../kube/objects.ts";
+import { arrayAt, isRecord, type Kind, type KubeObject, keyOf, type StoredObject, textAt } from "../kube/objects.ts";
 import type { WriteResult } from "../kube/writer.ts";
 import { type GatewayInput, gatewayObjects, gatewayPods } from "../objects/gateway.ts";
-import { isServing } from "../objects/gateway-status.ts";
-import { gatewayName, greenGatewayName, operatorName } from "../objects/names.ts";
+import { greenGatewayName } from "../objects/names.ts";
 import type { Platform } from "../objects/platform.ts";
 import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
 import { contains } from "./compare.ts";
@@ -26,19 +16,19 @@ import { trackWrite } from "./expectations.ts";
 import { removeObject } from "./remove-object.ts";
 import { type RevisionContext, resolveRevision } from "./revisions.ts";
 
-export interface GatewayContext extends RevisionContext, Pick<GatewayInput, "validators" | "protocolVersion"> {
+export interface GatewayContext extends RevisionContext, Pick<GatewayInput, "validators"> {
   readonly revisions: GatewayRevisions;
   readonly platform: Platform;
 }
 
 export async function ensureGateways(context: GatewayContext): Promise<EnsureResult> {
-  const { swarm, spec, validators, protocolVersion, revisions, platform, objects, writer, writes } = context;
+  const { swarm, spec, validators, revisions, platform, objects, writer, writes } = context;
   const key = keyOf(swarm);
   const serving = resolveRevision(context, revisions.serving);
   const green = revisions.green === undefined ? undefined : resolveRevision(context, revisions.green);
   if (serving.kind === "refused") return serving;
   if (green?.kind === "refused") return green;
-  const order: GatewayInput = { swarm, spec, validators, protocolVersion, serving, green };
+  const order: GatewayInput = { swarm, spec, validators, serving, green };
   const wanted = gatewayObjects(order, platform);
   let refused: EnsureResult = ensured;
   for (const { kind, object } of wanted) {
@@ -47,9 +37,12 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
     // A conflicting edit of one object does not block updates to the others.
     if (result.kind === "refused") refused = result;
   }
-  const scaled = await keepFormerScale(context);
-  if (scaled.kind !== "ensured") return scaled;
-  for (const found of findObsoleteDeployments(context)) {
+  // The green gateway goes when its rollout is over: the result is in the status.
+  const found = objects.get(
+    deployments,
+    keyOf({ metadata: { ...swarm.metadata, name: greenGatewayName(swarm.metadata.name) } }),
+  );
+  if (!green && found && found.metadata.deletionTimestamp === undefined) {
     const removed = await removeObject({ writer, writes, key }, deployments, found);
     if (removed.kind !== "ensured") return removed;
   }
@@ -83,47 +76,6 @@ async function ensureObject(context: GatewayContext, kind: Kind, object: KubeObj
     result = await writer.apply(kind, withoutReplicas(wanted));
   }
   return trackWrite(writes, keyOf(swarm), kind, result);
-}
-
-/** The StatefulSet, and the Deployment of an operator that had none. */
-function servingWorkloads({ swarm, objects }: GatewayContext) {
-  const metadata = { ...swarm.metadata, name: gatewayName(swarm.metadata.name) };
-  return { set: objects.get(statefulSets, keyOf({ metadata })), former: objects.get(deployments, keyOf({ metadata })) };
-}
-
-/** Number of gateways that an autoscaler or a person gave the Deployment; 0 if the operator did, by an older spec. */
-function formerScale(former: StoredObject | undefined): number {
-  const isOwn = (former?.metadata.managedFields ?? []).some((entry) => {
-    const fields = isRecord(entry) && isRecord(entry["fieldsV1"]) ? entry["fieldsV1"]["f:spec"] : undefined;
-    return textAt(entry, "manager") === operatorName && isRecord(fields) && "f:replicas" in fields;
-  });
-  return isOwn ? 0 : (numberAt(former?.["spec"], "replicas") ?? 0);
-}
-
-/**
- * Scales the StatefulSet to the replicas that another manager gave the Deployment it replaces. After a merge the field
- * still counts as externally owned, so it stays.
- */
-async function keepFormerScale(context: GatewayContext): Promise<EnsureResult> {
-  const { swarm, spec, writer, writes } = context;
-  const { set, former } = servingWorkloads(context);
-  const replicas = formerScale(former);
-  if (!set || spec.hibernate || replicas <= (numberAt(set["spec"], "replicas") ?? 1)) return ensured;
-  return trackWrite(writes, keyOf(swarm), statefulSets, await writer.merge(statefulSets, set, { spec: { replicas } }));
-}
-
-/**
- * Deployments that are no longer needed: the gateway of a rollout that is over, whose result is in the status, and
- * those of an operator that had no StatefulSets, once as many others take payments.
- */
-function findObsoleteDeployments(context: GatewayContext): readonly StoredObject[] {
-  const { swarm, revisions, objects } = context;
-  const { set, former } = servingWorkloads(context);
-  const isReplaced = set && isServing(set, formerScale(former));
-  const green = keyOf({ metadata: { ...swarm.metadata, name: greenGatewayName(swarm.metadata.name) } });
-  return [isReplaced ? former : undefined, revisions.green === undefined ? objects.get(deployments, green) : undefined]
-    .filter((found) => found !== undefined)
-    .filter(({ metadata }) => metadata.deletionTimestamp === undefined);
 }
 
 /**

@@ -24,7 +24,7 @@ const context = (image: string): RevisionContext => ({
 const revision = (image: string) => revisionOf({ ...spec, image });
 const recorded = () => all().flatMap((each) => (readRevision(each) ? [each.metadata.name] : []));
 const names = (...images: readonly string[]) => images.map((image) => `quickstart-revision-${revision(image)}`).sort();
-const operatorState = { seats: [], lost: [], epoch: 0, declinedDrains: [] };
+const operatorState = { seats: [], lost: [], epoch: 0 };
 const status = (of: object) => ({ operatorState: { ...operatorState, ...of } }) as unknown as ValidatorSwarmStatus;
 
 test("every revision that a status names stays on record, however often the spec changes", async () => {

@@ -44,8 +44,7 @@ async function updatePod({ spec, writer }: RunningPodsContext, pod: StoredObject
   const { labels = {}, annotations = {} } = pod.metadata;
   const given = userPodMetadata(spec);
   const wanted = resourcesOf(spec);
-  // A pod without the annotation is older than it, and counts as having the present resources.
-  let has = annotations[resourcesAnnotation] ?? wanted;
+  let has = annotations[resourcesAnnotation] ?? "";
   if (has !== wanted && has !== refusedResources(wanted)) {
     const resized = await writer.merge(
       pods,

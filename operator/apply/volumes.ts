@@ -11,7 +11,7 @@ import type { Writer } from "../kube/writer.ts";
 import { componentOf } from "../objects/names.ts";
 import { keyRecord, readVolume } from "../objects/volume.ts";
 import type { EnsureResult } from "./ensure-result.ts";
-import { type Expectations, trackWrite } from "./expectations.ts";
+import type { Expectations } from "./expectations.ts";
 import { removeObject } from "./remove-object.ts";
 
 export interface VolumesContext {
@@ -56,20 +56,11 @@ export async function applyGatewayRetainPolicy({
   writer,
   writes,
 }: VolumesContext): Promise<EnsureResult> {
+  if (spec.storage.retainPolicy !== "Delete") return { kind: "ensured" };
   for (const claim of claims) {
-    const { deletionTimestamp, ownerReferences = [] } = claim.metadata;
-    if (componentOf(claim) !== "gateway" || deletionTimestamp !== undefined) continue;
-    if (spec.storage.retainPolicy === "Delete") {
-      const removed = await removeObject({ writer, writes, key }, persistentVolumeClaims, claim);
-      if (removed.kind !== "ensured") return removed;
-      continue;
-    }
-    // Earlier operators let the StatefulSet own the volumes that were to go with it.
-    const others = ownerReferences.filter(({ kind }) => kind !== "StatefulSet");
-    if (others.length === ownerReferences.length) continue;
-    const result = await writer.merge(persistentVolumeClaims, claim, { metadata: { ownerReferences: others } });
-    const freed = trackWrite(writes, key, persistentVolumeClaims, result);
-    if (freed.kind !== "ensured") return freed;
+    if (componentOf(claim) !== "gateway" || claim.metadata.deletionTimestamp !== undefined) continue;
+    const removed = await removeObject({ writer, writes, key }, persistentVolumeClaims, claim);
+    if (removed.kind !== "ensured") return removed;
   }
   return { kind: "ensured" };
 }

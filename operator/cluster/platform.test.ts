@@ -105,10 +105,10 @@ test("a variable in the spec overrides the operator's instead of duplicating it"
 });
 
 /** Returns the configuration and the pods' template of the gateways that a spec asks for. */
-function gatewaysOf(desired: ValidatorSwarmSpec, overrides?: Pick<GatewayInput, "validators" | "protocolVersion">) {
+function gatewaysOf(desired: ValidatorSwarmSpec, overrides?: Pick<GatewayInput, "validators">) {
   const validators = identities.map((each) => ({ ...each, power: 12 }));
   const serving = { revision: "r", spec: desired };
-  const input = { swarm, spec: desired, validators, protocolVersion: 7, ...overrides, serving, green: undefined };
+  const input = { swarm, spec: desired, validators, ...overrides, serving, green: undefined };
   const objects = gatewayObjects(input, platform);
   const found = (plural: string) => objects.find(({ kind }) => kind.plural === plural)?.object;
   const { template } = Object(found("statefulsets")?.["spec"]);
@@ -137,17 +137,15 @@ test("a gateway accepts its configuration, with certificates for clients and val
 });
 
 test("a gateway is configured with the seats' powers where they differ", () => {
-  const powers = (given: readonly number[], protocolVersion = 7) => {
+  const powers = (given: readonly number[]) => {
     const validators = given.map((power, i) => ({ name: `seat-${i}-g1`, seat: `seat-${i}`, power }));
-    // The spec may ask for a version long before it is in force.
-    const { config } = gatewaysOf({ ...spec(), protocolVersion: 7 }, { validators, protocolVersion });
+    const { config } = gatewaysOf(spec(), { validators });
     const parsed = parseGatewayConfig(config);
     if (parsed.kind !== "ok") throw new Error(parsed.message);
     return parsed.config.validators.map(({ power }) => power);
   };
   expect(powers([4, 4, 1, 1])).toEqual([4, 4, 1, 1]);
   expect(powers([4, 4, 4, 4])).toEqual([undefined, undefined, undefined, undefined]);
-  expect(powers([4, 1], 6)).toEqual([undefined, undefined]);
   // The chain has taken the power of a seat that was proven faulty.
   expect(powers([4, 4, 4, 0])).toEqual([4, 4, 4]);
 });
@@ -156,11 +154,9 @@ test("a gateway is configured with the retention of previous chains", () => {
   const { gateway } = spec();
   const storage = { ...gateway.storage, earlierChainDays: 3_650 };
   const { config, template } = gatewaysOf({ ...spec(), gateway: { ...gateway, storage } });
-  expect(config).not.toHaveProperty("earlierChainDays");
-  const [container] = arrayAt(template.spec, "containers");
-  const variables = arrayAt(container, "env").map((each) => [textAt(each, "name"), textAt(each, "value")]);
-  const parsed = parseGatewayConfig(config, Object.fromEntries(variables));
-  expect(parsed).toMatchObject({ config: { earlierChainDays: 3_650 } });
+  expect(parseGatewayConfig(config)).toMatchObject({ config: { earlierChainDays: 3_650 } });
+  // Another template restarts the gateways, which read the field only at their start.
+  expect(template).not.toEqual(gatewaysOf(spec()).template);
 });
 
 test("a gateway's feeds fit its volume, also twice after a restoration", () => {

@@ -77,7 +77,7 @@ export const swarmPermissions: readonly Permission[] = [
   {
     kind: deployments,
     verbs: applied,
-    why: "To run a gateway of a release that is being proven, and to remove the gateways of operators that had no StatefulSet.",
+    why: "To run a gateway of a release that is being proven.",
   },
   { kind: statefulSets, verbs: applied, why: "To run gateways, each with a volume of its own." },
   { kind: networkPolicies, verbs: applied, why: "To limit who can connect to validators." },

@@ -17,7 +17,7 @@ export function testSwarms(session: () => Session): void {
     const name = uniqueName("vsw");
     const { metadata: _, ...rest } = quickstart;
     const made = bodyOf(await apply(validatorSwarms, name, rest));
-    expect(recordAt(made, "spec")).toMatchObject({ faultModel: "Byzantine", protocolVersion: 8, paused: false });
+    expect(recordAt(made, "spec")).toMatchObject({ faultModel: "Byzantine", protocolVersion: 1, paused: false });
     expect(recordAt(made, "spec", "storage")).not.toEqual({});
     const again = bodyOf(await apply(validatorSwarms, name, rest));
     expect(versionOf(again)).toBe(versionOf(made));

@@ -24,8 +24,7 @@ export const secrets: Kind = core("secrets", "Secret");
 export const nodes: Kind = core("nodes", "Node", false);
 export const podDisruptionBudgets: Kind = grouped("policy", "v1", "poddisruptionbudgets", "PodDisruptionBudget");
 export const networkPolicies: Kind = grouped("networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy");
-/** The field managers show whether an external scaler changed the gateways of an earlier operator. */
-export const deployments: Kind = { ...grouped("apps", "v1", "deployments", "Deployment"), keepsManagers: true };
+export const deployments: Kind = grouped("apps", "v1", "deployments", "Deployment");
 export const statefulSets: Kind = grouped("apps", "v1", "statefulsets", "StatefulSet");
 export const certificates: Kind = grouped("cert-manager.io", "v1", "certificates", "Certificate");
 export const leases: Kind = grouped("coordination.k8s.io", "v1", "leases", "Lease");

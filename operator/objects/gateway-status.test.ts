@@ -40,13 +40,6 @@ test("pods that a quota refuses are missing, and the events that say so are name
   expect(read(set(2, { replicas: 1 })).message).toBe("StatefulSet q-gateway has 1 of 2 pods. Its events say why.");
 });
 
-test("those of an earlier operator's Deployment take payments too, and have to go", () => {
-  const all = { replicas: 2, updatedReplicas: 2, availableReplicas: 2 };
-  const both = (status: object) => readGateways("q", spec, [set(2, status), workload("Deployment", 2, all)], []);
-  expect(both({})).toMatchObject({ wanted: 2, ready: 2, replaced: false });
-  expect(both(all)).toMatchObject({ replaced: false });
-});
-
 test("a gateway on a lost node is distinguished from a failing one", () => {
   const gateway = (name: string, reason?: string) => {
     const conditions = [

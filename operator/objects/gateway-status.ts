@@ -5,18 +5,16 @@ import type { Gateways, GreenGateway } from "../plan/snapshot.ts";
 import { type Component, gatewayName, greenGatewayName, revisionAnnotation, swarmLabels } from "./names.ts";
 import { historyOf, isOnLostNode, isReady, mainContainerStatus } from "./pod.ts";
 
-/** `workloads`: StatefulSets first, then Deployments. */
+/** `workloads`: the swarm's StatefulSets and Deployments. */
 export function readGateways(
   swarm: string,
   { gateway }: ValidatorSwarmSpec,
   workloads: readonly StoredObject[],
   pods: readonly StoredObject[],
 ): Gateways {
-  const named = (name: string) => workloads.filter(({ metadata }) => metadata.name === name);
-  // An operator without StatefulSets left a Deployment, whose gateways serve until the others do.
-  const both = named(gatewayName(swarm));
-  const [serving] = both;
-  const [green] = named(greenGatewayName(swarm));
+  const named = (name: string) => workloads.find(({ metadata }) => metadata.name === name);
+  const serving = named(gatewayName(swarm));
+  const green = named(greenGatewayName(swarm));
   const scaled = numberAt(serving?.["spec"], "replicas");
   // The cluster deletes a pod on a lost node after some minutes, but keeps it until its end is confirmed.
   const unready = podsIncludingTerminating(swarm, "gateway", pods).filter((pod) => !isReady(pod));
@@ -24,9 +22,9 @@ export function readGateways(
   return {
     // An external scaler may own the replica count, but zero counts as a fault when the spec requests gateways.
     wanted: scaled || gateway.replicas,
-    ready: both.reduce((sum, { status }) => sum + (numberAt(status, "availableReplicas") ?? 0), 0),
+    ready: numberAt(serving?.["status"], "availableReplicas") ?? 0,
     revision: serving ? revisionOf(serving) : "",
-    replaced: both.length === 1 && both.every(isReplaced),
+    replaced: serving !== undefined && isReplaced(serving),
     stopped: scaled === 0,
     nodeLost: lost !== undefined,
     message: lost
@@ -60,11 +58,6 @@ function readGreen(deployment: StoredObject, pods: readonly StoredObject[]): Gre
     ...(lastEnd ? { lastEnd } : {}),
   };
 }
-
-/** Whether as many gateways are available as the StatefulSet requests, and at least `minReplicas`. */
-export const isServing = (set: StoredObject, minReplicas = 0): boolean =>
-  isReplaced(set) &&
-  (numberAt(set["status"], "availableReplicas") ?? 0) >= Math.max(numberAt(set["spec"], "replicas") ?? 1, minReplicas);
 
 /** Why there are fewer pods than wanted: no pod can say that. */
 function whyStuck(set: StoredObject | undefined, scaled = 1): string {

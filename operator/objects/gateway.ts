@@ -18,6 +18,7 @@ import {
   greenGatewayName,
   institutionKeys,
   institutionsAnnotation,
+  retentionAnnotation,
   revisionAnnotation,
   swarmLabels,
   withAnnotationNames,
@@ -32,8 +33,6 @@ export interface GatewayInput {
   readonly spec: ValidatorSwarmSpec;
   /** Identities that vote or may soon; gateways submit to them and watch them. */
   readonly validators: readonly GatewayTarget[];
-  /** Version of the protocol in force. It comes into force only once every gateway is of a release that knows it. */
-  readonly protocolVersion: number;
   /** Release of the gateways that take payments. */
   readonly serving: GatewayRelease;
   /** Release of the gateway that is being proven; undefined when there is none. */
@@ -152,22 +151,19 @@ function configOf(input: GatewayInput, ports: Role["ports"], platform: Platform)
     metrics: { host: platform.bindAddress, port: ports.metrics },
     allowInsecureInstitutionHeader: platform.trustsCallers,
     limits: { feedBytes: feedBytes(spec, institutions.length) },
+    earlierChainDays: spec.gateway.storage.earlierChainDays,
   };
 }
-
-/** The first protocol version whose releases know the field `power` in a gateway's configuration. */
-const firstWithPowers = 7;
 
 /**
  * Includes the seats' voting powers where they differ: if seats counted equally, many light ones could make gateways
  * accept a false result while holding less than F together. A seat without power was proven faulty and is left out.
  */
 function weightedValidators({
-  protocolVersion,
   validators,
 }: GatewayInput): readonly (Omit<GatewayTarget, "power"> & { power?: number })[] {
   const isWeighted = new Set(validators.map(({ power }) => power)).size > 1;
-  if (!isWeighted || protocolVersion < firstWithPowers) return validators.map(({ name, seat }) => ({ name, seat }));
+  if (!isWeighted) return validators.map(({ name, seat }) => ({ name, seat }));
   return validators.filter(({ power }) => power > 0).map(({ name, seat, power }) => ({ name, seat, power }));
 }
 
@@ -305,11 +301,10 @@ function podTemplate(
   const labels = swarmLabels(name, component);
   const secret = platform.tlsSecret(name);
   const own = secret === undefined ? undefined : spec.gateway.tls;
-  const { earlierChainDays: days } = spec.gateway.storage;
   const traced = tracingEnv(spec);
   // Gateways read their institutions and these zones at the start, so a change has to replace the pods.
   const later = spec.gateway.institutions.map(({ bic, zone }) => (zone === undefined ? bic : `${bic} ${zone}`)).sort();
-  const annotations = later.length === 0 ? {} : { annotations: { [institutionsAnnotation]: digestOf(later) } };
+  const annotations = restartAnnotations(later, spec);
   const tls = [
     secretMount("tls", secret),
     secretMount("server-tls", own?.secretName),
@@ -332,11 +327,8 @@ function podTemplate(
           command: ["node", "/app/gateway.mjs"],
           args: ["--config", `${mountPath("config")}/${file}`],
           workingDir,
-          env: [
-            // Gateways decide which traces are sampled; validators follow.
-            ...(traced.length === 0 ? [] : [...traced, sampler]),
-            ...(days === undefined ? [] : [{ name: "EARLIER_CHAIN_DAYS", value: String(days) }]),
-          ],
+          // Gateways decide which traces are sampled; validators follow.
+          env: traced.length === 0 ? [] : [...traced, sampler],
           ports: [
             { name: "clients", containerPort: ports.clients },
             { name: "metrics", containerPort: ports.metrics },
@@ -361,4 +353,14 @@ function podTemplate(
       ],
     },
   };
+}
+
+/** Gateways read these settings only at their start, so a change has to change the pod template. */
+function restartAnnotations(institutions: readonly unknown[], { gateway }: ValidatorSwarmSpec) {
+  const { earlierChainDays } = gateway.storage;
+  const annotations = {
+    ...(institutions.length > 0 && { [institutionsAnnotation]: digestOf(institutions) }),
+    ...(earlierChainDays !== undefined && { [retentionAnnotation]: String(earlierChainDays) }),
+  };
+  return Object.keys(annotations).length === 0 ? {} : { annotations };
 }

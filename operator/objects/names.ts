@@ -24,6 +24,8 @@ export const regionLabel = qualified("region");
 export const revisionAnnotation = qualified("revision");
 /** On pods: the addresses that its seat announces, separated by spaces. */
 export const announcedAnnotation = qualified("announced");
+/** On gateways' pods: `spec.gateway.storage.earlierChainDays`. */
+export const retentionAnnotation = "validatorswarm.io/retention-days";
 /** On pods: `Desired.placing` of its region. */
 export const placingAnnotation = qualified("placing");
 /** On pods: `Desired.resources` of their present resources, or the resources that they cannot get while they run. */

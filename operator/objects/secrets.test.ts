@@ -26,7 +26,7 @@ function podsOf(spec: ValidatorSwarmSpec): Readonly<Record<string, JsonRecord>> 
     ...{ command: "take" as const, destination: spec.checkpoints?.destination ?? {} },
   };
   const serving = { revision: "", spec };
-  const input = { swarm, spec, validators: [], protocolVersion: 7, serving, green: serving };
+  const input = { swarm, spec, validators: [], serving, green: serving };
   const made = [
     podObject({ swarm, spec, identity, revision: "", place }, platform),
     ...gatewayObjects(input, platform).map(({ object }) => object),

@@ -90,7 +90,7 @@ function effects(of: ValidatorSwarmSpec): string {
     pods,
     genesis.kind === "ok" ? JSON.parse(Buffer.from(genesis.bytes).toString()) : genesis.reason,
     gatewayObjects(
-      { swarm, spec: of, validators: [], protocolVersion: 7, serving: { revision: "", spec: of }, green: undefined },
+      { swarm, spec: of, validators: [], serving: { revision: "", spec: of }, green: undefined },
       platform,
     ),
     [

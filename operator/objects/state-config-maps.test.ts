@@ -6,7 +6,7 @@ import { genesisObject, readGenesis } from "./state-config-maps.ts";
 const metadata = { name: "quickstart", uid: "1", resourceVersion: "1" };
 const swarm: StoredObject = { apiVersion: "validatorswarm.io/v1alpha1", kind: "ValidatorSwarm", metadata };
 
-test("the record of a genesis takes from the document what older operators do not know", () => {
+test("the record of a genesis takes the protocol version and the zones from the document", () => {
   const keys = { blsKey: "ab".repeat(48), peerKey: "cd".repeat(32) };
   const set: ValidatorSet = {
     epoch: 0,
@@ -15,9 +15,9 @@ test("the record of a genesis takes from the document what older operators do no
     parameters: {},
     requiredRegions: { eu: 1 },
     degradedRegions: [],
-    protocol: { version: 7 },
+    protocol: { version: 2 },
   };
-  const named = { protocolVersion: 7, zones: ["CH", "EU"] };
+  const named = { protocolVersion: 2, zones: ["CH", "EU"] };
   const document = Buffer.from(JSON.stringify({ ...named, members: [{ id: "eu-0", zones: ["EU"] }] }));
   const { data } = genesisObject(swarm, document, { set });
   expect(textAt(data, "set.json")).not.toMatch(/zones|protocol/);

@@ -67,11 +67,7 @@ const body = z.discriminatedUnion("kind", [
 
 const lockSchema = z.strictObject({
   id: text(),
-  // Former releases also had locks for drains; they end like those for restarts.
-  purpose: z.preprocess(
-    (purpose) => (purpose === "drain" ? "restart" : purpose),
-    z.enum(["restart", "membership", "parameters"]),
-  ),
+  purpose: z.enum(["restart", "membership", "parameters"]),
   seats: names(),
   identities: names(),
   power: count(),
@@ -113,8 +109,7 @@ function buildConfigMap(swarm: StoredObject, name: string, data: Readonly<Record
  * deleted.
  */
 export function genesisObject(swarm: StoredObject, document: Uint8Array, record: GenesisRecord): KubeObject {
-  // The protocol version and residency zones are left out: the document names them, and older operators must be able to
-  // read this record.
+  // The protocol version and residency zones are left out: the document names them.
   const { protocol: _, ...first } = record.set;
   const set = { ...first, members: first.members.map(({ zones: __, ...member }) => member) };
   const data = { "genesis.json": Buffer.from(document).toString("utf8"), "set.json": JSON.stringify(set) };

@@ -75,8 +75,7 @@ function validatorConfig({ swarm, spec, identity, region, genesis, others }: Con
     add(other.name, address);
   }
   for (const { id, addresses: own } of spec.members) for (const address of own) add(id, address);
-  // Older releases do not know rolling parameters in this file, so they are written only where they differ from the
-  // chain's.
+  // Rolling parameters are overrides: without one, the chain's value applies.
   const began = genesis && tryParseJson(new TextDecoder().decode(genesis));
   const chain = isRecord(began) && isRecord(began["parameters"]) ? began["parameters"] : spec.consensus;
   const own = parameterTable
@@ -99,15 +98,13 @@ function validatorConfig({ swarm, spec, identity, region, genesis, others }: Con
     },
     metrics: { host: platform.bindAddress, port: ports.metrics },
     log: { level: spec.monitoring.logLevel },
-    // Older releases do not know this field, so it is written only when the spec asks for a later protocol version than
-    // the first.
+    // Only a version after the first can be rehearsed.
     ...(spec.protocolVersion > 1 ? { rehearseProtocol: spec.protocolVersion } : {}),
     ...auditOf(spec, platform),
     parameters: Object.fromEntries(own.map((parameter) => [parameter, spec.consensus[parameter]])),
   };
 }
 
-/** Older releases do not know this field, so it is written only where it is asked for. */
 function auditOf({ audit }: ValidatorSwarmSpec, platform: Platform) {
   const auditorKey = audit?.auditorKey ?? platform.auditorKey;
   if (!audit && auditorKey === undefined) return {};

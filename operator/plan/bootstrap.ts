@@ -6,7 +6,6 @@ import { isRollingBack } from "./blue-green/rollout-state.ts";
 import { act, type Decision, wait } from "./decisions.ts";
 import { type Facts, type Identity, keysOf, type Seat } from "./derived-facts.ts";
 import { identityName } from "./desired-state.ts";
-import { firstVersion } from "./protocol-upgrade.ts";
 import type { SetMember, ValidatorSet } from "./snapshot.ts";
 import type { MemberChange } from "./transactions.ts";
 
@@ -166,7 +165,7 @@ export function planGenesis(facts: Facts): readonly Decision[] {
     parameters: desired.parameters,
     requiredRegions: desired.requiredRegions,
     degradedRegions: [],
-    protocol: { version: firstVersion(desired.protocolVersion) },
+    protocol: { version: desired.protocolVersion },
   };
   return [
     act("Bootstrap", {

@@ -6,7 +6,7 @@ import type { Desired } from "./desired-state.ts";
 import { observe } from "./model-checker/observe.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { now, type Scenario } from "./model-checker/world.ts";
-import { noticeBlocks, planProtocol, versionInForce } from "./protocol-upgrade.ts";
+import { noticeBlocks, planProtocol } from "./protocol-upgrade.ts";
 import type { RehearsedFork, Report, Snapshot } from "./snapshot.ts";
 
 const base = specOf([2, 2, 2, 2], 4);
@@ -60,17 +60,6 @@ test("nothing is asked for that the chain has, and one version comes after the o
   expect(decisionOf(inForce({ version: 1, next: { version: 2, height: 64 } }, third))).toMatch(
     /^claims 0 activate-protocol 3/,
   );
-});
-
-test("a version counts as in force from its height on, also while no report proves it", () => {
-  expect(versionInForce(snapshot)).toBe(1);
-  expect(versionInForce(inForce({ version: 6, next: { version: 7, height: 65 } }))).toBe(6);
-  const reached = inForce({ version: 6, next: { version: 7, height: 64 } });
-  expect(versionInForce(reached)).toBe(7);
-  const unproven = { kind: "verified", value: { current: { ...base, epoch: 9 }, pending: undefined } };
-  const [first, ...others] = reached.reports;
-  const reports = [{ ...first, sets: unproven }, ...others] as unknown as Snapshot["reports"];
-  expect(versionInForce({ ...reached, reports })).toBe(7);
 });
 
 test("the chain has notice of the height", () => {

@@ -7,7 +7,7 @@ import { freshReports, provesKey } from "./chain-state.ts";
 import { type Decision, wait } from "./decisions.ts";
 import type { Facts } from "./derived-facts.ts";
 import { membershipClaim, waitIfChainBusy } from "./membership.ts";
-import type { Report, Snapshot, ValidatorSet } from "./snapshot.ts";
+import type { Report, ValidatorSet } from "./snapshot.ts";
 import { formatTime } from "./time.ts";
 
 /**
@@ -16,26 +16,9 @@ import { formatTime } from "./time.ts";
  */
 export const noticeBlocks = 256;
 
-/**
- * Version that the chain of such a spec begins with. A genesis names a version only from 3 on, because older releases
- * must be able to read it.
- */
-export const firstVersion = (wanted: number): number => (wanted < 3 ? 1 : wanted);
-
 /** The version in force at this height, and the one granted for later. */
 function protocolOf({ version, next }: NonNullable<ValidatorSet["protocol"]>, height: number) {
   return next && height >= next.height ? { version: next.version } : { version, next };
-}
-
-/**
- * The newest version that was proven to be in force. Versions only grow, so a report with an older proof, or none,
- * changes nothing.
- */
-export function versionInForce({ genesis, reports }: Pick<Snapshot, "genesis" | "reports">): number {
-  const heights = reports.flatMap((each) => (each.height.kind === "verified" ? [each.height.value] : []));
-  const sets = reports.flatMap((each) => (each.sets.kind === "verified" ? [each.sets.value.current] : []));
-  const proven = [genesis?.set, ...sets].flatMap((set) => set?.protocol ?? []);
-  return Math.max(1, ...proven.map((protocol) => protocolOf(protocol, Math.max(0, ...heights)).version));
 }
 
 const waits = (reason: string, message: string): readonly Decision[] => [wait("Membership", reason, message)];
@@ -97,7 +80,7 @@ export function planProtocol(facts: Facts): readonly Decision[] {
   ];
 }
 
-const supportsVersion = ({ protocolVersions = [1] }: Report, version: number) => protocolVersions.includes(version);
+const supportsVersion = ({ protocolVersions = [] }: Report, version: number) => protocolVersions.includes(version);
 
 /**
  * Compares the forks that learners executed under a version's rules: how many learners did, and the fault found, "" for

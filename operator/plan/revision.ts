@@ -40,7 +40,7 @@ export function placingsOf(spec: ValidatorSwarmSpec): Readonly<Record<string, st
 }
 
 /**
- * Maps recorded revisions to the names that this release gives them, where they differ because an earlier release wrote
+ * Maps recorded revisions to the names that this release gives them, where they differ because another release wrote
  * the same spec in another form. Only names that are recorded themselves, or the spec's, are used.
  */
 export function revisionAliases(spec: ValidatorSwarmSpec, records: readonly string[]): ReadonlyMap<string, string> {

@@ -57,7 +57,7 @@ function recreateUnstartedPod(facts: Facts, identity: Identity): readonly Decisi
   const { name, seat, pod } = identity;
   const region = facts.seats.find(({ id }) => id === seat)?.plan?.region ?? "";
   const placing = facts.desired.placing[region] ?? pod?.placing;
-  const isMisplaced = pod?.placing !== undefined && pod.placing !== placing;
+  const isMisplaced = pod !== undefined && pod.placing !== placing;
   if (!pod || !(isMisplaced || isOutdated(facts, identity))) return [];
   return [
     act("Rollout", {
@@ -136,7 +136,7 @@ function isRevised(facts: Facts, identity: Identity, pod: Pod): boolean {
   const { announced, resources } = facts.desired;
   return (
     pod.revision !== revisionFor(facts, identity) ||
-    (pod.announced !== undefined && pod.announced !== (announced[identity.seat] ?? "")) ||
+    pod.announced !== (announced[identity.seat] ?? "") ||
     pod.refused === resources
   );
 }

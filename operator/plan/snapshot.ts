@@ -31,13 +31,10 @@ export interface Pod extends IdentityLabels {
   readonly version: string;
   /** Revision that the process was started with (`Desired.podRevision`). */
   readonly revision: string;
-  /**
-   * Addresses that it announces, as in `Desired.announced`; undefined when an older operator made the pod and did not
-   * record them.
-   */
-  readonly announced: string | undefined;
-  /** Digest of where it may run and who pulls its image, as in `Desired.placing`; undefined as for `announced`. */
-  readonly placing: string | undefined;
+  /** Addresses that it announces, as in `Desired.announced`. */
+  readonly announced: string;
+  /** Digest of where it may run and who pulls its image, as in `Desired.placing`. */
+  readonly placing: string;
   /** Digest of resources that it cannot be given while it runs, as in `Desired.resources`. */
   readonly refused: string | undefined;
   /** The last request to restart when it was made (`Desired.restart`). Absent when there was none. */
@@ -171,7 +168,7 @@ export interface Report {
   readonly sets: Claim<CertifiedSets>;
   /** Evidence of a learner; verified when its computed root of `height` is the one that a finalized header names. */
   readonly shadow?: Claim<Shadow>;
-  /** Protocol versions that its software says it knows. Absent means version 1. */
+  /** Protocol versions that its software says it knows. */
   readonly protocolVersions?: readonly number[];
   /** Ids of the members whose votes it saw in its last views. */
   readonly heard: readonly string[];
@@ -402,7 +399,7 @@ export interface Gateways {
   readonly wanted: number;
   /** Number of gateways that take payments. */
   readonly ready: number;
-  /** Revision that they are made from; "" when there are none yet, or an older operator did not record it. */
+  /** Revision that they are made from; "" when there are none yet. */
   readonly revision: string;
   /** Whether no gateway of another revision is left. */
   readonly replaced: boolean;

@@ -8,7 +8,6 @@ import { updateRunningPods } from "../apply/running-pods.ts";
 import { expandVolumes } from "../apply/volumes.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
-import { versionInForce } from "../plan/protocol-upgrade.ts";
 import type { ReconcileContext } from "./context.ts";
 import type { ObservedState } from "./observe-and-plan.ts";
 import type { RefusalCollector, StatusUpdate } from "./update-status.ts";
@@ -27,10 +26,9 @@ export async function ensureResources(
   const { voting, reachable } = identitiesOf(status);
   // Until reports have shown the newest epoch, seats seem to have their former holders.
   const isCurrent = status.epoch >= (status.operatorState?.epoch ?? 0);
-  const reached = { validators: reachable, protocolVersion: versionInForce(observed.snapshot) };
   const gateways =
     isCurrent || spec.hibernate
-      ? await ensureGateways({ ...revisions, ...reached, revisions: observed.planned.gateways, platform })
+      ? await ensureGateways({ ...revisions, validators: reachable, revisions: observed.planned.gateways, platform })
       : ensured;
   const exposed = isCurrent ? await ensureSeatServices({ ...revisions, seats: status.seats, platform }) : ensured;
   const running = await updateRunningPods({

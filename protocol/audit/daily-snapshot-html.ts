@@ -21,8 +21,8 @@ export function renderDailySnapshot({ day, signedAt, digest, money }: DayDocumen
     money(paid, currency),
   ];
   const counted = new Map(day.zones?.map(({ zone, payments }) => [zone, payments]));
-  const zones = [...new Set([...members.flatMap((member) => member.zones ?? []), ...counted.keys()])].sort();
-  const holders = (zone: string) => members.filter((member) => zone === "" || member.zones?.includes(zone));
+  const zones = [...new Set([...members.flatMap((member) => member.zones), ...counted.keys()])].sort();
+  const holders = (zone: string) => members.filter((member) => zone === "" || member.zones.includes(zone));
   const trailOf = (seat: string) => trails.find((trail) => trail.seat === seat);
   const suspended = institutions.filter((institution) => institution.suspended).map(({ bic }) => bic);
   return renderPage(`Totals of ${day.day}`, [
@@ -73,7 +73,7 @@ export function renderDailySnapshot({ day, signedAt, digest, money }: DayDocumen
   ]);
 }
 
-function renderLimits({ limits = [] }: Day, money: DayDocument["money"]): string {
+function renderLimits({ limits }: Day, money: DayDocument["money"]): string {
   return renderTable(
     "Limits used to nine tenths or more",
     ["Institution", "Limit", "Amount", "Used"],
@@ -86,7 +86,7 @@ function renderLimits({ limits = [] }: Day, money: DayDocument["money"]): string
   );
 }
 
-function renderSetChanges({ changes = [] }: Day): string {
+function renderSetChanges({ changes }: Day): string {
   return renderTable(
     "Changes of the validators that day",
     ["Since", "Joined", "Left", "With other keys, power, regions or zones"],

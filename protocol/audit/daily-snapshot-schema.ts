@@ -25,7 +25,7 @@ export const dailySnapshotSchema = z.strictObject({
   ),
   /**
    * Number of the day's payments by residency zone, rejected ones included; "" is no zone. Absent if the auditor's trails lacked
-   * a block of the day, and in days signed by earlier releases.
+   * a block of the day.
    */
   zones: z.array(z.strictObject({ zone: z.string(), payments: z.int().min(0) })).optional(),
   /**
@@ -34,46 +34,39 @@ export const dailySnapshotSchema = z.strictObject({
   blocks: z
     .strictObject({ final: z.int().min(0), viewsWithout: z.int().min(0), longestPause: z.int().min(0) })
     .optional(),
-  /**
-   * Limits of which nine tenths or more were used, minor units: by the payments of the day, or by debt at its end. Absent
-   * in days signed by earlier releases.
-   */
-  limits: z
-    .array(
-      z.strictObject({
-        bic: z.string(),
-        currency: z.string(),
-        of: z.enum(["day", "debt"]),
-        limit: amount,
-        used: amount,
-      }),
-    )
-    .optional(),
+  /** Limits of which nine tenths or more were used, minor units: by the payments of the day, or by debt at its end. */
+  limits: z.array(
+    z.strictObject({
+      bic: z.string(),
+      currency: z.string(),
+      of: z.enum(["day", "debt"]),
+      limit: amount,
+      used: amount,
+    }),
+  ),
   epoch: z.int().min(0),
   members: z.array(
     z.strictObject({
       seat: z.string(),
       region: z.string(),
       power: z.int(),
-      /** Residency zones whose private data the member may hold; absent in days signed by earlier releases. */
-      zones: z.array(z.string()).optional(),
+      /** Residency zones whose private data the member may hold. */
+      zones: z.array(z.string()),
     }),
   ),
   /**
    * Seats that joined or left on that day, or got other keys, power, regions or zones; `time` is that of a block which the
-   * new set made final. Absent in days signed by earlier releases.
+   * new set made final.
    */
-  changes: z
-    .array(
-      z.strictObject({
-        epoch: z.int().min(0),
-        time: z.int().min(0),
-        joined: z.array(z.string()),
-        left: z.array(z.string()),
-        changed: z.array(z.string()),
-      }),
-    )
-    .optional(),
+  changes: z.array(
+    z.strictObject({
+      epoch: z.int().min(0),
+      time: z.int().min(0),
+      joined: z.array(z.string()),
+      left: z.array(z.string()),
+      changed: z.array(z.string()),
+    }),
+  ),
   /** Seats proven to have equivocated in the epoch, and regions that settlement does not wait for. */
   offenders: z.array(z.string()),
   degradedRegions: z.array(z.string()),

@@ -15,7 +15,7 @@ export type DayTotal = Day["totals"][number];
 /** Share of a limit from which it is listed. */
 const nearlyUsed = 0.9;
 
-/** Returns the day; `ledger` is the state at the root that `finality` proves. */
+/** Returns the day; `ledger` is the state at the root that `finality` proves. The caller fills in `changes`. */
 export function buildDailySnapshot(
   { state, accounts }: Pick<SettlementLedger, "state" | "accounts">,
   { height, time, stateRoot }: Pick<Day, "height" | "time" | "stateRoot">,
@@ -28,7 +28,7 @@ export function buildDailySnapshot(
     suspended,
     accounts: new Map<string, DayTotal>(),
   }));
-  const limits: NonNullable<Day["limits"]> = [];
+  const limits: Day["limits"] = [];
   for (let i = 0; i < accounts.count; i++) {
     const { institution, currency: number, balance, day, dayTotal, perDayLimit, debitCap } = accounts.fields(i);
     const currency = currencyByNumber(number)?.code ?? String(number);
@@ -56,6 +56,7 @@ export function buildDailySnapshot(
     limits,
     epoch: state.set.epoch,
     members: state.set.members.map(({ id, region, power, zones }) => ({ seat: id, region, power, zones: [...zones] })),
+    changes: [],
     offenders: [...state.set.offenders],
     degradedRegions: [...state.coverage.degraded],
     finality,

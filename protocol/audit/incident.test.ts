@@ -36,7 +36,7 @@ function report(options: Partial<IncidentOptions> = {}, end = Number.POSITIVE_IN
 }
 
 beforeAll(async () => {
-  swarm = createSwarm({ seed: 94, protocolVersion: 5, trails: true, parameters: { idleInterval: 500 } });
+  swarm = createSwarm({ seed: 94, trails: true, parameters: { idleInterval: 500 } });
   await swarm.startAll();
   await submitUntilAccepted(swarm, 0, "before");
   await swarm.until(allSettled(swarm, 10), 20_000);

@@ -12,7 +12,7 @@ const format = "validator-swarm-checkpoint";
  * Increased with every change that an older reader would misread. It ignores other new fields, and removes chunks that
  * only they name.
  */
-const version = 1;
+const version = 2;
 /** Maximum size of a manifest. A state of a million accounts and a billion executed keys has some 60,000 chunks. */
 export const maxManifestBytes = 32 << 20;
 /** Maximum size of a chunk: a part of the state or of the keys, a batch, or a genesis document. */

@@ -24,6 +24,7 @@ export const maxBatchPayments = maxMessagePayments;
 /** Maximum size of a batch's private payloads. With the batch they fit one network frame (`network/limits.ts`). */
 export const maxBatchPrivateBytes = 7 * 1024 * 1024;
 const magic = utf8ToBytes("VSB1");
+const version = 1;
 
 export interface Batch {
   readonly digest: Digest;
@@ -31,31 +32,28 @@ export interface Batch {
   /** Index of the zone on the chain, 0 for none. Equal for all messages of the batch. */
   readonly zone: number;
   readonly payments: number;
-  /** Bytes of its messages' private payloads together, as the maker states them; absent in version 1 of the layout. */
-  readonly privateBytes?: number | undefined;
+  /** Bytes of its messages' private payloads together, as the maker states them. */
+  readonly privateBytes: number;
   readonly messages: readonly PaymentMessage[];
   /** messageHash of each message, 32 bytes. */
   readonly hashes: readonly Uint8Array[];
 }
 
-/**
- * Packs checked messages of one zone, whose hashes may be known. The caller must stay within `maxBatchBytes`.
- * `privateBytes`: absent before protocol version 8, because earlier releases cannot read a batch that states them.
- */
+/** Packs checked messages of one zone, whose hashes may be known. The caller must stay within `maxBatchBytes`. */
 export function buildBatch(
   zone: number,
   messages: readonly PaymentMessage[],
   hashes: readonly Uint8Array[] = messages.map(({ bytes }) => messageHash(bytes)),
-  privateBytes?: number,
+  privateBytes = 0,
 ): Batch {
   const payments = messages.reduce((sum, message) => sum + message.header.count, 0);
   const header = new Uint8Array(batchHeaderLength);
   const view = viewOf(header);
   header.set(magic, 0);
-  view.setUint16(4, privateBytes === undefined ? 1 : 2, true);
+  view.setUint16(4, version, true);
   view.setUint16(6, zone, true);
   view.setUint32(8, messages.length, true);
-  view.setUint32(12, privateBytes ?? payments, true);
+  view.setUint32(12, privateBytes, true);
   const bytes = concat(header, ...messages.map((message) => message.bytes));
   return { digest: digestOf(header, hashes, pureSha256), bytes, zone, payments, privateBytes, messages, hashes };
 }
@@ -89,13 +87,10 @@ function* readBatch(
   if (bytes.length > maxBatchBytes) return refused("batch: too large", "too-large");
   if (bytes.length < batchHeaderLength) return refused("batch: too short");
   const view = viewOf(bytes);
-  const version = view.getUint16(4, true);
-  if (!bytesEqual(bytes.subarray(0, 4), magic) || (version !== 1 && version !== 2))
+  if (!bytesEqual(bytes.subarray(0, 4), magic) || view.getUint16(4, true) !== version)
     return refused("batch: magic or version");
-  const [zone, count, last] = [view.getUint16(6, true), view.getUint32(8, true), view.getUint32(12, true)];
-  const privateBytes = version === 2 ? last : undefined;
-  if (privateBytes !== undefined && privateBytes > maxBatchPrivateBytes)
-    return refused("batch: too many private bytes", "too-large");
+  const [zone, count, privateBytes] = [view.getUint16(6, true), view.getUint32(8, true), view.getUint32(12, true)];
+  if (privateBytes > maxBatchPrivateBytes) return refused("batch: too many private bytes", "too-large");
   const messages: PaymentMessage[] = [];
   const hashes: Uint8Array[] = [];
   let at = batchHeaderLength;
@@ -113,8 +108,8 @@ function* readBatch(
     at += size;
     yield;
   }
-  const isWhole = messages.length === count && (version === 2 || payments === last);
-  if (count === 0 || !isWhole || payments > maxBatchPayments) return refused("batch: counts do not add up");
+  if (count === 0 || messages.length !== count || payments > maxBatchPayments)
+    return refused("batch: counts do not add up");
   return decoded({
     digest: digestOf(bytes.subarray(0, batchHeaderLength), hashes, hash),
     bytes,

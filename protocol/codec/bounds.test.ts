@@ -186,7 +186,6 @@ describe("batches", () => {
     ["another zone than its messages'", patched(bytes, 6, 2), "malformed: batch: a message of another zone"],
     ["a message less than it has", patched(bytes, 8, 1), "malformed: batch: more than its messages"],
     ["a message more than it has", patched(bytes, 8, 3), "malformed: batch: counts do not add up"],
-    ["a payment less than it has", patched(bytes, 12, 3), "malformed: batch: counts do not add up"],
     [
       "a message that claims what follows it",
       patched(bytes, 16 + 88, 5),
@@ -200,7 +199,7 @@ describe("batches", () => {
     ["its last message cut", bytes.subarray(0, second + 100), "malformed: batch: more than its messages"],
     ["no message", patched(bytes.subarray(0, 16), 8, 0, 0, 0, 0, 0), "malformed: batch: counts do not add up"],
     ["too many bytes", new Uint8Array(maxBatchBytes + 1), "too-large: batch: too large"],
-    ["version 3", patched(bytes, 4, 3), "malformed: batch: magic or version"],
+    ["version 2", patched(bytes, 4, 2), "malformed: batch: magic or version"],
     [
       "more private bytes than fit a frame",
       buildBatch(1, sampleBatch.messages, undefined, maxBatchPrivateBytes + 1).bytes,

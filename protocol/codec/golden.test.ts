@@ -29,7 +29,6 @@ import {
   samplePrivate,
   sampleRegionBallot,
   sequentialBytes,
-  statingBatch,
   voteKinds,
 } from "./testing/samples.ts";
 
@@ -81,7 +80,6 @@ const vectors: Readonly<Record<string, unknown>> = {
     bytes: sampleBatch.bytes,
     digest: sampleBatch.digest,
     messageHashes: sampleBatch.hashes,
-    stating: { bytes: statingBatch.bytes, digest: statingBatch.digest },
   },
   "private-payload.json": {
     items: samplePrivate,
@@ -112,7 +110,7 @@ test("the vectors' bytes read back as their values", () => {
   expect(unwrap(checkMessage(samplePayments.bytes))).toEqual(samplePayments);
   expect(unwrap(checkMessage(sampleBundle.bytes))).toEqual(sampleBundle);
   for (const i of [0, 1, 2]) expect(writeEntry(readEntry(sampleBundle.records, i))).toEqual(entryAt(i));
-  for (const batch of [sampleBatch, statingBatch]) expect(unwrap(checkBatch(batch.bytes))).toEqual(batch);
+  expect(unwrap(checkBatch(sampleBatch.bytes))).toEqual(sampleBatch);
   expect(unwrap(decodePrivatePayload(encodePrivatePayload(samplePrivate)))).toEqual(samplePrivate);
 });
 

@@ -163,7 +163,7 @@ export interface Header {
   readonly bodyHash: Digest;
   /** The proposer's BLS signature over (reveal domain, chainId, epoch, view), 96 bytes; present when `view % revealInterval == 0`. */
   readonly reveal: Uint8Array | undefined;
-  /** The proposer's trail head; absent before protocol version 5 and if no trail is kept. */
+  /** The proposer's trail head; absent if no trail is kept. */
   readonly trail?: TrailHead | undefined;
 }
 

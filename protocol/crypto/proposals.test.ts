@@ -42,7 +42,7 @@ function proposal({ header: change, body, reveal, signer = leader }: Draft = {})
   return signProposal(set.peer(signer), config, { block, finalization: undefined });
 }
 
-const rules: BlockRules = { isAdmissibleInBlock: () => true, anchorsTrails: () => true };
+const rules: BlockRules = { isAdmissibleInBlock: () => true };
 
 function check(given: Proposal, change: Partial<BlockRules> = {}): string {
   const result = runToCompletion(verifyProposal(members, given, { ...rules, ...change }));
@@ -131,8 +131,7 @@ test("every governance transaction is checked for admissibility", () => {
   );
 });
 
-test("a trail's head is refused where releases cannot read it", () => {
+test("a header may contain the head of an audit trail", () => {
   const given = proposal({ header: { trail: { trail: 1, size: 7, root: config.anchor.root } } });
   expect(check(given)).toBe("verified");
-  expect(check(given, { anchorsTrails: () => false })).toMatch("invalid: the head of an audit trail");
 });

@@ -46,12 +46,11 @@ export function verifyStatement(members: MemberKeys, statement: Statement): bool
 /** The ledger's current rules for a block. */
 export interface BlockRules {
   isAdmissibleInBlock(transaction: GovernanceTransaction, at: Height): boolean;
-  anchorsTrails(at: Height): boolean;
 }
 
 /**
- * Checks the leader's signature, the reveal, coverage changes, and by `rules` governance transactions and the trail's
- * head. The decoder has checked the bytes, the core decides whether the block fits the chain, and the attached
+ * Checks the leader's signature, the reveal, coverage changes, and by `rules` governance transactions.
+ * The decoder has checked the bytes, the core decides whether the block fits the chain, and the attached
  * finalization is verified when the core asks for it. Yields before each change and transaction, because a leader may
  * put in as many as fit.
  */
@@ -80,8 +79,6 @@ export function* verifyProposal(
     if (!rules.isAdmissibleInBlock(transaction, header.height))
       return { kind: "invalid", reason: "a governance transaction that no block may carry now" };
   }
-  if (header.trail && !rules.anchorsTrails(header.height))
-    return { kind: "invalid", reason: "the head of an audit trail, which the rules in force do not know" };
   return { kind: "verified", proposal: proposal as Verified<Proposal> };
 }
 

@@ -11,7 +11,6 @@ import {
   buildTransaction,
   closesEpoch,
 } from "./governance-transaction.ts";
-import { ruleBook } from "./rules.ts";
 import { type TestChain, testChain } from "./testing/chain.ts";
 
 const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));
@@ -24,9 +23,8 @@ const governance = { threshold: 1, keys: [keyOf(governor)], operators: [keyOf(op
 const institutions = [{ bic, key: keyOf(11) }];
 const accounts = [{ institution: bic, currency: "EUR", openingBalance: 100 }];
 
-/** Creates a chain whose first protocol version has the newest rules. */
 const chainOf = (changes: Partial<GenesisDocument> = {}): TestChain =>
-  testChain({ governance, institutions, accounts, ...changes }, { crypto, rules: new Map([[1, ruleBook.get(4)!]]) });
+  testChain({ governance, institutions, accounts, ...changes }, { crypto });
 
 type Transaction = ReturnType<typeof buildTransaction>;
 

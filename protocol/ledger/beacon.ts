@@ -12,41 +12,19 @@ export interface BeaconState {
   /** Hash over the reveals since `current` came into force, in block order. */
   readonly mixed: Digest;
   readonly reveals: number;
-  /**
-   * Number of views in earlier epochs whose leaders `current` drew. Absent before protocol version 2, where each epoch
-   * has its own beacon.
-   */
-  readonly drawn?: number | undefined;
+  /** Number of views in earlier epochs whose leaders `current` drew. */
+  readonly drawn: number;
 }
 
 export function firstBeacon(chainId: Digest): BeaconState {
   const first = hashOf(chainId);
-  return { current: first, next: hashOf(first), mixed: first, reveals: 0 };
+  return { current: first, next: hashOf(first), mixed: first, reveals: 0, drawn: 0 };
 }
 
 function hashOf(...parts: readonly Digest[]): Digest {
   const bytes = parts.map((part) => hexToBytes(part));
   return digest(toHex(sha256(concat(utf8ToBytes("validator-swarm/v1/beacon"), ...bytes))));
 }
-
-/** `mix` adds a block's reveal to the beacon. `turn` returns the beacon after an epoch's closing block. */
-export interface BeaconRules {
-  readonly mix: (beacon: BeaconState, header: Header) => BeaconState;
-  readonly turn: (beacon: BeaconState, closing: Header, minReveals: number) => BeaconState;
-}
-
-/** Each epoch has its own beacon. An epoch's reveals seed the beacon of the epoch after the next. */
-export const beaconOfEpoch: BeaconRules = {
-  mix(beacon, { reveal }) {
-    if (!reveal) return beacon;
-    const mixed = digest(toHex(sha256(concat(hexToBytes(beacon.mixed), reveal))));
-    return { ...beacon, mixed, reveals: beacon.reveals + 1 };
-  },
-  turn({ next, mixed, reveals }, _, minReveals) {
-    const after = reveals >= minReveals ? hashOf(next, mixed) : hashOf(next);
-    return { current: next, next: after, mixed: after, reveals: 0 };
-  },
-};
 
 /**
  * Minimum number of views for one beacon. Otherwise a member that can end epochs could repeatedly choose between its
@@ -56,16 +34,23 @@ export const beaconOfEpoch: BeaconRules = {
 export const minBeaconViews = 4_096;
 
 /**
- * A beacon serves several epochs if they end early, continuing its draws. Only reveals of the first `minBeaconViews`
- * views count, so ending an epoch does not influence which reveals are used.
+ * Adds a block's reveal to the beacon. Only reveals of the first `minBeaconViews` views count, so ending an epoch does
+ * not influence which reveals are used.
  */
-export const beaconOfViews: BeaconRules = {
-  mix: (beacon, header) =>
-    (beacon.drawn ?? 0) + header.view > minBeaconViews ? beacon : beaconOfEpoch.mix(beacon, header),
-  turn(beacon, closing, minReveals) {
-    const drawn = (beacon.drawn ?? 0) + closing.view;
-    return drawn < minBeaconViews
-      ? { ...beacon, drawn }
-      : { ...beaconOfEpoch.turn(beacon, closing, minReveals), drawn: 0 };
-  },
-};
+export function mixReveal(beacon: BeaconState, { view, reveal }: Header): BeaconState {
+  if (!reveal || beacon.drawn + view > minBeaconViews) return beacon;
+  const mixed = digest(toHex(sha256(concat(hexToBytes(beacon.mixed), reveal))));
+  return { ...beacon, mixed, reveals: beacon.reveals + 1 };
+}
+
+/**
+ * Returns the beacon after an epoch's closing block. A beacon serves several epochs if they end early, continuing its
+ * draws. Its reveals seed the beacon after the next.
+ */
+export function advanceBeacon(beacon: BeaconState, closing: Header, minReveals: number): BeaconState {
+  const drawn = beacon.drawn + closing.view;
+  if (drawn < minBeaconViews) return { ...beacon, drawn };
+  const { next, mixed, reveals } = beacon;
+  const after = reveals >= minReveals ? hashOf(next, mixed) : hashOf(next);
+  return { current: next, next: after, mixed: after, reveals: 0, drawn: 0 };
+}

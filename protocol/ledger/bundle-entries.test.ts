@@ -103,21 +103,19 @@ describe("a bad entry is rejected without affecting the others", () => {
     ]);
   });
 
-  test("a forged bundle, one of another chain or zone, and any before protocol version 4 pay nothing", () => {
+  test("a forged bundle and one of another chain or zone pay nothing", () => {
     const chain = testChain(delegating());
     const entry = [{ message: "m", id: 1 }];
-    const run = (of: ReturnType<typeof bundle>, on = chain, authentic = true) => {
-      const [outcome] = on.execute([batchOf(of)], {}, { authentic }).messages;
+    const run = (of: ReturnType<typeof bundle>, authentic = true) => {
+      const [outcome] = chain.execute([batchOf(of)], {}, { authentic }).messages;
       // Any sender can submit such an entry, so it does not decide the message that it stands for.
       if (outcome) expect(outcomesOf(outcome)).toHaveLength(outcome.settled);
       return names(outcome?.codes);
     };
-    expect(run(bundle(chain, entry), chain, false)).toEqual(["bad-signature"]);
+    expect(run(bundle(chain, entry), false)).toEqual(["bad-signature"]);
     expect(run(bundle(chain, entry, { chainId: chain.ledger.executed.root }))).toEqual(["bad-signature"]);
     expect(run(bundle(chain, entry, { delegate: "ab".repeat(32) }))).toEqual(["bad-signature"]);
     expect(run(bundle(chain, entry, { zone: 2 }))).toEqual(["unknown-institution"]);
-    const third = testChain({ protocolVersion: 3 });
-    expect(run(bundle(third, entry), third)).toEqual(["unknown-institution"]);
     expect(run(bundle(chain, entry))).toEqual(["settled"]);
   });
 });

@@ -67,8 +67,6 @@ export interface EntriesContext extends TransferContext {
   /** Time of the block, ms. `expiryWindow`: how long after it an entry may expire. */
   readonly time: number;
   readonly expiryWindow: number;
-  /** As in the chain's rules. */
-  readonly expiryFirst: boolean;
   readonly delegations: Delegations;
 }
 
@@ -154,15 +152,14 @@ function validateEntry(
   entry: Uint32Array,
   at: number,
 ): number {
-  const { delegations, time, expiryWindow, expiryFirst } = context;
+  const { delegations, time, expiryWindow } = context;
   const institution = entry[at + institutionWord] as number;
   if (institution >= delegations.length) return unknownInstitution;
   const delegation = delegations[institution];
   if (delegation?.key !== signed.by || signed.at < delegation.since) return badSignature;
   const expiry = (entry[at + expiryWord + 1] as number) * 0x1_0000_0000 + (entry[at + expiryWord] as number);
-  const isExpired = expiry <= time || expiry > time + expiryWindow;
-  if (context.suspended[institution] === 1 && !(isExpired && expiryFirst)) return suspended;
-  if (isExpired) return expired;
+  if (expiry <= time || expiry > time + expiryWindow) return expired;
+  if (context.suspended[institution] === 1) return suspended;
   const code = validatePayment(rules, institution, entry, at);
   return code === settled && isAboveLimits(delegation, rules, entry, at) ? delegateLimit : code;
 }

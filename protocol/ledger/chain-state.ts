@@ -46,10 +46,7 @@ export interface ValidatorSet {
   readonly requiredRegions: Readonly<Record<string, number>>;
   readonly parameters: Parameters;
   readonly epoch: number;
-  /**
-   * BLS and peer keys that were in a set: all of them, from version 7 on only the newest. None may return, except to a
-   * seat's predecessor.
-   */
+  /** The newest BLS and peer keys that were in a set. None may return, except to a seat's predecessor. */
   readonly usedKeys: readonly string[];
   /** Seats proven to have equivocated in this epoch. They lose their power in the next. */
   readonly offenders: readonly string[];
@@ -59,7 +56,7 @@ export interface ValidatorSet {
   readonly owners: Readonly<Record<string, SeatOwner>>;
   /** Keys that each seat had before its last rotation, to which a rollback may return. */
   readonly predecessors: Readonly<Record<string, { readonly blsKey: string; readonly peerKey: string }>>;
-  /** Keys that seats gave up lately, with the epoch's last height, from version 7 on. Absent if there are none. */
+  /** Keys that seats gave up lately, with the epoch's last height. Absent if there are none. */
   readonly rotated?: readonly RotatedKeys[] | undefined;
 }
 
@@ -104,7 +101,6 @@ export function ownersOf(
 }
 
 export function initialChainState(genesis: Genesis, chainId: Digest): ChainState {
-  const { protocolVersion: version = 1 } = genesis;
   const members = genesis.members.map(memberOf);
   const issued: Record<string, number> = {};
   for (const account of genesis.accounts)
@@ -127,7 +123,7 @@ export function initialChainState(genesis: Genesis, chainId: Digest): ChainState
       learners: genesis.learners ?? [],
       predecessors: {},
     },
-    governance: { ...genesis.governance, sequence: 0, ...(version > 1 && { protocol: { version } }) },
+    governance: { ...genesis.governance, sequence: 0, protocol: { version: genesis.protocolVersion } },
     coverage: { modeSeq: 0, degraded: [] },
     beacon: firstBeacon(chainId),
     issued,

@@ -21,9 +21,8 @@ const seats = Array.from({ length: 4 }, (_, i) => ({
 }));
 const governor = ed25519Signer(seeded("governance"));
 
-function chainOf(powers: readonly number[] = [1, 1, 1, 1], protocolVersion = 1): TestChain {
+function chainOf(powers: readonly number[] = [1, 1, 1, 1]): TestChain {
   const changes = {
-    protocolVersion,
     members: seats.map(({ bls, peer }, i) => ({
       id: `seat-${i}`,
       power: powers[i] ?? 1,
@@ -215,11 +214,8 @@ describe("a seat that lost its power", () => {
   });
 });
 
-test.each([
-  [7, "", 0],
-  [6, "its key is of no member", 1],
-])("evidence against the keys that a seat has just given up, in version %i: %s", (version, reason, left) => {
-  const chain = chainOf([1, 1, 1, 1], version);
+test("evidence against the keys that a seat has just given up still counts", () => {
+  const chain = chainOf();
   const evidence = evidenceTransaction(chain.chainId, memberOf(chain, 3), doubleVote(chain))!;
   const rotate = (n: number) => {
     const { blsKey: currentKey } = memberOf(chain, 3);
@@ -235,28 +231,25 @@ test.each([
   };
   // A second rotation does not help either.
   for (const n of [1, 2]) rotate(n);
-  expect(chain.ledger.isAdmissibleInBlock(evidence)).toBe(reason === "");
-  expect(chain.ledger.admissionStatus(evidence).kind).toBe(reason === "" ? "waits" : "void");
-  expect(restored(chain).isAdmissibleInBlock(evidence)).toBe(reason === "");
-  expect(chain.execute([], { governance: [evidence] }).governance[0]?.reason).toBe(reason);
+  expect(chain.ledger.isAdmissibleInBlock(evidence)).toBe(true);
+  expect(chain.ledger.admissionStatus(evidence).kind).toBe("waits");
+  expect(restored(chain).isAdmissibleInBlock(evidence)).toBe(true);
+  expect(chain.execute([], { governance: [evidence] }).governance[0]?.reason).toBe("");
   chain.execute([], {}, { closing: true });
-  expect(powers(chain)).toEqual([1, 1, 1, left]);
+  expect(powers(chain)).toEqual([1, 1, 1, 0]);
   while (chain.ledger.executed.height < 70) chain.execute([]);
   chain.execute([], {}, { closing: true });
   expect(chain.ledger.isAdmissibleInBlock(evidence)).toBe(false);
 });
 
-test.each([
-  [6, ""],
-  [5, "the notarize is not signed by seat-3"],
-])("evidence of votes by a peer key counts in version %i: %s", (version, reason) => {
-  const chain = chainOf([1, 1, 1, 1], version);
+test("evidence of votes by a peer key counts", () => {
+  const chain = chainOf();
   const { chainId } = chain;
   const byPeerKey = (block: Digest) => {
     const given = vote(chainId, "notarize", block);
     return { ...given, signature: seats[3]!.peer.sign(signedBytes("notarize", chainId, given)) };
   };
   const evidence = evidenceTransaction(chainId, memberOf(chain, 3), votes(byPeerKey(a), byPeerKey(b)))!;
-  expect(chain.ledger.isAdmissibleInBlock(evidence)).toBe(reason === "");
-  expect(chain.execute([], { governance: [evidence] }).governance[0]?.reason).toBe(reason);
+  expect(chain.ledger.isAdmissibleInBlock(evidence)).toBe(true);
+  expect(chain.execute([], { governance: [evidence] }).governance[0]?.reason).toBe("");
 });

@@ -28,7 +28,6 @@ import type {
 } from "../consensus/types.ts";
 import { epoch, view, zeroDigest } from "../consensus/types.ts";
 import { accountableKeys, type ValidatorSet } from "./chain-state.ts";
-import type { Rules } from "./rules.ts";
 
 /** A statement without epoch, view and signer, which the whole proof shares. */
 type EvidenceStatement = Pick<Statement, "kind" | "block" | "signature">;
@@ -165,7 +164,6 @@ function parse(bytes: Uint8Array): Decoded<EquivocationProof> {
 export function checkEvidence(
   { chainId, epoch: at, view: viewNumber, blsKey, statements }: EquivocationProof,
   chain: { readonly chainId: Digest } & Pick<ValidatorSet, "epoch" | "members" | "rotated">,
-  { peerVotes }: Pick<Rules, "peerVotes">,
   crypto: EvidenceCrypto,
 ): string {
   if (chainId !== chain.chainId || at > chain.epoch) return "it is of another chain or of an epoch to come";
@@ -173,7 +171,7 @@ export function checkEvidence(
   if (!member) return "its key is of no member";
   for (const { kind, block, signature } of statements) {
     const message = signedBytes(kind, chainId, { epoch: at, view: viewNumber, block });
-    const isByPeerKey = kind === "proposal" || (peerVotes && signature.length === peerSignatureLength);
+    const isByPeerKey = kind === "proposal" || signature.length === peerSignatureLength;
     const good = isByPeerKey
       ? crypto.verifyEd25519(hexToBytes(member.peerKey), message, signature)
       : crypto.verifyBls(hexToBytes(blsKey), message, signature);

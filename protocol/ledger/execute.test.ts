@@ -128,16 +128,13 @@ describe("a message", () => {
 
 const signer = { key: 0, sign: () => new Uint8Array(64) };
 
-test.each([
-  [7, "suspended" as const],
-  [8, "expired" as const],
-])("in protocol version %i an expired payment of a suspended institution is %s", (protocolVersion, reason) => {
-  const chain = testChain({ ...delegating(), protocolVersion });
+test("an expired payment of a suspended institution is rejected as expired", () => {
+  const chain = testChain(delegating());
   const suspend = buildTransaction(chain.chainId, 0, { kind: "suspend-institution", bic: "QSWADEFFXXX" }, [signer]);
   chain.execute([], { governance: [suspend] });
   const both = [message(chain, "m1", [{ id: 1 }]), bundle(chain, [{ id: 2, message: "m2" }])];
   const { messages } = chain.execute([batchOf(...both)], {}, { minutes: 120 });
-  expect(messages.map(({ codes }) => codesOf(codes))).toEqual([named(reason), named(reason)]);
+  expect(messages.map(({ codes }) => codesOf(codes))).toEqual([named("expired"), named("expired")]);
 });
 
 describe("governance", () => {

@@ -3,6 +3,7 @@ import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import type { Block, Digest, EpochConfig } from "../consensus/types.ts";
 import { epoch, height as toHeight, zeroDigest } from "../consensus/types.ts";
 import { type AccountFields, type Accounts, createAccounts } from "./accounts.ts";
+import { advanceBeacon, mixReveal } from "./beacon.ts";
 import { type ChainState, changeCoverage, initialChainState } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
 import type { Genesis } from "./genesis.ts";
@@ -13,10 +14,11 @@ import { executeGovernance, type LedgerCrypto } from "./governance-execution.ts"
 import { createHistory, eraBlocks, type History, historyLeaf } from "./history.ts";
 import { checkCounts, checkInvariants } from "./invariants.ts";
 import { receiptsRootKind } from "./key-kinds.ts";
+import { pruneFormerKeys, slashAndTrackRotations } from "./membership.ts";
 import { openPayments, type Payments } from "./payments.ts";
 import type { StateProof } from "./proof-codec.ts";
 import type { CertifiedComponents } from "./proof-report.ts";
-import { protocolOf, versionAt } from "./protocol.ts";
+import { versionAt } from "./protocol.ts";
 import { keysDigest, receiptLeaves, receiptsRoot } from "./receipt-tree.ts";
 import { createRecentStates } from "./recent-states.ts";
 import { type RuleBook, type Rules, ruleBook } from "./rules.ts";
@@ -40,11 +42,6 @@ export interface SettlementLedger extends Ledger, GovernanceAdmission {
   components(rootHeight: number): CertifiedComponents | undefined;
   /** Rules that this release lacks and the chain has, or will have from this height on; undefined if none. */
   readonly unknownRules: { readonly version: number; readonly height: number } | undefined;
-  /**
-   * Rules for the next block; undefined if this release lacks them. They say which layouts members may give each other:
-   * earlier releases cannot read later ones.
-   */
-  readonly nextRules: Rules | undefined;
   /** Keys of blocks up to this height may be forgotten. A multiple of `eraBlocks`. */
   readonly forgotten: number;
 }
@@ -130,7 +127,7 @@ export function openLedger(
   let executed = executedNow();
   // The anchor contains the root of its own height, which cannot be part of that root.
   if (anchor.height === height) anchor = { ...anchor, root: executed.root };
-  let config: EpochConfig = buildEpochConfig(state, anchor, book);
+  let config: EpochConfig = buildEpochConfig(state, anchor);
 
   /** The block being executed. */
   let current: { readonly block: Block; readonly rules: Rules; readonly payments: Payments } | undefined;
@@ -149,21 +146,17 @@ export function openLedger(
     // Only an executing ledger prunes keys, and does so again after a restart. Others are opened to check a peer's
     // state.
     const forgotten = computePruneHeight(times, time, state.expiryWindow);
-    if (forgotten > 0) keys.forget(forgotten, rules.forgetsAtOnce);
+    if (forgotten > 0) keys.forget(forgotten);
     current = { block: next, rules, payments: openPayments({ header, rules, state, accounts, keys }) };
   }
 
   /** Returns the rules in force at the height. Throws if this release lacks them: the root would be wrong. */
   function activateRules(at: number): Rules {
-    const version = versionAt(state.governance, at);
+    const version = versionAt(state.governance.protocol, at);
     const rules = book.get(version);
     if (!rules) throw new Error(`the rules of protocol version ${version} are not known to this release`);
-    const before = protocolOf(state.governance);
-    if (version === before.version) return rules;
-    const isNew = rules.peerVotes && book.get(before.version)?.peerVotes !== true;
-    const peerVotesFrom = isNew ? at : before.peerVotesFrom;
-    const protocol = { version, ...(peerVotesFrom !== undefined && { peerVotesFrom }) };
-    state = { ...state, governance: { ...state.governance, protocol } };
+    if (version !== state.governance.protocol.version)
+      state = { ...state, governance: { ...state.governance, protocol: { version } } };
     return rules;
   }
 
@@ -179,10 +172,10 @@ export function openLedger(
       return executed.receipt;
     });
     for (const change of body.coverage) state = { ...state, coverage: changeCoverage(state, change) ?? state.coverage };
-    state = { ...state, beacon: rules.beacon.mix(state.beacon, header) };
+    state = { ...state, beacon: mixReveal(state.beacon, header) };
     if (header.closing) {
-      const beacon = rules.beacon.turn(state.beacon, header, state.set.parameters.minReveals);
-      const next = rules.disempower(state.set, set, header.height);
+      const beacon = advanceBeacon(state.beacon, header, state.set.parameters.minReveals);
+      const next = pruneFormerKeys(slashAndTrackRotations(state.set, set, header.height));
       state = { ...state, beacon, set: { ...next, epoch: set.epoch + 1 } };
     }
     const settled = outcomes.reduce((sum, outcome) => sum + outcome.settled, 0);
@@ -199,7 +192,7 @@ export function openLedger(
     executed = executedNow();
     if (header.closing) {
       anchor = { ...anchor, root: executed.root };
-      config = buildEpochConfig(state, anchor, book);
+      config = buildEpochConfig(state, anchor);
     }
     current = undefined;
     return { ...executed, receiptsRoot: receipts, messages: outcomes, governance };
@@ -217,11 +210,8 @@ export function openLedger(
       return config;
     },
     get unknownRules() {
-      const { version, next } = protocolOf(state.governance);
+      const { version, next } = state.governance.protocol;
       return [{ version, height: 0 }, ...(next ? [next] : [])].find((each) => !book.has(each.version));
-    },
-    get nextRules() {
-      return book.get(versionAt(state.governance, height + 1));
     },
     get forgotten() {
       return computePruneHeight(times, time, state.expiryWindow);
@@ -279,14 +269,10 @@ function computePruneHeight(times: SnapshotContent["times"], time: number, windo
 /** Largest set in which checking a quorum's ed25519 signatures one by one costs less than one sum of BLS signatures. */
 const maxPeerVoters = 16;
 
-function buildEpochConfig(state: ChainState, anchor: EpochConfig["anchor"], book: RuleBook): EpochConfig {
+function buildEpochConfig(state: ChainState, anchor: EpochConfig["anchor"]): EpochConfig {
   const { members, faultModel, requiredRegions, parameters } = state.set;
-  const { current: beacon, drawn = 0 } = state.beacon;
-  const { version, peerVotesFrom = 0 } = protocolOf(state.governance);
-  // A version activated within the epoch changes no votes before the next: all members must use the same signature
-  // scheme.
-  const peerVotes =
-    book.get(version)?.peerVotes === true && peerVotesFrom <= anchor.height && members.length <= maxPeerVoters;
+  const { current: beacon, drawn } = state.beacon;
+  const peerVotes = members.length <= maxPeerVoters;
   return {
     chainId: state.chainId,
     epoch: epoch(state.set.epoch),

@@ -174,8 +174,8 @@ export const genesisSchema = z
     requiredRegions: z.record(name, z.int().min(1)).optional(),
     parameters: parametersSchema(true).prefault({}),
     governance: governanceSchema,
-    /** Protocol version that the chain begins with. Absent: 1. */
-    protocolVersion: protocolSchema.shape.version.optional(),
+    /** Protocol version that the chain begins with. */
+    protocolVersion: protocolSchema.shape.version.default(1),
     zones: z.array(name).max(32).default([]),
     institutions: z.array(institutionSchema).max(maxInstitutions).default([]),
     accounts: z.array(accountSchema).max(maxAccounts).default([]),
@@ -227,9 +227,6 @@ export const genesisSchema = z
       (i) => ["accounts", i],
       "is a second account of its institution in its currency",
     );
-    const delegating = genesis.institutions.findIndex(({ delegate }) => delegate !== undefined);
-    if (delegating >= 0 && (genesis.protocolVersion ?? 1) < 4)
-      issue(["institutions", delegating, "delegate"], "needs protocolVersion 4");
     const bics = new Set(genesis.institutions.map((institution) => institution.bic));
     const issued = new Map<string, number>();
     for (const [i, account] of genesis.accounts.entries()) {

@@ -16,7 +16,6 @@ import {
   setLearners,
   setMembers,
 } from "./membership.ts";
-import { protocolOf } from "./protocol.ts";
 
 /** Minimum blocks between granting a version and its first block. Releases without its rules warn meanwhile. */
 export const minActivationDelayBlocks = 64;
@@ -150,7 +149,7 @@ export function applyGovernanceAction(
       return grant({ ...state, set: { ...state.set, parameters: parsed.data } });
     }
     case "activate-protocol": {
-      const protocol = protocolOf(state.governance);
+      const protocol = state.governance.protocol;
       const { version } = protocol;
       if (action.version !== version + 1) return refuse(`version ${version} is in force, and ${version + 1} the next`);
       const earliest = now.height + minActivationDelayBlocks;

@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { minActivationDelayBlocks } from "./governance-actions.ts";
 import { type ActionDocument, buildSeatTransaction, buildTransaction } from "./governance-transaction.ts";
 import { type TestChain, testChain } from "./testing/chain.ts";
 
@@ -51,29 +50,20 @@ describe("admission of a governance transaction", () => {
   });
 });
 
-test("from version 2 on only what changes something may end an epoch; what cannot wait for it is not taken before", () => {
+test("only a transaction that changes something may end an epoch", () => {
   const chain = ownedChain();
   const key = "cd".repeat(32);
   const idle = [
-    transactionFor(chain, 1, { kind: "set-parameters", parameters: {} }),
-    transactionFor(chain, 1, { ...close, parameters: { idleInterval: -1 } }),
+    transactionFor(chain, 0, { kind: "set-parameters", parameters: {} }),
+    transactionFor(chain, 0, { ...close, parameters: { idleInterval: -1 } }),
   ];
-  const height = 1 + minActivationDelayBlocks;
-  const standings = () => idle.map((each) => chain.ledger.admissionStatus(each).kind);
-  const governed = (at: number) => idle.map((each) => chain.ledger.isAdmissibleInBlock(each, at));
-  expect(standings()).toEqual(["waits", "waits"]);
-  const activate = transactionFor(chain, 0, { kind: "activate-protocol", version: 2, height });
-  expect(chain.execute([], { governance: [activate] }, { closing: true }).governance[0]?.reason).toBe("");
-  expect(standings()).toEqual(["void", "void"]);
-  // Leaders that run earlier releases may still propose them.
-  expect(governed(height - 1)).toEqual([true, true]);
-  expect(governed(height)).toEqual([false, false]);
-  while (chain.ledger.executed.height < height) chain.execute([], {}, { minutes: 0.1 });
-  expect(chain.ledger.isAdmissibleInBlock(transactionFor(chain, 1, close))).toBe(true);
-  const [named, again] = [1, 2].map((epoch) => delegate(chain, epoch, key));
+  expect(idle.map((each) => chain.ledger.admissionStatus(each).kind)).toEqual(["void", "void"]);
+  expect(idle.map((each) => chain.ledger.isAdmissibleInBlock(each))).toEqual([false, false]);
+  expect(chain.ledger.isAdmissibleInBlock(transactionFor(chain, 0, close))).toBe(true);
+  const [named, again] = [0, 1].map((epoch) => delegate(chain, epoch, key));
   expect(chain.ledger.isAdmissibleInBlock(named!)).toBe(true);
   chain.execute([], { governance: [named!] }, { closing: true });
   expect(chain.ledger.admissionStatus(again!)).toEqual({ kind: "void", reason: "it changes nothing" });
   // The draws continue where the last epoch stopped.
-  expect(chain.ledger.epochConfig).toMatchObject({ epoch: 2, drawn: height + 1 });
+  expect(chain.ledger.epochConfig).toMatchObject({ epoch: 1, drawn: 1 });
 });

@@ -12,7 +12,7 @@ import { checkEvidence, type EvidenceCrypto, parseEvidence } from "./evidence.ts
 import { canonicalJson } from "./genesis.ts";
 import { type Action, closesEpoch, type ParsedTransaction, parseTransaction } from "./governance-transaction.ts";
 import { findAccountableMember, type ProvesPossession } from "./membership.ts";
-import { protocolOf, versionAt } from "./protocol.ts";
+import { versionAt } from "./protocol.ts";
 import type { RuleBook, Rules } from "./rules.ts";
 
 export type AdmissionStatus =
@@ -28,11 +28,6 @@ export interface GovernanceAdmission {
    * every member in that epoch.
    */
   isAdmissibleInBlock(transaction: GovernanceTransaction, height?: number): boolean;
-  /**
-   * Returns whether the header at this height of the current epoch may contain the head of an audit trail. The result
-   * is the same on every member too.
-   */
-  anchorsTrails(height: number): boolean;
   /** Returns whether a block can still grant the transaction, as far as this member has executed. */
   admissionStatus(transaction: GovernanceTransaction): AdmissionStatus;
 }
@@ -61,20 +56,18 @@ export function createGovernanceAdmission({
       const evidence = parseEvidence(transaction.bytes);
       // Evidence stays valid if it was proven before, because members may have executed more or less.
       if (evidence.kind === "refused") return malformedReason;
-      const peerVotes = versions.every((version) => book.get(version)?.peerVotes !== false);
-      return checkEvidence(evidence.value, { chainId: now.chainId, ...now.set }, { peerVotes }, crypto);
+      return checkEvidence(evidence.value, { chainId: now.chainId, ...now.set }, crypto);
     }
     const parsed = parseTransaction(transaction.bytes);
     if (parsed.kind === "refused") return malformedReason;
     const { action } = parsed.value;
-    if (versions.some((version) => book.get(version)?.knows(action) === false)) return malformedReason;
     const { epoch } = now.set;
     if (transaction.closesEpoch !== closesEpoch(action)) return "its closesEpoch flag contradicts its action";
     if ((epochOf(parsed.value) ?? epoch) !== epoch) return `it is for another epoch than ${epoch}`;
     const reason = checkSignatures(parsed.value);
     if (reason !== "" || !transaction.closesEpoch) return reason;
-    const strict = versions.flatMap((version) => book.get(version) ?? []).filter((rules) => rules.closesForChange);
-    return strict.map((rules) => checkHasEffect(rules, action)).find((why) => why !== "") ?? "";
+    const known = versions.flatMap((version) => book.get(version) ?? []);
+    return known.map((rules) => checkHasEffect(rules, action)).find((why) => why !== "") ?? "";
   }
 
   /**
@@ -102,8 +95,7 @@ export function createGovernanceAdmission({
 
   return {
     isAdmissibleInBlock: (transaction, at = height() + 1) =>
-      checkAdmissible(transaction, [versionAt(state().governance, at)]) === "",
-    anchorsTrails: (at) => book.get(versionAt(state().governance, at))?.anchorsTrails === true,
+      checkAdmissible(transaction, [versionAt(state().governance.protocol, at)]) === "",
     admissionStatus(transaction) {
       const now = state();
       if (isObsoleteTransaction(transaction.bytes, now)) return { kind: "void", reason: supersededReason };
@@ -114,7 +106,7 @@ export function createGovernanceAdmission({
         return reason === "" ? { kind: "early", chargedTo } : { kind: "void", reason };
       }
       // The transaction may have to wait until the next rules are in force, so those must permit it too.
-      const { version, next } = protocolOf(now.governance);
+      const { version, next } = now.governance.protocol;
       const reason =
         checkAdmissible(transaction, next ? [version, next.version] : [version]) ||
         (parsed.kind === "ok" ? checkSignatures(parsed.value, now.institutions) : "");

@@ -51,7 +51,6 @@ export function executeGovernance(
   if (parsed.kind === "refused") return toResult(parsed.error.reason);
   const { action, authority, sequence } = parsed.value;
   const { governance } = state;
-  if (!rules.knows(action)) return toResult("the rules in force have no such action");
   if (authority === "governance" && sequence !== governance.sequence)
     return toResult(`its sequence is ${sequence}, the chain's ${governance.sequence}`);
   const { epoch: now } = state.set;
@@ -72,11 +71,11 @@ export function executeGovernance(
 function applyEvidence(
   state: ChainState,
   bytes: Uint8Array,
-  { chainId, rules, crypto }: Pick<GovernanceContext, "chainId" | "rules" | "crypto">,
+  { chainId, crypto }: Pick<GovernanceContext, "chainId" | "crypto">,
 ): ChainState | string {
   const evidence = parseEvidence(bytes);
   if (evidence.kind === "refused") return evidence.error.reason;
-  const reason = checkEvidence(evidence.value, { chainId, ...state.set }, rules, crypto);
+  const reason = checkEvidence(evidence.value, { chainId, ...state.set }, crypto);
   if (reason !== "") return reason;
   const offender = findAccountableMember(evidence.value.blsKey, state.set);
   const { offenders } = state.set;

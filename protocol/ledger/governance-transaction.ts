@@ -145,8 +145,7 @@ export interface Governance {
   readonly operators?: readonly string[] | undefined;
   /** Number that the next transaction must carry. It counts executed transactions, granted or refused. */
   readonly sequence: number;
-  /** Absent: version 1, with no successor planned. */
-  readonly protocol?: Protocol | undefined;
+  readonly protocol: Protocol;
 }
 
 /** The authority that a transaction claims. */

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { CoverageChange, RegionCertificate } from "../consensus/types.ts";
 import { epoch, zeroDigest } from "../consensus/types.ts";
+import { minBeaconViews } from "./beacon.ts";
 import type { GenesisDocument } from "./genesis.ts";
 import {
   type ActionDocument,
@@ -158,7 +159,7 @@ describe("a rotation", () => {
 });
 
 test("a seat's owner cannot make the set grow without end: only the newest former keys are refused", () => {
-  const chain = testChain({ protocolVersion: 7 });
+  const chain = testChain();
   for (let key = 1_000; key < 1_400; key++) expect(executeActions(chain, rotate(chain, 0, { key }))).toEqual([""]);
   const { usedKeys } = chain.ledger.state.set;
   expect(usedKeys.length).toBeLessThan(420);
@@ -392,14 +393,14 @@ describe("coverage", () => {
   });
 });
 
-test("the beacon of an epoch is made from the reveals of the epoch two before; too few hash it forward", () => {
+test("the beacon of a long epoch is made from the reveals of the epoch two before; too few hash it forward", () => {
   const members: Partial<GenesisDocument> = { parameters: { minReveals: 2 } };
   const run = (first: readonly number[]) => {
     const chain = testChain(members);
     for (const byte of first) chain.execute([], {}, { reveal: new Uint8Array(96).fill(byte) });
     const beacons = [chain.ledger.epochConfig.beacon];
     for (let i = 0; i < 3; i++) {
-      chain.execute([], {}, { closing: true });
+      chain.execute([], {}, { closing: true, view: minBeaconViews });
       beacons.push(chain.ledger.epochConfig.beacon);
     }
     return beacons;

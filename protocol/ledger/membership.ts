@@ -192,7 +192,7 @@ export function slashOffenders(set: ValidatorSet, before: ValidatorSet): Validat
 const accountabilityBlocks = 64;
 
 /**
- * The same from version 7 on. Seats answer for the keys that they gave up lately, `height` being the epoch's last:
+ * Like `slashOffenders`. Seats answer for the keys that they gave up lately, `height` being the epoch's last:
  * otherwise a member could equivocate in the view of the block that gives it new keys, and go free.
  */
 export function slashAndTrackRotations(set: ValidatorSet, before: ValidatorSet, height: number): ValidatorSet {

@@ -95,25 +95,18 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
     const institution = institutions[message.institution];
     if (!institution || message.zone > zones.length) return receiptCode("unknown-institution");
     if (!authentic() || !bytesEqual(message.chainId, chainId)) return receiptCode("bad-signature");
-    const isExpired = message.expiry <= time || message.expiry > time + expiryWindow;
-    if (institution.suspended && !(isExpired && rules.expiryFirst)) return receiptCode("suspended");
-    return isExpired ? receiptCode("expired") : undefined;
+    // Expiry comes first: an expired copy of a payment that settled long ago must not be reported as "suspended".
+    if (message.expiry <= time || message.expiry > time + expiryWindow) return receiptCode("expired");
+    return institution.suspended ? receiptCode("suspended") : undefined;
   }
 
   function* executeBundle(message: PaymentMessage, messageHash: Uint8Array, authentic: () => boolean) {
     const codes = new Uint8Array(message.header.count);
     const credited = new Uint8Array(institutions.length);
     const hashes = entryHashesOf(message);
-    if (!rules.transferEntries || message.header.zone > zones.length) codes.fill(receiptCode("unknown-institution"));
+    if (message.header.zone > zones.length) codes.fill(receiptCode("unknown-institution"));
     else if (!authentic() || !bytesEqual(message.header.chainId, chainId)) codes.fill(receiptCode("bad-signature"));
-    else
-      yield* rules.transferEntries(
-        { ...common, credited, expiryFirst: rules.expiryFirst },
-        message,
-        hashes,
-        nextPosition,
-        codes,
-      );
+    else yield* rules.transferEntries({ ...common, credited }, message, hashes, nextPosition, codes);
     // A bundle with only repeated entries gets no second receipts, like any message that was executed before.
     if (codes.every((code) => code === receiptCode("repeated-message"))) return;
     const institutionOf = (account: number) => accounts.institution[account] as number;

@@ -3,8 +3,8 @@ import { restoreLedger } from "./execute.ts";
 import { minActivationDelayBlocks } from "./governance-actions.ts";
 import { type ActionDocument, buildTransaction } from "./governance-transaction.ts";
 import { createMemoryKeys } from "./memory-keys.ts";
-import { protocolOf, versionAt } from "./protocol.ts";
-import { batchOf, message, rulesOfOne, rulesOfTwo, type TestChain, testChain } from "./testing/chain.ts";
+import { versionAt } from "./protocol.ts";
+import { batchOf, message, rulesOfTwo, type TestChain, testChain } from "./testing/chain.ts";
 
 const testCrypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => true };
 const governor = { key: 0, sign: () => new Uint8Array(64) };
@@ -21,7 +21,7 @@ const half = (chain: TestChain, id: number) => batchOf(message(chain, `m${id}`, 
 test("the next rules apply on every ledger from their height on, and no sooner", () => {
   const chains = [testChain({}, { rules: rulesOfTwo }), testChain({}, { rules: rulesOfTwo })];
   const settled = chains.map((chain) => {
-    expect(protocolOf(chain.ledger.state.governance)).toEqual({ version: 1 });
+    expect(chain.ledger.state.governance.protocol).toEqual({ version: 1 });
     expect(executeAction(chain, activate(3, 500))).toBe("version 1 is in force, and 2 the next");
     expect(executeAction(chain, activate(2, 60))).toBe("at height 2 the first possible one is 66");
     expect(executeAction(chain, activate(2, 80))).toBe("");
@@ -39,7 +39,7 @@ test("the next rules apply on every ledger from their height on, and no sooner",
 });
 
 test("a release without the rules says so from the grant on, and computes no root of them", () => {
-  const chain = testChain({}, { rules: rulesOfOne });
+  const chain = testChain();
   expect(chain.ledger.unknownRules).toBeUndefined();
   expect(executeAction(chain, activate(2, 70))).toBe("");
   expect(chain.ledger.unknownRules).toEqual({ version: 2, height: 70 });
@@ -58,31 +58,17 @@ test("a release without the rules says so from the grant on, and computes no roo
   restored.value.begin(block);
   expect(restored.value.end().height).toBe(70);
   expect(restored.value.unknownRules).toBeUndefined();
-  expect(versionAt(restored.value.state.governance, 70)).toBe(2);
+  expect(versionAt(restored.value.state.governance.protocol, 70)).toBe(2);
 });
 
-test("peer keys vote from the epoch after the one in which version 6 came into force, also after a restart", () => {
-  const chain = testChain({ protocolVersion: 5 });
-  const { genesis, chainId } = chain;
-  const options = { genesis, chainId, keys: createMemoryKeys(), crypto: testCrypto };
-  const restarted = () => {
-    const ledger = restoreLedger(options, chain.ledger.snapshot(), chain.ledger.executed.root);
-    if (ledger.kind === "refused") throw new Error(ledger.error.reason);
-    return ledger.value.epochConfig;
-  };
-  const peerVotes = () => {
-    const { epochConfig } = chain.ledger;
-    expect(restarted()).toEqual(epochConfig);
-    return epochConfig.peerVotes ?? false;
-  };
-  expect(executeAction(chain, activate(6, 1 + minActivationDelayBlocks))).toBe("");
-  while (chain.ledger.executed.height < 70) chain.execute([], {}, { minutes: 0.1 });
-  expect([versionAt(chain.ledger.state.governance, 70), peerVotes()]).toEqual([6, false]);
-  chain.execute([], {}, { closing: true });
-  expect(peerVotes()).toBe(true);
-  // A later version that comes into force within an epoch changes nothing either.
-  expect(executeAction(chain, activate(7, 72 + minActivationDelayBlocks))).toBe("");
-  while (chain.ledger.executed.height < 140) chain.execute([], {}, { minutes: 0.1 });
-  expect([versionAt(chain.ledger.state.governance, 140), peerVotes()]).toEqual([7, true]);
-  expect(testChain({ protocolVersion: 6 }).ledger.epochConfig.peerVotes).toBe(true);
+test.each([
+  [16, true],
+  [17, false],
+])("in a set of %i members peer keys vote: %s", (count, expected) => {
+  const [template] = testChain().genesis.members;
+  const members = Array.from({ length: count }, (_, i) => {
+    const byte = (16 + i).toString(16);
+    return { ...template!, id: `seat-${i}`, blsKey: byte.repeat(48), peerKey: byte.repeat(32) };
+  });
+  expect(testChain({ members }).ledger.epochConfig.peerVotes === true).toBe(expected);
 });

@@ -10,7 +10,6 @@ const small = "KLNBDE33XXX";
 
 const chainOf = (): TestChain =>
   testChain({
-    protocolVersion: 4,
     institutions: testGenesis().genesis.institutions.map((each) =>
       each.bic === frankfurt ? { ...each, reachableParties: [small, "INFSC/QSWA0*"] } : each,
     ),
@@ -63,12 +62,9 @@ test("a bank that joins directly is no longer routed through another", () => {
   expect(partiesOf(chain, frankfurt)).toEqual(["INFSC/QSWA0*"]);
 });
 
-test("accounts in currencies that former releases do not know are opened by rules of this one", () => {
+test("an account may be in any ISO 4217 currency", () => {
   const account = { institution: newYork, currency: "MUR", openingBalance: 1 };
   expect(executeAction(chainOf(), { kind: "open-account", account })).toBe("");
-  expect(executeAction(testChain({ protocolVersion: 3 }), { kind: "open-account", account })).toBe(
-    "the rules in force have no such action",
-  );
 });
 
 test("the table of parties is bounded", () => {

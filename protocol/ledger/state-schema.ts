@@ -88,14 +88,14 @@ const chainState = z.strictObject({
     )
     .max(maxInstitutions),
   set: validatorSet,
-  governance: z.strictObject({ ...governance.shape, sequence: count, protocol: protocolSchema.optional() }),
+  governance: z.strictObject({ ...governance.shape, sequence: count, protocol: protocolSchema }),
   coverage: z.strictObject({ modeSeq: count, degraded: z.array(region) }),
   beacon: z.strictObject({
     current: digestSchema,
     next: digestSchema,
     mixed: digestSchema,
     reveals: count,
-    drawn: count.optional(),
+    drawn: count,
   }),
   issued: z.record(
     z.string().refine((alpha) => currencyOf(alpha) !== undefined),

@@ -165,7 +165,7 @@ test("executed keys in memory behave like a map", () => {
           if (!model.has(name)) model.set(name, { height, position });
         } else if (what === "find") expect(keys.find(kind, institution, source, 3)).toEqual(model.get(name));
         else {
-          keys.forget(height, true);
+          keys.forget(height);
           for (const [each, place] of model) if (place.height <= height) model.delete(each);
         }
       }

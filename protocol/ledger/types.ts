@@ -45,11 +45,11 @@ export interface ExecutedKeys {
   /** Adds and finds the keys of many payments, in less time. Absent if the store is as fast without. */
   column?(column: KeyColumn): ColumnKeys;
   /**
-   * Forgets the keys of blocks up to this height, which the window has left. If `atOnce`, they count as absent from now
-   * on, whatever the store still has of them: otherwise members would execute a message of that time, or one with its
-   * id, differently. Called before each block, mostly with the same height as before.
+   * Forgets the keys of blocks up to this height, which the window has left. They count as absent from now on, whatever
+   * the store still has of them: otherwise members would execute a message of that time, or one with its id,
+   * differently. Called before each block, mostly with the same height as before.
    */
-  forget(upToHeight: number, atOnce: boolean): void;
+  forget(upToHeight: number): void;
 }
 
 /** Keys of one kind, one for each payment of a message. The first begins at `offset`, each other `stride` bytes later. */

@@ -208,3 +208,23 @@ test.each<[string, BucketOptions, readonly Uint8Array[]]>([
   const opened = await openManifest(bucket.open(), manifestKey(manifest), { chainId });
   expect(opened).toMatchObject({ kind: "opened", digest: sha256Hex(encoded) });
 });
+
+test("a checkpoint of manifest version 1 is refused, and pruning leaves it untouched", async () => {
+  const store = openDirectoryStore(join(root, "version-1"));
+  const manifest = manifestAt(8, ["a"]);
+  const key = manifestKey(manifest);
+  const old = Buffer.from(encodeManifest(manifest)).toString().replace('"version":2', '"version":1');
+  await store.put(key, bytes(old));
+  await store.put(chunkKey(chunk("a").digest), bytes("a"));
+  const refusal = {
+    kind: "failed",
+    reason: "UnknownVersion",
+    message: expect.stringContaining("of version 1; this release reads 2"),
+  };
+  expect(await openManifest(store, key, { chainId })).toMatchObject(refusal);
+  expect(await pruneCheckpoints(store, { chainId, keep: 0, drop: [key], now: Number.MAX_SAFE_INTEGER })).toMatchObject(
+    refusal,
+  );
+  expect(await store.get(key, old.length + 1)).toHaveLength(old.length);
+  expect(await store.get(chunkKey(chunk("a").digest), 2)).toHaveLength(1);
+});

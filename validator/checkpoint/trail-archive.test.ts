@@ -145,10 +145,6 @@ test("records that a volume deleted before they were stored are a gap, and all o
     expect(gaps).toMatchObject([{ entry, recorded: true }]);
     expect(gaps[0]!.last).toBeGreaterThan(256 * 256);
   }
-  // An earlier release did not store that file.
-  await early!.remove(`audit/${chainId}/seat-0/000001/tile/1/000`);
-  await runArchival(early!, trailSourceOf(volume));
-  expect((await verdictOf(early!)).gaps).toHaveLength(1);
   await volume.close();
 });
 

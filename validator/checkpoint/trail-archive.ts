@@ -6,7 +6,6 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { z } from "zod";
 import { parseCheckpointSize } from "../../protocol/audit/checkpoint.ts";
-import { tilePath, tileWidth } from "../../protocol/audit/tree.ts";
 import { type Failure, failed, StoreError } from "../../protocol/checkpoint/errors.ts";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
 import { mapConcurrently, type ObjectStore, storeConcurrency, writeAndVerify } from "./object-store.ts";
@@ -64,7 +63,7 @@ async function archiveTrail(
 ): Promise<ArchiveCounts> {
   const archived = { trails: 0, files: 0, bytes: 0 };
   const folder = `audit/${chainId}/${source.name}`;
-  const before = await firstLacking(store, folder, await readCursor(store, `${folder}/archived`));
+  const before = await readCursor(store, `${folder}/archived`);
   const saveCursor = (reached: z.infer<typeof cursorSchema>) =>
     store.put(`${folder}/archived`, new TextEncoder().encode(JSON.stringify(reached)));
   let refused: { readonly trail: string; readonly key: string } | undefined;
@@ -105,8 +104,8 @@ async function archiveTrail(
     }
   } catch (error) {
     if (!(error instanceof ConnectError)) throw error;
-    // This validator keeps no trail, or its release knows none.
-    if (error.code !== Code.FailedPrecondition && error.code !== Code.Unimplemented)
+    // This validator keeps no trail.
+    if (error.code !== Code.FailedPrecondition)
       onProblem(failed("NoSource", `the audit trail of ${source.name}: ${error.rawMessage}`));
   }
   if (!refused) return archived;
@@ -127,23 +126,6 @@ async function archiveFile(store: ObjectStore, key: string, { path, content }: S
   }
   await writeAndVerify(store, key, content);
   return true;
-}
-
-/**
- * Returns where the transfer begins. Earlier releases left out the hashes above records that a validator had deleted:
- * they are asked for, because the other records cannot be verified without them.
- */
-async function firstLacking(
-  store: ObjectStore,
-  folder: string,
-  { trail, from }: z.infer<typeof cursorSchema>,
-): Promise<z.infer<typeof cursorSchema>> {
-  const full = Math.floor(from / tileWidth);
-  const stored = new Set<string>();
-  if (full > 0) for await (const { key } of store.list(`${folder}/${trail}/tile/1/`)) stored.add(key);
-  for (let tile = 0; tile < full; tile++)
-    if (!stored.has(`${folder}/${trail}/${tilePath(1, tile)}`)) return { trail, from: tile * tileWidth };
-  return { trail, from };
 }
 
 async function readCursor(store: ObjectStore, key: string): Promise<z.infer<typeof cursorSchema>> {

@@ -8,6 +8,7 @@ import { toHex } from "../../protocol/codec/bytes.ts";
 import { decodeGossip } from "../../protocol/codec/gossip.ts";
 import { strideOf } from "../../protocol/codec/payment-message.ts";
 import { sampleBundle, samplePayments } from "../../protocol/codec/testing/samples.ts";
+import { lateViews } from "../../protocol/consensus/parameters.ts";
 import { type Certificate, epoch, seatIndex, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import { type AuditLoggerOptions, createAuditLogger } from "./audit-logger.ts";
 import { createSwarm } from "./testing/swarm.ts";
@@ -95,7 +96,8 @@ test("a leader that repeats its vote before it proposes hides no proposal, and t
     },
   });
   await swarm.startAll();
-  await swarm.until(() => swarm.driver(1).services.status().view > 70, 600_000);
+  // A view's count is logged `lateViews` later, and only if another member led it.
+  await swarm.until(() => swarm.driver(1).services.status().view > lateViews + 16, 600_000);
   const { trail } = swarm.nodes[1]!.store!;
   await trail!.publish();
   const files = new Map((await Array.fromAsync(trail!.read({ trail: "", from: 0 }))).map((file) => [file.path, file]));

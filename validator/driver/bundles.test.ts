@@ -39,22 +39,19 @@ const entries: readonly MessageOptions[] = [
 ];
 
 async function startSwarm(options: Partial<Parameters<typeof createSwarm>[0]> = {}): Promise<Swarm> {
-  const swarm = createSwarm({ seed: 91, protocolVersion: 4, ...options });
+  const swarm = createSwarm({ seed: 91, ...options });
   await swarm.startAll();
   return swarm;
 }
 
-test.each([
-  [3, "failed"],
-  [4, "ok"],
-])("a member of a chain in protocol version %i that is given a batch with a bundle: %s", async (version, kind) => {
-  const swarm = await startSwarm({ protocolVersion: version });
+test("a member accepts a pushed batch with a bundle", async () => {
+  const swarm = await startSwarm();
   const { chainId, genesis } = swarm.chain;
   const { bytes } = buildBatch(0, [bundle({ chainId, genesis }, [{ message: "m", id: 1 }])]);
   const [to, from] = swarm.nodes;
   const push = encodeBatchPush({ batch: bytes, privates: [] });
   const reply = await awaitResult(swarm, from!.port.request(to!.name, "batch", push, 1_000));
-  expect(reply.kind).toBe(kind);
+  expect(reply.kind).toBe("ok");
 });
 
 test("a payment is found by its receiver alone, for any sender and kind of message", async () => {
@@ -156,8 +153,6 @@ describe("a bundle", () => {
     expect(swarm.driver(0).services.directory().institutions.length).toBe(4);
     await swarm.until(() => everyone.every((i) => swarm.driver(i).services.status().executedHeight > 5), 60_000);
     expect(await submit(swarm, 0, swarm.bundle(strangers))).toMatchObject({ kind: "refused", code: "DS0H" });
-    const third = await startSwarm({ protocolVersion: 3 });
-    expect(await submit(third, 0, third.bundle(entries))).toMatchObject({ kind: "refused", code: "FF01" });
   });
 
   test("survives a crash of all members right after it was accepted", async () => {

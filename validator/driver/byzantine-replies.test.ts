@@ -187,7 +187,7 @@ test("merely notarized blocks are not accepted on top of a checkpoint", async ()
     if (!truth.finalization) return truth;
     const ballot = { ...truth.finalization, kind: "notarize" } as const;
     const votes = allMembers.map((i) => {
-      return { ...ballot, signer: seatIndex(i), signature: swarmSigners(i).bls.signBallot(config, ballot) };
+      return { ...ballot, signer: seatIndex(i), signature: swarmSigners(i).signBallot(config, ballot) };
     });
     const made = assembleCertificate(memberKeys(config), ballot, votes);
     return { ...truth, finalization: made.kind === "assembled" ? made.certificate : undefined };

@@ -16,8 +16,6 @@ export interface ChainView {
   keysAt(institution: number, time: number): readonly Uint8Array[];
   /** Returns the ed25519 key that signs bundles for the institution; undefined if it has none or is suspended. */
   delegateOf(institution: number): Uint8Array | undefined;
-  /** As `SettlementLedger.nextRules`. */
-  readonly rules: SettlementLedger["nextRules"];
   /** Returns the name of a zone by its index in messages; index 0 is "". Undefined if the chain has no such zone. */
   zoneName(index: number): string | undefined;
   /** Longest life of a message, ms of block time. */
@@ -89,9 +87,6 @@ export function createChainView(
     delegateOf(institution) {
       const { suspended, delegate } = getInstitutions()[institution] ?? {};
       return suspended ? undefined : delegate?.key;
-    },
-    get rules() {
-      return ledger().nextRules;
     },
     zoneName: (index) => (index === 0 ? "" : ledger().state.zones[index - 1]),
     get expiryWindow() {

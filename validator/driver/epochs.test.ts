@@ -49,7 +49,8 @@ describe("epochs", () => {
 
 test.each([
   ["granted", { kind: "set-parameters", parameters: { idleInterval: 60 } }],
-  ["refused", { kind: "set-parameters", parameters: { idleInterval: -1 } }],
+  // Only execution can refuse this one. Admission refuses other invalid changes before they end an epoch.
+  ["refused", { kind: "activate-protocol", version: 2, height: 1 }],
 ] as const)("a transaction that was %s and comes again closes no other epoch", async (_, action) => {
   const swarm = createSwarm({ seed: 38, parameters: { idleInterval: 50 } });
   await swarm.startAll();
@@ -195,7 +196,15 @@ test("a learner executes to the same root and never votes; a peer that the chain
 
 test("a seat proven to equivocate has no power from the next epoch on, and settlement goes on without its region", async () => {
   const parameters = { epochBlocks: 12, idleInterval: 50, suspectAfter: 200, suspectBlocks: 5 };
-  const swarm = createSwarm({ seed: 33, parameters, twins: [3] });
+  const swarm = createSwarm({
+    seed: 33,
+    parameters,
+    twins: [3],
+    // An honest twin retires when it sees the other's signature in a certificate, possibly before they ever disagree.
+    signingGuard: (node, guard) => (node < 3 ? guard : { ...guard, lacks: () => false }),
+    // With another clock the twins' proposals differ.
+    clock: (node) => ({ offset: node === 4 ? 300 : 0 }),
+  });
   await swarm.startAll();
   const powers = (i: number) =>
     swarm
@@ -225,4 +234,23 @@ test("a seat proven to equivocate has no power from the next epoch on, and settl
   await swarm.until(() => powers(1).join() === "1,1,1,0", 10_000);
   await submitUntilSettled(swarm, 1, "again");
   await expectSameRoots(swarm, [0, 1, 2]);
+});
+
+test("seventeen members vote with BLS keys, and with peer keys once one has left", async () => {
+  const swarm = createSwarm({ seed: 34, members: 17 });
+  /** Epoch and signature length of the notarize votes on the wire. */
+  const seen = new Set<string>();
+  swarm.network.tap((_from, _to, bytes) => {
+    const gossip = decodeGossip(bytes);
+    const vote = gossip.kind === "ok" && gossip.value.kind === "vote" ? gossip.value.vote : undefined;
+    if (vote?.kind === "notarize") seen.add(`epoch ${vote.epoch}: ${vote.signature.length} bytes`);
+    return bytes;
+  });
+  await swarm.startAll();
+  await submitUntilSettled(swarm, 0, "a");
+  const members = swarm.chain.genesis.members.slice(0, 16);
+  await swarm.driver(0).services.submitGovernance(swarm.governance(0, { kind: "set-members", members }).bytes);
+  await swarm.until(() => swarm.driver(0).services.status().epoch === 1, 20_000);
+  await submitUntilSettled(swarm, 0, "b");
+  expect([...seen]).toEqual(["epoch 0: 96 bytes", "epoch 1: 64 bytes"]);
 });

@@ -59,7 +59,7 @@ test("a member that installs a checkpoint does not finalize a view that it nulli
   const nameOf = ({ kind, view, block }: Ballot) => `${kind} ${view} ${block}`;
   const votes = ({ kind, epoch, view, block }: Ballot): Vote => {
     const ballot = { kind, epoch, view, block };
-    const signature = swarm.signersOf(byzantine).bls.signBallot(swarm.genesisConfig, ballot);
+    const signature = swarm.signersOf(byzantine).signBallot(swarm.genesisConfig, ballot);
     return { ...ballot, signer: seatIndex(byzantine), signature };
   };
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { parseBatch } from "../../protocol/codec/batch.ts";
 import { minActivationDelayBlocks } from "../../protocol/ledger/governance-actions.ts";
-import type { RuleBook } from "../../protocol/ledger/rules.ts";
-import { rulesOfOne, rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
+import { type RuleBook, ruleBook } from "../../protocol/ledger/rules.ts";
+import { rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
 import { createSwarm, type Swarm } from "./testing/swarm.ts";
 import { allSettled, expectSameRoots, submitUntilAccepted, submitUntilSettled } from "./testing/swarm-helpers.ts";
 
@@ -20,7 +20,7 @@ const settledOf = async (swarm: Swarm, id: string) => {
 };
 
 test("governance brings the next rules into force at a height; a release without them says so, halts there, and its successor goes on", async () => {
-  const releases: (RuleBook | undefined)[] = [rulesOfTwo, rulesOfTwo, rulesOfTwo, rulesOfOne];
+  const releases: (RuleBook | undefined)[] = [rulesOfTwo, rulesOfTwo, rulesOfTwo, ruleBook];
   const swarm = createSwarm({ seed: 81, parameters, rules: (node) => releases[node] });
   await swarm.startAll();
   const status = (node: number) => swarm.driver(node).services.status();
@@ -62,12 +62,12 @@ test("governance brings the next rules into force at a height; a release without
   expect(failures).toEqual([]);
 });
 
-test("payments go on while a chain comes to version 8, whose batches state their private bytes", async () => {
-  const swarm = createSwarm({ seed: 83, parameters, protocolVersion: 7 });
+test("payments go on while the next version comes into force", async () => {
+  const swarm = createSwarm({ seed: 83, parameters, rules: () => rulesOfTwo });
   await swarm.startAll();
   const status = () => swarm.driver(0).services.status();
   const height = status().finalizedHeight + minActivationDelayBlocks + 16;
-  const activation = swarm.governance(0, { kind: "activate-protocol", version: 8, height });
+  const activation = swarm.governance(0, { kind: "activate-protocol", version: 2, height });
   expect(await swarm.driver(0).services.submitGovernance(activation.bytes)).toMatchObject({ kind: "accepted" });
   const order = (n: number) => ({ id: `${n}`, private: "Erika Mustermann" });
   let sent = 0;
@@ -82,16 +82,15 @@ test("payments go on while a chain comes to version 8, whose batches state their
   expect(swarm.network.penalties).toEqual([]);
   const { events, store } = swarm.nodes[0]!;
   const ordered = events.flatMap((event) => (event.kind === "block-final" ? event.batches : []));
-  const [first, last] = await Promise.all([ordered[0]!, ordered.at(-1)!].map((digest) => store!.batch(digest)));
-  expect(parseBatch(first!)).toMatchObject({ value: { privateBytes: undefined } });
+  const last = await store!.batch(ordered.at(-1)!);
   expect(parseBatch(last!)).toMatchObject({ value: { privateBytes: swarm.privateOf(order(0))!.length } });
 });
 
 test("learners that try the next rules agree with each other, beside a real execution that is as it was", async () => {
   const blocks = 16;
   // Node 6 computes the next rules differently, and node 7 does not have them.
-  const other: RuleBook = new Map([...rulesOfOne, [2, rulesOfOne.get(1)!]]);
-  const releases: Readonly<Record<number, RuleBook>> = { 4: rulesOfTwo, 5: rulesOfTwo, 6: other, 7: rulesOfOne };
+  const other: RuleBook = new Map([...ruleBook, [2, ruleBook.get(1)!]]);
+  const releases: Readonly<Record<number, RuleBook>> = { 4: rulesOfTwo, 5: rulesOfTwo, 6: other, 7: ruleBook };
   const swarm = createSwarm({
     seed: 82,
     learners: 4,

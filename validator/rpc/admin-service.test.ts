@@ -140,7 +140,7 @@ describe("a chain report", () => {
     expect(await admin.getStatus({})).toMatchObject({
       role: "waiting",
       notReady: "waits for its genesis document",
-      protocolVersions: [1, 2, 3, 4, 5, 6, 7, 8],
+      protocolVersions: [1],
     });
     expect(await refusal(admin.getChainReport({}))).toBe("Unavailable");
   });

@@ -70,7 +70,7 @@ export const logEvents = {
   "volume-format-unsupported": {
     level: "fatal",
     fields: ["path", "reason"],
-    help: "A later release wrote the volume, and this one cannot read it. The process changes nothing and exits with code 8. Start the later release.",
+    help: "The volume has a format that this release cannot read. The process changes nothing and exits with code 8. Start the release that wrote it.",
   },
   "genesis-refused": {
     level: "error",

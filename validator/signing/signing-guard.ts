@@ -79,7 +79,7 @@ const proposalOf = ({ block: { hash, header } }: Omit<Proposal, "signature">): S
 });
 
 /** The leader's ledger has already applied its rules. */
-const anyRules = { isAdmissibleInBlock: () => true, anchorsTrails: () => true };
+const anyRules = { isAdmissibleInBlock: () => true };
 
 export function createSigningGuard(signers: Signers, log: DurableStatements): SigningGuard {
   const { bls, peer } = signers;

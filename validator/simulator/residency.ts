@@ -9,7 +9,8 @@ import type { HostileWorld } from "./world.ts";
 /** Returns a function that moves the zone to other members by governance, or repeats a pending change. */
 export function createZoneMoves({ swarm, scenario, correct, isUp, log }: HostileWorld): () => Promise<void> {
   let pending: Uint8Array | undefined;
-  let sequence = 0;
+  // The protocol upgrade has taken the first number.
+  let sequence = scenario.upgrades ? 1 : 0;
   return async () => {
     const services = swarm.nodes[correct.find(isUp) ?? 0]?.driver?.services;
     if (!services || (pending && (await services.submitGovernance(pending)).kind === "accepted")) return;
@@ -18,8 +19,11 @@ export function createZoneMoves({ swarm, scenario, correct, isUp, log }: Hostile
       ...member,
       zones: zone.includes(seat) ? [zoneName] : [],
     }));
-    pending = swarm.governance(sequence++, { kind: "set-members", members }).bytes;
-    await services.submitGovernance(pending);
+    const { bytes } = swarm.governance(sequence, { kind: "set-members", members });
+    // A move that changes nothing is refused before it uses up its sequence number.
+    if ((await services.submitGovernance(bytes)).kind !== "accepted") return;
+    pending = bytes;
+    sequence += 1;
     log(`the zone is to be of ${zone.join(" ")}`);
   };
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { faultPower } from "./electorate.ts";
-import { runSeed, type SeedResult } from "./run-seed.ts";
+import { runSeed, type SeedResult, upgradeHeight } from "./run-seed.ts";
 import { drawScenario } from "./scenario.ts";
 import { strategies } from "./strategies/all.ts";
 
@@ -25,6 +25,13 @@ test.each([1, 2, 3, 4])(
   },
   20_000,
 );
+
+test("a swarm stays safe and heals while the next protocol version comes into force", async () => {
+  const verdict = await runSeed(5, { members: 4, upgrades: true });
+  expect(broken(verdict)).toBe("");
+  expect(verdict.logLines.join("\n")).toContain("protocol version 2 is granted");
+  expect(verdict.blocks).toBeGreaterThan(upgradeHeight);
+});
 
 test("a seed reproduces its run, to the last message", async () => {
   const options = { strategies: ["twins", "equivocating-leader"], members: 7, rounds: 5 };

@@ -5,6 +5,8 @@
  * bound of virtual time.
  */
 
+import { sha256 } from "../../protocol/crypto/hash.ts";
+import { minActivationDelayBlocks } from "../../protocol/ledger/governance-actions.ts";
 import { checkTrails } from "./audit-trail-check.ts";
 import { checkAll, checkSafety } from "./checkers/all.ts";
 import { healAll, injectFault, makeDiskFlaky } from "./faults.ts";
@@ -85,6 +87,7 @@ async function runFaultPhase(world: HostileWorld): Promise<void> {
   const { swarm, scenario } = world;
   const { random } = swarm.world;
   for (const node of swarm.nodes.keys()) if (node !== world.newcomer) await world.start(node);
+  if (scenario.upgrades) await scheduleUpgrade(world);
   if (scenario.aged) await ageChain(world);
   if (scenario.flakyDisk) makeDiskFlaky(world);
   const moveZone = createZoneMoves(world);
@@ -103,6 +106,23 @@ async function runFaultPhase(world: HostileWorld): Promise<void> {
     );
     for (const node of down) if (random() < 0.4) await world.start(node);
   }
+}
+
+/** First height of the invented protocol version. The margin gives the transaction time to get into a block. */
+export const upgradeHeight = minActivationDelayBlocks + 12;
+
+/** Activates the invented protocol version, and grows the chain until that is a few blocks away. */
+async function scheduleUpgrade(world: HostileWorld): Promise<void> {
+  const {
+    swarm,
+    correct: [node = 0],
+  } = world;
+  const { bytes } = swarm.governance(0, { kind: "activate-protocol", version: 2, height: upgradeHeight });
+  await swarm.driver(node).services.submitGovernance(bytes);
+  const isNear = () => (swarm.nodes[node]?.driver?.services.status().executedHeight ?? 0) >= upgradeHeight - 4;
+  await world.until(isNear, 2_000 * upgradeHeight);
+  const report = await swarm.nodes[node]?.driver?.services.chainReport(0, [sha256(bytes)]);
+  if (report?.outcomes[0]?.granted) world.log(`protocol version 2 is granted from block ${upgradeHeight} on`);
 }
 
 /** Settles messages until no correct member has the blocks of the first epoch any more. */
@@ -133,7 +153,7 @@ function submitLoad(world: HostileWorld, round: number): void {
   const message = { id: `m${round}`, institution, payments, amount, ...residency };
   world.submit(at, message);
   if (random() < 0.3) world.submit(Math.floor(random() * world.scenario.powers.length), message);
-  if (world.scenario.protocolVersion >= 4) loadBundles(world, round);
+  loadBundles(world, round);
 }
 
 /**

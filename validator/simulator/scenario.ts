@@ -16,8 +16,8 @@ export interface Scenario {
   readonly powers: readonly number[];
   /** `Crash`: no Byzantine members, and a quorum is a majority. */
   readonly faultModel: FaultModel;
-  /** Protocol version that the chain begins with. */
-  readonly protocolVersion: number;
+  /** True if governance activates an invented next protocol version, which comes into force during the faults. */
+  readonly upgrades: boolean;
   /** Strategies of the faulty members, by seat. Their power is at most F. */
   readonly faulty: ReadonlyMap<number, Strategy>;
   /** Region of each member. */
@@ -51,6 +51,7 @@ export interface ScenarioOptions {
   readonly strategies?: readonly string[];
   readonly members?: number;
   readonly rounds?: number;
+  readonly upgrades?: boolean;
 }
 
 export function drawScenario(seed: number, options: ScenarioOptions = {}): Scenario {
@@ -68,7 +69,7 @@ export function drawScenario(seed: number, options: ScenarioOptions = {}): Scena
     seed,
     powers,
     faultModel,
-    protocolVersion: createRandom(seed ^ 0x4e5)() < 0.7 ? 8 : 1,
+    upgrades: options.upgrades ?? createRandom(seed ^ 0x4e5)() < 0.05,
     faulty,
     regions: drawRegions(count, createRandom(seed ^ 0x4e61)),
     zone: drawZone({ powers, faulty }, createRandom(seed ^ 0x20e5)),

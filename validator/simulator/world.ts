@@ -3,6 +3,7 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { seatIndex } from "../../protocol/consensus/types.ts";
+import { rulesOfTwo } from "../../protocol/ledger/testing/chain.ts";
 import type { MessageOptions } from "../driver/testing/messages.ts";
 import { createSwarm, isDiskFailure, type Swarm, watchProcess } from "../driver/testing/swarm.ts";
 import { describeStatement } from "../signing/signing-record.ts";
@@ -85,7 +86,7 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
     learners: newcomer === undefined ? 0 : 1,
     parameters,
     faultModel: scenario.faultModel,
-    protocolVersion: scenario.protocolVersion,
+    rules: () => (scenario.upgrades ? rulesOfTwo : undefined),
     trails: scenario.trails,
     segmentBytes,
     ...(scenario.owned ? { owners: () => ({ owner: ownerKey }) } : {}),

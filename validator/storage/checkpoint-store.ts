@@ -91,11 +91,6 @@ export async function openCheckpoints(
     },
     save: (checkpoint: Checkpoint) => runExclusive(() => save(checkpoint)),
     hold: (wanted: Height | undefined) => runExclusive(() => hold(wanted)),
-    /** Makes the boot marker demand a checkpoint that cannot exist, so that no later opening succeeds. */
-    async demandNone() {
-      newest = Number.MAX_SAFE_INTEGER;
-      await log.requireCheckpoint(newest);
-    },
     /** Resolves when no checkpoint is being saved. */
     idle: () => working,
   };

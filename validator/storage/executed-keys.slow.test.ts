@@ -58,7 +58,7 @@ test("every key is executed once, whatever flushes, merges, forgetting and resta
       }
       if (block % 29 === 28) {
         forgotten = Math.max(0, at - 40);
-        keys.forget(forgotten, true);
+        keys.forget(forgotten);
       }
       if (block % 43 === 42 && saved) {
         disk.crash(draw);
@@ -68,7 +68,7 @@ test("every key is executed once, whatever flushes, merges, forgetting and resta
         model = new Map(saved.model);
         at = saved.at;
         forgotten = forgottenThen;
-        keys.forget(forgotten, true);
+        keys.forget(forgotten);
       }
     }
     for (const [n, height] of model) {
@@ -82,31 +82,24 @@ test("every key is executed once, whatever flushes, merges, forgetting and resta
 const salaries = (chain: TestChain, id: number, height: number) =>
   batchOf(message(chain, "salaries", [{ id }], { expiry: chain.genesis.time + (height + 1) * 60_000 }));
 
-test("before version 7 a message id can be used again once its file is deleted, from then on once the window has passed", async () => {
-  const settled: unknown[] = [];
-  for (const protocolVersion of [6, 7]) {
-    const keys = await openExecutedKeys(createSimDisk(createRandom(2)), "/k", options);
-    const chain = testChain({ expiryWindow: 60_000, protocolVersion }, { keys });
-    const pay = (id: number) => {
-      const { messages } = chain.execute([salaries(chain, id, chain.ledger.executed.height + 1)]);
-      return messages.map((message) => message.settled);
-    };
-    const first = pay(1);
-    while (chain.ledger.forgotten === 0) chain.execute([]);
-    const second = pay(2);
-    await keys.checkpoint(chain.ledger.executed.height);
-    settled.push([first, second, pay(3)]);
-  }
-  expect(settled).toEqual([
-    [[1], [], [1]],
-    [[1], [1], []],
-  ]);
+test("a message id can be used again once the window has passed, even before its file is deleted", async () => {
+  const keys = await openExecutedKeys(createSimDisk(createRandom(2)), "/k", options);
+  const chain = testChain({ expiryWindow: 60_000 }, { keys });
+  const pay = (id: number) => {
+    const { messages } = chain.execute([salaries(chain, id, chain.ledger.executed.height + 1)]);
+    return messages.map((message) => message.settled);
+  };
+  const first = pay(1);
+  while (chain.ledger.forgotten === 0) chain.execute([]);
+  const second = pay(2);
+  await keys.checkpoint(chain.ledger.executed.height);
+  expect([first, second, pay(3)]).toEqual([[1], [1], []]);
 });
 
 test("a member that has restarted executes messages from before the window like the others", async () => {
   const disk = createSimDisk(createRandom(2));
   const keys = await openExecutedKeys(disk, "/k", options);
-  const chain = testChain({ expiryWindow: 60_000, protocolVersion: 7 }, { keys });
+  const chain = testChain({ expiryWindow: 60_000 }, { keys });
   const old = salaries(chain, 1, 1);
   chain.execute([old]);
   while (chain.ledger.executed.height < 4_090) chain.execute([]);
@@ -137,13 +130,13 @@ test("a peer's keys replace those of the same name that it has forgotten", async
   const here = await openExecutedKeys(createSimDisk(createRandom(4)), "/k", options);
   const there = await openExecutedKeys(createSimDisk(createRandom(5)), "/k", options);
   for (const keys of [here, there]) add(keys, 1, 1);
-  here.forget(2, true);
+  here.forget(2);
   add(here, 1, 3);
   await here.checkpoint(3);
   const exported = here.export(3)!;
   for (let again = 0; again < 2; again++)
     for (let part = 0; part < exported.parts; part++) await there.import(await exported.part(part), 3, 2);
-  there.forget(2, true);
+  there.forget(2);
   expect([find(there, 1), there.size]).toEqual([{ height: 3, position: 1 }, 2]);
 });
 
@@ -245,7 +238,7 @@ test("unreferenced files are removed, and pruning bounds the disk", async () => 
     if (at % 20 === 0) {
       await keys.checkpoint(at);
       await keys.release(at - 20);
-      keys.forget(at - 50, true);
+      keys.forget(at - 50);
     }
     most = Math.max(most, disk.used);
   }
@@ -271,7 +264,7 @@ test("however many keys come and go, looking up a new one seldom reads a file", 
   // The table is written with each checkpoint before it is full, as on a quiet chain.
   for (let at = 1; at <= 300; at++) {
     for (let i = 0; i < 60; i++) add(keys, 60 * at + i, at);
-    keys.forget(at - 14, true);
+    keys.forget(at - 14);
     await keys.checkpoint(at);
     await keys.release(at - 1);
   }

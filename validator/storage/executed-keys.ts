@@ -97,9 +97,7 @@ export async function openExecutedKeys(
   const one = new Uint32Array(lookupKeyWords);
   /** The table that is being written to a file. */
   let frozen: KeyTable | undefined;
-  /** Height up to which keys are deleted after the next checkpoint. */
-  let forgettable = 0;
-  /** Height up to which keys count as absent, whether they are deleted or not. */
+  /** Height up to which keys count as absent. They are deleted after the next checkpoint. */
   let forgotten = 0;
   let working: Promise<unknown> = Promise.resolve();
 
@@ -183,7 +181,7 @@ export async function openExecutedKeys(
     const manifest = { height, forgotten: runs.forgotten, seed, segments };
     files.pinned.set(height, manifest);
     // A restart executes from the checkpoint and needs the keys again, so they go only after its manifest is made.
-    runs.forget(forgettable);
+    runs.forget(forgotten);
     // A quiet chain never fills the table and has a file for each checkpoint.
     await merge();
     return encodeManifest(manifest);
@@ -198,7 +196,6 @@ export async function openExecutedKeys(
     frozen = undefined;
     await runs.restore(manifest);
     // The ledger says before its next block what it forgets.
-    forgettable = 0;
     forgotten = 0;
     files.pinned.set(manifest.height, manifest);
   }
@@ -225,9 +222,8 @@ export async function openExecutedKeys(
         find: (i) => (canBeKey(kind, institutions[i]!) ? find(keys, wordOf(i)) : undefined),
       };
     },
-    forget: (upToHeight, atOnce) => {
-      forgettable = Math.max(forgettable, upToHeight);
-      if (atOnce) forgotten = forgettable;
+    forget: (upToHeight) => {
+      forgotten = Math.max(forgotten, upToHeight);
     },
     get size() {
       return all.reduce((sum, { keys }) => sum + keys, table.count + (frozen?.count ?? 0));

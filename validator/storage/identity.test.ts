@@ -45,7 +45,7 @@ test("keys whose log is gone are retired, and a log whose keys are gone is no id
   });
 });
 
-test("keys that have signed what their log does not know stay retired, for releases that do not know why as well", async () => {
+test("keys that have signed what their log does not know stay retired", async () => {
   const disk = createSimDisk(createRandom(6));
   await openIdentity(disk, "/v", random);
   const store = unwrapStore(await openStore(disk, "/v", options));
@@ -53,8 +53,6 @@ test("keys that have signed what their log does not know stay retired, for relea
   expect(await store.retire("an old copy")).toEqual(fault);
   disk.crash(createRandom(7));
   expect(await openStore(disk, "/v", options)).toEqual({ kind: "fault", fault });
-  await disk.remove("/v/identity/outdated");
-  expect(await openStore(disk, "/v", options)).toMatchObject({ kind: "fault", fault: { kind: "missing" } });
 });
 
 test("a damaged key is reported, never replaced", async () => {

@@ -157,8 +157,6 @@ export function createLogIndex(): LogIndex {
         case "settled":
         case "proposal":
           return recoverable.keep(decoded, location.segment);
-        case "region-ballot":
-          return;
         case "block":
           return addBlock(decoded.block, location);
         case "final":

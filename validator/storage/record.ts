@@ -1,12 +1,6 @@
 /** Encodes the payload of each kind of log record (docs/internals/storage.md), with blocks and certificates canonical. */
 import { decodeBlock, encodeBlock, headerLength } from "../../protocol/codec/block.ts";
-import {
-  decodeCertificate,
-  encodeCertificate,
-  regionKindOf,
-  voteKindCode,
-  voteKindOf,
-} from "../../protocol/codec/certificate.ts";
+import { decodeCertificate, encodeCertificate, voteKindCode, voteKindOf } from "../../protocol/codec/certificate.ts";
 import type { Ballot, Block, Certificate, Digest, Height } from "../../protocol/consensus/types.ts";
 import { digest, epoch, height, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { Record } from "./framing.ts";
@@ -33,8 +27,6 @@ export const privatePrefix = 72;
 /** Content of a record, without the bytes of batches and private payloads. */
 export type DecodedRecord =
   | { readonly kind: "ballot"; readonly ballot: Ballot }
-  /** A vote on a region, as earlier releases wrote it. Ignored. */
-  | { readonly kind: "region-ballot" }
   | { readonly kind: "proposal"; readonly proposal: Extract<Entry, { kind: "proposal" }>["proposal"] }
   | { readonly kind: "block"; readonly block: Block }
   | { readonly kind: "certificate"; readonly certificate: Certificate }
@@ -92,8 +84,7 @@ export function encodePrivate(message: string, sealed: Uint8Array, after: number
 
 /**
  * Notes that the audit trail needs after a crash are stored in the log as private payloads that belong to no message.
- * Releases without audit trails can read and drop them. Their name is these 24 bytes and the number of the first entry,
- * u64.
+ * Their name is these 24 bytes and the number of the first entry, u64.
  */
 const notesName = Buffer.from("notes of the audit trail");
 const notesPrefix = Buffer.concat([Buffer.alloc(8), notesName], privatePrefix);
@@ -117,7 +108,6 @@ export function decodeRecord(kind: number, payload: Uint8Array): DecodedRecord |
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
   switch (kind) {
     case recordKind.ballot: {
-      if (regionKindOf(bytes[0] ?? 0)) return { kind: "region-ballot" };
       const ballot = decodeBallot(bytes);
       return ballot && { kind: "ballot", ballot };
     }

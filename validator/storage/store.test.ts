@@ -379,7 +379,7 @@ test("pruning bounds the disk, keeps what is needed, and survives a restart", as
         proof: undefined,
         parts: [new Uint8Array(100)],
       });
-      store.keys.forget(at - 50, true);
+      store.keys.forget(at - 50);
       await store.keys.flush();
       await store.keys.merge();
       await store.prune(height(at - 10));

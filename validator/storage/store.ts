@@ -199,10 +199,7 @@ function createStore(parts: Parts): Store {
     stageKeys: parts.stageKeys,
     retire: async (reason) => {
       try {
-        const fault = await parts.markOutdated(reason);
-        // Releases that do not know the mark refuse to open because of a missing checkpoint.
-        await checkpoints.demandNone();
-        return fault;
+        return await parts.markOutdated(reason);
       } catch (error) {
         throw asStorageFault(error, directory);
       }

@@ -48,7 +48,7 @@ async function hasPublished(disk: Disk, folder: string): Promise<boolean> {
 const auditorFile = "auditor.pub";
 const normalized = (key: string) => createPublicKey(key).export({ type: "spki", format: "pem" }).toString();
 
-/** Trails of earlier releases do not say for which auditor they are, so another one begins. */
+/** Returns whether the trail was begun for this auditor. If not, another trail begins. */
 async function isForAuditor(disk: Disk, folder: string, auditorKey: string | undefined): Promise<boolean> {
   const known = await readFile(disk, `${folder}/${auditorFile}`);
   const isOpen = await disk.exists(`${folder}/first.key`);

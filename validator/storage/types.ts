@@ -132,8 +132,7 @@ export interface Store {
   saveHandover(epoch: number, bytes: Uint8Array): Promise<void>;
   /**
    * Retires the keys permanently, because they signed something that this log does not have. From now on no opening
-   * succeeds, not even by earlier releases. Returns the fault that openings report. Rejects with `StorageFaultError`
-   * when the disk fails.
+   * succeeds. Returns the fault that openings report. Rejects with `StorageFaultError` when the disk fails.
    */
   retire(reason: string): Promise<StorageFault>;
   /**

@@ -3,10 +3,10 @@ import { createRandom } from "../../lib/random.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { checkVolumeFormat } from "./volume-format.ts";
 
-const earlier = { reads: 1, writes: 1 };
+const earlier = { oldest: 1, reads: 1, writes: 1 };
 /** A release that reads the next format and writes the current one. */
-const between = { reads: 2, writes: 1 };
-const later = { reads: 2, writes: 2 };
+const between = { oldest: 1, reads: 2, writes: 1 };
+const later = { oldest: 1, reads: 2, writes: 2 };
 
 test("adjacent releases take each other's volumes, both ways; one further back leaves the volume as it is", async () => {
   const disk = createSimDisk(createRandom(1));
@@ -19,6 +19,16 @@ test("adjacent releases take each other's volumes, both ways; one further back l
   expect(await opens(earlier)).toMatch(/^the volume has format 2, this release reads up to 1: start the release/);
   expect(disk.operations).toBe(before);
   expect(await opens(later)).toBe("");
+});
+
+test("a volume of format 1 is refused and left untouched", async () => {
+  const disk = createSimDisk(seeded(4));
+  await checkVolumeFormat(disk, "/v", earlier);
+  const before = disk.operations;
+  expect(await checkVolumeFormat(disk, "/v")).toMatch(
+    /^the volume has format 1, this release reads 2 and converts nothing/,
+  );
+  expect(disk.operations).toBe(before);
 });
 
 test("a format file without a valid number is refused", async () => {

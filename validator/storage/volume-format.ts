@@ -1,6 +1,6 @@
 /**
  * The format of a volume: a number in the file `format` that says what a release must know to read the volume. It is
- * checked before anything else, so that a volume written by a later release is left alone and not taken for damaged.
+ * checked before anything else, so that a volume of another format is left alone and not taken for damaged.
  *
  * A release writes only formats that the release before it can read: a new format is read one release before it is
  * written.
@@ -8,8 +8,8 @@
 import { replaceFile } from "./boot-marker.ts";
 import type { Disk } from "./disk.ts";
 
-/** Formats of this release. */
-export const volumeFormats = { reads: 1, writes: 1 };
+/** This release reads the formats from `oldest` to `reads`. */
+export const volumeFormats = { oldest: 2, reads: 2, writes: 2 };
 
 /**
  * Returns why this release must not touch the volume, as a sentence; "" if it may. The file then names the format that
@@ -19,6 +19,8 @@ export async function checkVolumeFormat(disk: Disk, directory: string, formats =
   const path = `${directory}/format`;
   const found = (await disk.exists(path)) ? await readFormat(disk, path) : 0;
   if (found === undefined) return `${path} names no format`;
+  if (found > 0 && found < formats.oldest)
+    return `the volume has format ${found}, this release reads ${formats.oldest} and converts nothing: start the build that wrote it, or begin a new chain on empty volumes`;
   if (found > formats.reads)
     return `the volume has format ${found}, this release reads up to ${formats.reads}: start the release that wrote it, or one after it`;
   // The number is never lowered, because what a later release wrote stays on the volume.

@@ -44,7 +44,7 @@ const recordsOfView = 17;
 
 /** Writes at least `records` records for each of the members 0 and 1. */
 export function writeLongTrails(records: number, write: (member: number, file: TrailFile) => void): LongTrails {
-  const swarm = createSwarm({ seed: 1, protocolVersion: 5 });
+  const swarm = createSwarm({ seed: 1 });
   const config = swarm.genesisConfig;
   const keys = memberKeys(config);
   const { chainId, epoch, anchor, members } = config;
@@ -60,7 +60,7 @@ export function writeLongTrails(records: number, write: (member: number, file: T
   const finalize = ({ hash, header }: Block): Certificate => {
     const ballot: Ballot = { kind: "finalize", epoch, view: header.view, block: hash };
     const votes = members.map((_, i) => {
-      return { ...ballot, signer: seatIndex(i), signature: swarm.signersOf(i).bls.signBallot(config, ballot) };
+      return { ...ballot, signer: seatIndex(i), signature: swarm.signersOf(i).signBallot(config, ballot) };
     });
     const made = assembleCertificate(keys, ballot, votes);
     if (made.kind === "bad") throw new Error("a member's signature is none");

@@ -34,7 +34,7 @@ export const zoned = { id: "in the zone", payments: 2, zone: 1, private: "Erika 
 /** Runs four members that settle payments and publish their trails; one is killed in between. */
 export async function recordTrails(): Promise<RecordedTrails> {
   const zones = [["EU"], ["EU"], ["EU"], []];
-  const swarm = createSwarm({ seed: 93, protocolVersion: 5, trails: true, zones, parameters: { idleInterval: 50 } });
+  const swarm = createSwarm({ seed: 93, trails: true, zones, parameters: { idleInterval: 50 } });
   const publish = () => Promise.all(swarm.nodes.map(({ store }) => store?.trail?.publish()));
   const height = () => swarm.driver(0).services.status().finalizedHeight;
   await swarm.startAll();

@@ -82,7 +82,7 @@ const celSame = (now: string, before: string) =>
   `has(${now}) == has(${before}) && (!has(${now}) || ${now} == ${before})`;
 
 /**
- * CEL for the lists of a genesis with their entries' defaults filled in, because former definitions stored them. An
+ * CEL for the lists of a genesis with their entries' defaults filled in, so that spelling one out is no change. An
  * empty certificate subject is none at all; an absent one is the swarm's.
  */
 function celEntries(genesis: string): readonly string[] {

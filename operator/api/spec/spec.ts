@@ -18,7 +18,7 @@ export const spec = z.strictObject({
     description:
       "Container image of validators and gateways; on the devnet, the digest of a program bundle. If unset, new pods run the operator's own image; an upgrade of the operator replaces no running validator.",
   }),
-  protocolVersion: z.int().min(1).max(1_000).default(8).meta({
+  protocolVersion: z.int().min(1).max(1_000).default(1).meta({
     description:
       "Version of the rules by which payments are executed. The chain starts with it; later, governance can only raise it, at a chosen height.",
   }),

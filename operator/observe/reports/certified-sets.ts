@@ -2,7 +2,6 @@
 import type { CoverageState } from "../../../protocol/consensus/types.ts";
 import type { Governance } from "../../../protocol/ledger/governance-transaction.ts";
 import type { TrustedSet } from "../../../protocol/ledger/proof-report.ts";
-import { protocolOf } from "../../../protocol/ledger/protocol.ts";
 import type { CertifiedSets } from "../../plan/snapshot.ts";
 import type { LightClient } from "./light-client.ts";
 
@@ -18,7 +17,7 @@ export function certifiedSets(
 ): CertifiedSets {
   const known = cache.get(trusted);
   const [coverage, under] = [lightClient.coverage(), lightClient.governance()];
-  const protocol = under && protocolOf(under.governance);
+  const protocol = under?.governance.protocol;
   if (known?.coverage === coverage && known.protocol === protocol && known.operatorKey === operatorKey)
     return known.sets;
   const sets = buildSets(trusted, coverage, protocol, operatorKey);

@@ -56,8 +56,8 @@ function observeRegion(region: ModelRegion): Objects {
       const up = nodeOf(region, node)?.state === "up";
       return {
         version: podVersion(model),
-        announced: undefined,
-        placing: undefined,
+        announced: "",
+        placing: "",
         refused: undefined,
         ...pod,
         node: node === "" ? undefined : node,

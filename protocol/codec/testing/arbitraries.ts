@@ -179,10 +179,7 @@ export const messages: fc.Arbitrary<PaymentMessage> = anyOf(fc.nat(0xffff));
 export const batches: fc.Arbitrary<Batch> = fc
   .nat(0xffff)
   .chain((zone) =>
-    fc.tuple(
-      fc.array(anyOf(fc.constant(zone)), { minLength: 1, maxLength: 4 }),
-      fc.option(fc.nat(maxBatchPrivateBytes), { nil: undefined }),
-    ),
+    fc.tuple(fc.array(anyOf(fc.constant(zone)), { minLength: 1, maxLength: 4 }), fc.nat(maxBatchPrivateBytes)),
   )
   .map(([parts, privateBytes]) => buildBatch(parts[0]?.header.zone ?? 0, parts, undefined, privateBytes));
 

@@ -90,7 +90,7 @@ export const emptyBlock: Block = sealBlock(
   { batches: [], governance: [], coverage: [] },
   undefined,
 );
-/** A block with a trail head, as from protocol version 5 on. */
+/** A block with a trail head. */
 export const anchoringBlock: Block = sealBlock(
   { ...header, trail: { trail: 2, size: 70_001, root: sequentialDigest(0xe0) } },
   sampleBody,
@@ -151,9 +151,9 @@ const checkedBundle = checkMessage(
 if (checkedBundle.kind === "refused") throw new Error(checkedBundle.error.reason);
 export const sampleBundle: PaymentMessage = checkedBundle.value;
 
-export const sampleBatch: Batch = buildBatch(1, [
-  samplePayments,
-  sampleMessage("MSG-2", sampleRecords.slice(0, 1), new Uint8Array(32)),
-]);
-/** The same messages in a batch that states its private bytes, as from protocol version 8 on. */
-export const statingBatch: Batch = buildBatch(1, sampleBatch.messages, sampleBatch.hashes, 700_000);
+export const sampleBatch: Batch = buildBatch(
+  1,
+  [samplePayments, sampleMessage("MSG-2", sampleRecords.slice(0, 1), new Uint8Array(32))],
+  undefined,
+  700_000,
+);

@@ -64,12 +64,10 @@ export function testGenesis(changes: Partial<GenesisDocument> = {}): {
   return parsed;
 }
 
-/** The rules of a release that knows only protocol version 1. */
-export const rulesOfOne: RuleBook = new Map([...ruleBook].slice(0, 1));
 /** The same rules with a second version that differs in one point: every message is all or nothing. */
 export const rulesOfTwo: RuleBook = new Map([
-  ...rulesOfOne,
-  ...[...rulesOfOne.values()].map((rules) => [2, { ...rules, transferEach: transferAll }] as const),
+  ...ruleBook,
+  ...[...ruleBook.values()].map((rules) => [2, { ...rules, transferEach: transferAll }] as const),
 ]);
 
 export interface TestChain {
@@ -84,6 +82,7 @@ export interface TestChain {
       readonly minutes?: number;
       readonly reveal?: Uint8Array;
       readonly closing?: boolean;
+      readonly view?: number;
       /** Whether messages are signed, or a function that is asked for each. */
       readonly authentic?: boolean | (() => boolean);
     },
@@ -122,7 +121,11 @@ export function testChain(
     genesis,
     chainId,
     blocks,
-    execute(batches, body = {}, { minutes = 1, reveal, closing = false, authentic = true } = {}) {
+    execute(
+      batches,
+      body = {},
+      { minutes = 1, reveal, closing = false, authentic = true, view: at = blocks.length + 1 } = {},
+    ) {
       time += minutes * 60_000;
       const previous = blocks.at(-1);
       const references = batches.map((batch) => ({
@@ -134,7 +137,7 @@ export function testChain(
       const header = {
         chainId,
         epoch: epoch(ledger.epochConfig.epoch),
-        view: view(blocks.length + 1),
+        view: view(at),
         height: height(blocks.length + 1),
         parentView: view(blocks.length),
         parent: previous?.hash ?? chainId,
@@ -213,7 +216,7 @@ export const delegate = seed(77, 32);
 export function delegating(perPaymentLimit = 1_000_000_000, perDayLimit?: number): Partial<GenesisDocument> {
   const limits = ["EUR", "USD"].map((currency) => ({ currency, perPaymentLimit, perDayLimit }));
   const institutions = bics.map((bic, i) => ({ bic, key: seed(200 + i, 32), delegate: { key: delegate, limits } }));
-  return { protocolVersion: 4, institutions };
+  return { institutions };
 }
 
 /** A payment in a message of its own. */

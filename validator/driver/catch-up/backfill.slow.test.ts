@@ -60,7 +60,6 @@ const lying = tamperWithReplies((index, protocol, truth) => {
 test("payments stay provable after log pruning, and on a validator that started from a later checkpoint", async () => {
   const swarm = createSwarm({
     seed: 51,
-    protocolVersion: 4,
     learners: 1,
     segmentBytes: 1 << 14,
     parameters: { epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 },

@@ -143,7 +143,6 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
     const transfer = beginTransfer(options, peer);
     const reply = await transfer("fetch-blocks", request);
     const found = reply && decodeBlocks(reply);
-    // Releases that do not know outcomes send only blocks.
     if (stopped || found?.kind !== "ok" || found.value.outcomes.length === 0) return { kind: "refused" };
     const { blocks, outcomes } = found.value;
     // A checkpoint is of a final block. Until that is settled, which may take until a region is back, the peer gives

@@ -321,7 +321,6 @@ function verifyReplyFinalization(
   // A certificate of another epoch cannot be verified here, and is no sign of misbehaviour.
   if (last?.header.epoch !== keys().config.epoch) return undefined;
   const verified = verifyFinalization(keys(), last, finalization);
-  // An earlier release may lack some of the carriers after an epoch's last block.
-  if (!verified && !last.header.closing) penalizePeer(peer, "blocks that no finalization makes final");
+  if (!verified) penalizePeer(peer, "blocks that no finalization makes final");
   return verified;
 }

@@ -8,7 +8,6 @@ import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import type { SettlementLedger } from "../../../protocol/ledger/execute.ts";
 import { createMemoryKeys } from "../../../protocol/ledger/memory-keys.ts";
-import { protocolOf } from "../../../protocol/ledger/protocol.ts";
 import { decodeSnapshot } from "../../../protocol/ledger/snapshot.ts";
 import type { ExecutedKeys, Ledger } from "../../../protocol/ledger/types.ts";
 import type { Store } from "../../storage/types.ts";
@@ -74,7 +73,7 @@ export function createRehearsal(options: RehearsalOptions): Rehearsal {
     const { governance } = ledger.state;
     fork = undefined;
     // Only learners try new rules, because voting members have no time to spare.
-    if (membership().self !== undefined || protocolOf(governance).version >= version) return;
+    if (membership().self !== undefined || governance.protocol.version >= version) return;
     const content = decodeSnapshot(ledger.snapshot());
     if (content.kind === "refused") throw new Error(content.error.reason);
     const state = { ...content.value.state, governance: { ...governance, protocol: { version } } };
@@ -124,8 +123,8 @@ function createKeysOverlay(keys: ExecutedKeys, upTo: number): ExecutedKeys {
       return own.add(kind, institution, source, offset, height, position);
     },
     find: (...key) => own.find(...key) ?? before(...key),
-    forget(upToHeight, atOnce) {
-      if (atOnce) forgotten = upToHeight;
+    forget(upToHeight) {
+      forgotten = upToHeight;
     },
   };
 }

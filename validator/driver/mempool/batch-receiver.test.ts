@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { createCooperativeScheduler, runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
-import { buildBatch, maxBatchPrivateBytes } from "../../../protocol/codec/batch.ts";
+import { buildBatch } from "../../../protocol/codec/batch.ts";
 import { messageHash } from "../../../protocol/codec/payment-message.ts";
 import { encodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
 import { encodePrivatePayload } from "../../../protocol/codec/private-payload.ts";
@@ -10,7 +10,8 @@ import { createSimClock, createSimWorld } from "../../simulator/ports/sim-clock.
 import type { StoredBatch } from "./batch-cache.ts";
 import { type BatchReceiverOptions, createBatchReceiver, matchPrivatePayloads } from "./batch-receiver.ts";
 
-const batch = buildBatch(samplePayments.header.zone, [samplePayments]);
+const privateLength = encodePrivatePayload(samplePrivate).length;
+const batch = buildBatch(samplePayments.header.zone, [samplePayments], undefined, privateLength);
 const pushOf = (items: typeof samplePrivate) => ({
   batch: batch.bytes,
   privates: [{ message: messageHash(samplePayments.bytes), content: encodePrivatePayload(items) }],
@@ -86,32 +87,30 @@ test("a batch is charged with its private payloads, unless a final block has it 
   expect(late.charged).toEqual([]);
 });
 
-/** The chain from protocol version 8 on. */
-const stating = { chain: () => ({ zoneName: () => "EU", rules: { statesPrivate: true }, keysAt: () => [], time: 0 }) };
-const privateLength = encodePrivatePayload(samplePrivate).length;
-const statingBatch = (bytes: number) => buildBatch(batch.zone, batch.messages, batch.hashes, bytes);
-
-test("a batch costs the same inside and outside its zone; one that does not state its private bytes costs the most", async () => {
+test("a batch costs the same inside and outside its zone", async () => {
+  const chain = () => ({ zoneName: () => "EU", keysAt: () => [], time: 0 });
+  const { bytes } = batch;
   const { privates } = pushOf(samplePrivate);
-  const charged = async (storesZone: boolean, { bytes } = statingBatch(privateLength)) => {
+  const charged = async (storesZone: boolean) => {
     const membership = () => ({ storesZone: () => storesZone, peerOf: () => "a", seatOf: () => seatIndex(1) });
-    const one = createTestReceiver(undefined, { ...stating, membership });
+    const one = createTestReceiver(undefined, { chain, membership });
     await one.receivePushed(seatIndex(1), encodeBatchPush({ batch: bytes, privates: storesZone ? privates : [] }));
     return one.charged;
   };
   expect(await charged(true)).toEqual([batch.bytes.length + privateLength]);
   expect(await charged(false)).toEqual([batch.bytes.length + privateLength]);
-  expect(await charged(false, batch)).toEqual([batch.bytes.length + maxBatchPrivateBytes]);
 });
 
-test("a batch may state its private bytes only from version 8 on, and brings no more than it states", async () => {
-  const pushed = (bytes: number, changes?: object) => {
-    const push = encodeBatchPush({ ...pushOf(samplePrivate), batch: statingBatch(bytes).bytes });
-    return createTestReceiver(undefined, changes).receivePushed(seatIndex(1), push);
+test("a batch brings no more private bytes than it states", async () => {
+  const pushed = (stated: number) => {
+    const { bytes } = buildBatch(batch.zone, batch.messages, batch.hashes, stated);
+    return createTestReceiver().receivePushed(
+      seatIndex(1),
+      encodeBatchPush({ ...pushOf(samplePrivate), batch: bytes }),
+    );
   };
-  expect(await pushed(privateLength)).toMatchObject({ kind: "refused", byzantine: false });
-  expect(await pushed(privateLength, stating)).toEqual({ kind: "held" });
-  expect(await pushed(privateLength - 1, stating)).toMatchObject({ kind: "refused", byzantine: true });
+  expect(await pushed(privateLength)).toEqual({ kind: "held" });
+  expect(await pushed(privateLength - 1)).toMatchObject({ kind: "refused", byzantine: true });
 });
 
 test("a leader's account is not charged for a batch that comes after its block is final", async () => {

@@ -4,10 +4,10 @@
  */
 
 import type { CooperativeScheduler } from "../../../lib/async/cooperative-scheduler.ts";
-import { type Batch, checkBatchInSteps, maxBatchPrivateBytes } from "../../../protocol/codec/batch.ts";
+import { type Batch, checkBatchInSteps } from "../../../protocol/codec/batch.ts";
 import { toHex } from "../../../protocol/codec/bytes.ts";
 import type { Decoded } from "../../../protocol/codec/decode-result.ts";
-import { creditBundle, type PaymentMessage } from "../../../protocol/codec/payment-message.ts";
+import type { PaymentMessage } from "../../../protocol/codec/payment-message.ts";
 import { type BatchPush, decodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
 import { decodePrivatePayload, hasPrivatePayload, matchesMessage } from "../../../protocol/codec/private-payload.ts";
 import type { State } from "../../../protocol/consensus/state.ts";
@@ -107,8 +107,7 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
     from: SeatIndex | undefined,
   ): Promise<ReceiveResult> {
     if (!read.inside) return storeBatch(read, [], from);
-    if (lengthOf(payloads) > (read.batch.privateBytes ?? Number.POSITIVE_INFINITY))
-      return byzantine("more private bytes than the batch states");
+    if (lengthOf(payloads) > read.batch.privateBytes) return byzantine("more private bytes than the batch states");
     const found = await inSteps(from, matchPrivatePayloads(read.batch, payloads));
     if (found === "false") return byzantine("private payloads that are not those committed to");
     // The author has them. It is not at fault: across epochs this member, or the author itself, may not be in the zone.
@@ -123,7 +122,7 @@ export function createBatchReceiver(options: BatchReceiverOptions): BatchReceive
   ): Promise<ReceiveResult> {
     const { batch, zone, payer } = read;
     const { digest } = batch;
-    if (!chargeQuota(options, read, privates)) return quotaExceeded;
+    if (!chargeQuota(options, read)) return quotaExceeded;
     const stored: StoredBatch = { batch, authenticUnder: batch.messages.map(() => undefined) };
     const wasHere = batches.lacks(batch.digest) !== undefined;
     const storing = batches.store(stored, privates);
@@ -186,23 +185,16 @@ function admitBatch(
   const zone = chain().zoneName(batch.zone);
   // The author may have executed more blocks than this member, so this is not its fault.
   if (zone === undefined) return retryLater("a residency zone that is not known here");
-  const { rules } = chain();
-  if (!rules?.statesPrivate && batch.privateBytes !== undefined)
-    return retryLater("a batch in a layout that the rules in force here do not know");
-  if (!rules?.transferEntries && batch.messages.some(({ header }) => header.kind === creditBundle))
-    return retryLater("a bundle, which the rules in force here do not know");
   return { batch, zone, inside: membership().storesZone(zone) };
 }
 
 /** Charges a batch to its payer, or to the leader that proposed it. Returns false if the payer's quota is exhausted. */
-function chargeQuota(
-  { quotas, state, chain }: BatchReceiverOptions,
-  { batch, payer, leader }: AdmittedBatch,
-  privates: readonly PrivatePart[],
-): boolean {
+function chargeQuota({ quotas, state }: BatchReceiverOptions, { batch, payer, leader }: AdmittedBatch): boolean {
   // A final block may have the batch already. Nothing would end the charge then.
   if (state().finalBatches.has(batch.digest)) return true;
-  const bytes = batch.bytes.length + Math.max(privateBytesOf(batch, chain()), lengthOf(privates));
+  // Private bytes count also where only others store them. Members of a residency zone would otherwise charge a leader
+  // outside it for what it could not see.
+  const bytes = batch.bytes.length + batch.privateBytes;
   if (payer !== undefined) return quotas.charge(payer, batch.digest, bytes);
   if (leader !== undefined) quotas.chargeLeader(leader, batch.digest, bytes);
   return true;
@@ -210,14 +202,6 @@ function chargeQuota(
 
 const lengthOf = (privates: readonly Pick<PrivatePart, "content">[]): number =>
   privates.reduce((sum, { content }) => sum + content.length, 0);
-
-/**
- * Returns the private bytes for which a batch is charged, also where only others keep them: members of a residency zone
- * would otherwise charge a leader outside it for what it could not see. Once batches state them, one that does not
- * counts as the largest.
- */
-const privateBytesOf = ({ privateBytes }: Batch, { rules }: Pick<ChainView, "rules">): number =>
-  privateBytes ?? (rules?.statesPrivate ? maxBatchPrivateBytes : 0);
 
 /**
  * Verifies signatures in the background, during the disk write and until the batch is executed. Not awaited: a block

@@ -45,7 +45,6 @@ function sealer(changes: { readonly inFlight?: number; readonly hasCapacity?: ()
     inFlight: changes.inFlight ?? 4,
     batchBytes: 512 * 1024,
     batchPayments: 100,
-    chain: () => ({ rules: undefined }),
     hasCapacity: changes.hasCapacity ?? (() => true),
     sealed: (sealed) => made.push(sealed),
   });

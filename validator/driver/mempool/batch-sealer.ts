@@ -7,7 +7,6 @@
 import { FairQueue } from "../../../lib/async/fair-queue.ts";
 import { type Batch, batchHeaderLength, buildBatch } from "../../../protocol/codec/batch.ts";
 import { creditBundle } from "../../../protocol/codec/payment-message.ts";
-import type { ChainView } from "../chain-view.ts";
 import type { Clock } from "../ports.ts";
 import type { PendingSubmission } from "./submission-queue.ts";
 
@@ -31,7 +30,6 @@ export interface SealerOptions {
   readonly inFlight: number;
   readonly batchBytes: number;
   readonly batchPayments: number;
-  readonly chain: () => Pick<ChainView, "rules">;
   /** Returns whether another batch may be made. While it may not, messages gather in fewer, fuller batches. */
   readonly hasCapacity: () => boolean;
   readonly sealed: (sealed: SealedBatch) => void;
@@ -85,15 +83,15 @@ const plus = (one: Size, other: Size, times = 1): Size => ({
   privateBytes: one.privateBytes + times * other.privateBytes,
 });
 
-function batchOf(entries: readonly PendingSubmission[], { rules }: Pick<ChainView, "rules">): Batch {
+function batchOf(entries: readonly PendingSubmission[]): Batch {
   const messages = entries.map(({ submission }) => submission.message);
   const hashes = entries.map(({ submission }) => submission.hash);
-  const stated = rules?.statesPrivate ? entries.reduce((sum, entry) => sum + sizeOf(entry).privateBytes, 0) : undefined;
+  const stated = entries.reduce((sum, entry) => sum + sizeOf(entry).privateBytes, 0);
   return buildBatch(messages[0]?.header.zone ?? 0, messages, hashes, stated);
 }
 
 export function createSealer(options: SealerOptions): Sealer {
-  const { clock, inFlight, batchBytes, batchPayments, chain, hasCapacity, sealed } = options;
+  const { clock, inFlight, batchBytes, batchPayments, hasCapacity, sealed } = options;
   /** Lanes by zone and kind, because a batch has one zone. The one whose last batch is the oldest comes first. */
   const lanes = new Map<string, Lane>();
   let scheduled = false;
@@ -134,7 +132,7 @@ export function createSealer(options: SealerOptions): Sealer {
       lanes.set(name, lane);
       lane.outstanding += 1;
       const entries = dequeueBatch(lane);
-      const batch = batchOf(entries, chain());
+      const batch = batchOf(entries);
       for (const entry of entries) entry.batch = batch.digest;
       sealed({ batch, zone: lane.zone, entries });
     }

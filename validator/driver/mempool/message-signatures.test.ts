@@ -4,7 +4,6 @@ import { ed25519Signer, verifyEd25519 } from "../../../lib/keys/ed25519.ts";
 import { buildBatch } from "../../../protocol/codec/batch.ts";
 import { buildMessage, checkMessage, messageKey, recordLength } from "../../../protocol/codec/payment-message.ts";
 import { buildTransaction } from "../../../protocol/ledger/governance-transaction.ts";
-import { ruleBook } from "../../../protocol/ledger/rules.ts";
 import { testChain } from "../../../protocol/ledger/testing/chain.ts";
 import { createChainView } from "../chain-view.ts";
 import { isAuthentic } from "./message-signatures.ts";
@@ -18,7 +17,6 @@ test("a signature by an institution's previous key is valid until that key expir
     { institutions: [{ bic, key: keyOf(1) }], accounts: [], governance: { threshold: 1, keys: [keyOf(9)] } },
     {
       crypto: { verifyEd25519, verifyBls: () => true, provesPossession: () => true },
-      rules: new Map([[1, ruleBook.get(3)!]]),
     },
   );
   const view = createChainView(

@@ -43,7 +43,7 @@ test("announced batches are charged to their announcer, together with those that
 });
 
 test("a zone's private payloads count towards their author's quota outside the zone too", async () => {
-  const swarm = createSwarm({ seed: 1, limits, protocolVersion: 8, zones: [[], ["EU"], ["EU"], ["EU"]] });
+  const swarm = createSwarm({ seed: 1, limits, zones: [[], ["EU"], ["EU"], ["EU"]] });
   await swarm.startAll();
   const [outside, , , maker] = swarm.nodes;
   // Nothing is ordered meanwhile.

@@ -112,7 +112,6 @@ function validateInstitutionMessage({ header }: PaymentMessage, { chain, wall, m
 
 /** Execution validates each entry. A signer that is not a delegate of any entry's institution is not admitted. */
 function validateDelegate({ header, records }: PaymentMessage, { chain }: IngressContext) {
-  if (!chain.rules?.transferEntries) return refuse("FF01", "the chain's protocol version knows no bundles");
   const signs = institutionsOf(records)
     .values()
     .some((institution) => {

@@ -112,7 +112,8 @@ describe("back-pressure", () => {
 test("a message that came by another member is accepted once a block has it, whatever that member says of others", async () => {
   const swarm = createSwarm({
     seed: 37,
-    limits: { acceptTimeoutMs: 1_000 },
+    // Only two members hold the batch, and each view of the other two idles for a second.
+    limits: { acceptTimeoutMs: 10_000 },
     // The last member's batches reach only the first one.
     port: (node, port) => ({
       ...port,
@@ -133,11 +134,11 @@ test("a message that came by another member is accepted once a block has it, wha
   // The author's announcement claims that the others hold the batch, too.
   await swarm.world.runFor(100);
   const again = swarm.submit(0, message);
-  await swarm.until(() => again.result !== undefined, 2_000);
+  await swarm.until(() => again.result !== undefined, 11_000);
   expect(again.result).toMatchObject({ kind: "not-ready" });
   const late = swarm.submit(0, message);
   swarm.network.tap((_from, _to, bytes) => bytes);
-  await swarm.until(() => late.result !== undefined, 5_000);
+  await swarm.until(() => late.result !== undefined, 11_000);
   expect(late.result).toMatchObject({ kind: "accepted" });
   expect(swarm.nodes[0]!.events.some((event) => event.kind === "block-final" && event.payments > 0)).toBe(true);
 });

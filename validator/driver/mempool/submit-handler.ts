@@ -78,7 +78,6 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
   const sealer = createSealer({
     ...limits,
     clock,
-    chain,
     inFlight: limits.batchesInFlight,
     hasCapacity: () => dissemination.size < maxBatchesPerMember(membership().seats.length) / 2,
     sealed: (sealed) => void publishBatch(sealed),

@@ -43,8 +43,8 @@ test("a report leads from genesis to the set, the governance set and the outcome
   expect(crypto.verifyCertificate(before.final!.finalization, first.config)).toBe(true);
 
   const granted = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 400 } });
-  const learners = [{ id: "seat-0", peerKey: "ab".repeat(32) }];
-  const refused = swarm.governance(1, { kind: "set-learners", learners });
+  // Only execution can refuse this one, so it gets into a block and has an outcome.
+  const refused = swarm.governance(1, { kind: "activate-protocol", version: 3, height: 500 });
   const hashes = [granted, refused].map(({ bytes }) => sha256(bytes));
   for (const [i, { bytes }] of [granted, refused].entries()) {
     await swarm.driver(0).services.submitGovernance(bytes);
@@ -58,12 +58,12 @@ test("a report leads from genesis to the set, the governance set and the outcome
   expect(header.epoch).toBe(2);
   const second = follow(first, after);
   expect(second.config.epoch).toBe(2);
-  expect(second.set).toMatchObject({ parameters: { idleInterval: 400 }, learners: [] });
+  expect(second.set).toMatchObject({ parameters: { idleInterval: 400 } });
   expect(crypto.verifyCertificate(finalization, second.config)).toBe(true);
   const outcomes = after.outcomes.map(({ hash, granted: said, reason }) => ({ hash: Buffer.from(hash), said, reason }));
   expect(outcomes).toEqual([
     { hash: hashes[0], said: true, reason: "" },
-    { hash: hashes[1], said: false, reason: "two of the swarm share a name or a key" },
+    { hash: hashes[1], said: false, reason: "version 1 is in force, and 2 the next" },
   ]);
   for (const { hash, granted: said, receipt } of after.outcomes) {
     expect(provesOutcome(header, { hash, granted: said }, receipt)).toBe(true);

@@ -24,7 +24,7 @@ test("a final block that the disk does not have is not claimed", async () => {
 });
 
 test.each([
-  ["fits a frame with its private payloads", undefined, 0, 1],
+  ["fits a frame with its private payloads", 1_000_000, 0, 1],
   ["has no more private payloads than the batch states", 500_000, 0, 0],
   ["has all that fit if its block is old", 500_000, 7, 1],
 ])("whatever a batch contains, the answer is made in small steps and %s", async (_, stated, at, given) => {

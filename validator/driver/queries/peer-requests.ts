@@ -95,7 +95,7 @@ export function createPeerRequestHandler(
     const zone = chain().zoneName(parsed.value.zone);
     if (zone === undefined || !(seat === undefined ? zone === "" : membership().inZone(seat, zone))) return [];
     const parts: { message: Uint8Array; content: Uint8Array }[] = [];
-    let remainingBytes = (of === undefined ? parsed.value.privateBytes : undefined) ?? limits.batchPrivateBytes;
+    let remainingBytes = of === undefined ? parsed.value.privateBytes : limits.batchPrivateBytes;
     // A faulty member's batch may have the same message many times.
     for (const [name, message] of new Map(parsed.value.hashes.map((hash) => [toHex(hash), hash]))) {
       const content = await store.privatePayload(name, of);

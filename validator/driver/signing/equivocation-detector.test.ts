@@ -93,13 +93,13 @@ test.each(Object.keys(lies))(
 /**
  * Members that compare what the Byzantine member signed in one view. `found`: their evidence and penalties against it.
  */
-function createDetectors(protocolVersion = 1) {
-  const { genesisConfig: config, chain, signersOf } = createSwarm({ seed: 52, protocolVersion });
+function createDetectors() {
+  const { genesisConfig: config, chain, signersOf } = createSwarm({ seed: 52 });
   const keys = memberKeys(config);
   const at = { epoch: epoch(0), view: view(1) };
   const signedVote = (byte: string, kind: VoteKind = "notarize") => {
     const ballot = { ...at, kind, block: digest(byte.repeat(32)) };
-    return { ...ballot, signer: seatIndex(byzantine), signature: signersOf(byzantine).bls.signBallot(config, ballot) };
+    return { ...ballot, signer: seatIndex(byzantine), signature: signersOf(byzantine).signBallot(config, ballot) };
   };
   const found: string[] = [];
   const passedOn: Statement[] = [];
@@ -182,7 +182,7 @@ function signedWith(nonce: bigint, seed: Uint8Array, message: Uint8Array): Uint8
 }
 
 test("a vote that its member signs repeatedly is relayed once", () => {
-  const { config, one, signedVote, found, passedOn } = createDetectors(6);
+  const { config, one, signedVote, found, passedOn } = createDetectors();
   one.certified({ ...signedVote("aa"), signers: [] });
   const message = ballotBytes(config.chainId, signedVote("bb"));
   for (const nonce of [1n, 2n, 3n])

@@ -1,6 +1,6 @@
 /**
  * Keeps evidence on the volume, because all members may restart before a block has it. The log stores it as a private
- * payload that belongs to no message: earlier releases can read and drop that, and pruning removes it.
+ * payload that belongs to no message, so that pruning removes it.
  */
 import { toHex } from "../../../protocol/codec/bytes.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";

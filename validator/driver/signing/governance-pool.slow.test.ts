@@ -129,7 +129,7 @@ test("an owner who signed for every epoch ahead leaves others the time to sign f
 });
 
 test("a bank that floods requests is throttled, and crowds out neither evidence nor another bank", async () => {
-  const swarm = createSwarm({ seed: 45, parameters, protocolVersion: 5 });
+  const swarm = createSwarm({ seed: 45, parameters });
   await swarm.startAll();
   const answers = await Promise.all(Array.from({ length: 66 }, (_, n) => submit(swarm, buildKeyRotation(swarm, 0, n))));
   expect(answers.filter(({ kind }) => kind === "accepted")).toHaveLength(64);
@@ -159,7 +159,7 @@ test("evidence convicts its member even if all validators restart before a block
 });
 
 test("requests that a Byzantine member sends to one member only are relayed, so that it times out on no leader", async () => {
-  const swarm = createSwarm({ seed: 48, protocolVersion: 6 });
+  const swarm = createSwarm({ seed: 48 });
   await swarm.startAll();
   await swarm.world.runFor(1_000);
   const [lonely, byzantine] = [swarm.nodes[0]!, swarm.nodes[3]!];

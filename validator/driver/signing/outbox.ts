@@ -17,7 +17,7 @@ import { measureStage } from "./stage-timing.ts";
 export interface OutboxOptions
   extends Pick<
     DriverContext,
-    "clock" | "signingGuard" | "observe" | "keys" | "membership" | "ledger" | "state" | "feed" | "onFatal"
+    "clock" | "signingGuard" | "observe" | "keys" | "membership" | "state" | "feed" | "onFatal"
   > {
   readonly network: Pick<Network, "broadcast">;
   readonly guard: DiskGuard;
@@ -36,8 +36,7 @@ export interface Outbox {
 }
 
 export function createOutbox(options: OutboxOptions): Outbox {
-  const { clock, network, guard, signingGuard, auditLogger, observe, keys, membership, ledger, state, feed, store } =
-    options;
+  const { clock, network, guard, signingGuard, auditLogger, observe, keys, membership, state, feed, store } = options;
   let tail: Promise<void> = Promise.resolve();
   /** Block written with the newest ballots, so that it is not written twice. */
   let written: Digest | undefined;
@@ -104,7 +103,7 @@ export function createOutbox(options: OutboxOptions): Outbox {
     const { self } = membership();
     if (self === undefined) return;
     syncFinalizedView();
-    const trail = ledger().anchorsTrails(header.height) ? store.trail?.head : undefined;
+    const trail = store.trail?.head;
     const anchoring = trail ? { ...header, trail } : header;
     const block = sealBlock(anchoring, body, reveal ? signingGuard.reveal(keys().config, header) : undefined);
     const sign = unwrapAdmission(signingGuard.proposal(keys(), { block, finalization }));

@@ -91,7 +91,7 @@ describe("an intact volume signs again", () => {
     const swarm = await restarted(
       async ({ genesisConfig: { epoch }, signersOf, genesisConfig }) => {
         const ballot = { kind: "nullify", epoch, view: view(9_999), block: zeroDigest } as const;
-        const signature = signersOf(3).bls.signBallot(genesisConfig, ballot);
+        const signature = signersOf(3).signBallot(genesisConfig, ballot);
         const vote: Vote = { ...ballot, signer: seatIndex(subject), signature };
         const certificate = { ...ballot, signers: [0, 1, subject].map(seatIndex), signature };
         return encodeSigned([
@@ -104,7 +104,13 @@ describe("an intact volume signs again", () => {
     expect(swarm.nodes[subject]?.retired).toBe("");
   });
 
-  test("among members of releases that do not know the question", async () => {
-    await restarted(() => Promise.reject(new Error("private payloads come with their batches")), [0, 1, 3]);
+  test("only after a quorum has answered: an error is no answer", async () => {
+    let refusals = 0;
+    const refuse = (swarm: Swarm) => votesOf(swarm) > 0 && refusals++ < 9;
+    await restarted(
+      (swarm) => (refuse(swarm) ? Promise.reject(new Error("busy")) : Promise.resolve(encodeSigned([]))),
+      [0, 1, 3],
+    );
+    expect(refusals).toBeGreaterThan(10);
   });
 });

@@ -51,11 +51,6 @@ const retryIntervalMs = 500;
 const maxInFlight = 4;
 /** Number of rounds after which missing answers are reported. */
 const overdueAfterRounds = 10;
-/**
- * Answer of the previous release, which does not know this request. It counts like an answer that holds nothing, which
- * a Byzantine member could give as well.
- */
-const notKnown = "private payloads come with their batches";
 
 export function createStaleStateCheck(options: StaleStateCheckOptions): StaleStateCheck {
   const { clock, network, signingGuard, keys, membership, state, store, guard, voting } = options;
@@ -97,7 +92,7 @@ export function createStaleStateCheck(options: StaleStateCheckOptions): StaleSta
 
   /** Processes an answer. Returns false to ask again: there was none, or it names an epoch not begun here. */
   function processReply(reply: Reply): boolean {
-    if (reply.kind === "failed") return reply.failure.message === notKnown;
+    if (reply.kind === "failed") return false;
     const signed = decodeSigned(reply.bytes);
     let isComplete = true;
     for (const message of signed.kind === "ok" ? signed.value : []) {

@@ -72,8 +72,6 @@ export interface SwarmOptions {
   readonly store?: (node: number, store: Store) => Store;
   /** Rules known to a node's release; absent: this release's. */
   readonly rules?: (node: number) => RuleBook | undefined;
-  /** Protocol version that the chain begins with; absent: 1. */
-  readonly protocolVersion?: number;
   /** True if nodes keep audit trails. The test publishes them itself. */
   readonly trails?: boolean;
   /** Protocol version that learners try. */
@@ -403,11 +401,10 @@ function genesisOf(options: SwarmOptions, keys: Keys, start: number): GenesisDoc
     zones: [...new Set(options.zones?.flat() ?? [])],
     parameters: options.parameters ?? {},
     governance: { threshold: 1, keys: [bytesToHex(governor.publicKey)] },
-    protocolVersion: options.protocolVersion,
     institutions: institutions.map((signer, i) => ({
       bic: `QSW${"ABCD"[i]}DEFFXXX`,
       key: bytesToHex(signer.publicKey),
-      ...((options.protocolVersion ?? 1) >= 4 && { delegate: { key: bytesToHex(delegate.publicKey), limits } }),
+      delegate: { key: bytesToHex(delegate.publicKey), limits },
     })),
     accounts: institutions.map((_, i) => ({
       institution: `QSW${"ABCD"[i]}DEFFXXX`,

@@ -6,7 +6,7 @@ import { type Scenario, Violation } from "../violation.ts";
 export const fullPool: Scenario = {
   name: "full-pool",
   async run(seed) {
-    const harness = createHarness({ seed, protocolVersion: 5, parameters: { idleInterval: 50 } });
+    const harness = createHarness({ seed, parameters: { idleInterval: 50 } });
     const { swarm } = harness;
     await swarm.startAll();
     const { services } = swarm.driver(0);

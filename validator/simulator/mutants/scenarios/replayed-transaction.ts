@@ -14,16 +14,19 @@ export const replayedTransaction: Scenario = {
     });
     const { swarm } = harness;
     await swarm.startAll();
-    const change = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 60 } });
-    await swarm.driver(0).services.submitGovernance(change.bytes);
     const epoch = () => Math.max(...harness.correct.map((member) => swarm.driver(member).services.status().epoch));
-    await harness.until(() => epoch() > 0, 5_000, "liveness", "the change ends the epoch");
+    // After the second change the first would have an effect again, so only its sequence number stands against it.
+    for (const [sequence, idleInterval] of [60, 70].entries()) {
+      const change = swarm.governance(sequence, { kind: "set-parameters", parameters: { idleInterval } });
+      await swarm.driver(0).services.submitGovernance(change.bytes);
+      await harness.until(() => epoch() > sequence, 5_000, "liveness", "the change ends the epoch");
+    }
     const ids = Array.from({ length: 8 }, (_, i) => `m${i}`);
     for (const [i, id] of ids.entries()) {
       harness.pay(id, i % 3);
       await harness.runFor(100);
     }
-    if (epoch() > 1) throw new Violation("an epoch ends for a change", `one change, and epoch ${epoch()}`);
+    if (epoch() > 2) throw new Violation("an epoch ends for a change", `two changes, and epoch ${epoch()}`);
     await harness.settled(ids, 20_000, "liveness");
   },
 };

@@ -1,0 +1,31 @@
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pino } from "pino";
+import { expect, onTestFinished, test } from "vitest";
+import { openGateway } from "./gateway.ts";
+import { parseConfig } from "./runtime/config.ts";
+
+test.each([
+  ["an unnumbered format", "served.json", '["QSWBFRPPXXX"]'],
+  ["format 2", "format", "2\n"],
+  ["an unknown format", "format", "two"],
+])("a data directory of %s is refused and left untouched", async (found, file, content) => {
+  const dataDir = await mkdtemp(join(tmpdir(), "gateway-"));
+  onTestFinished(() => rm(dataDir, { recursive: true }));
+  await mkdir(join(dataDir, "intake"));
+  await writeFile(join(dataDir, file), content);
+  const parsed = parseConfig({
+    listen: { port: 8443 },
+    validators: [{ seat: "a", url: "http://127.0.0.1:1" }],
+    institutions: [{ bic: "QSWADEFF", keyFile: "key" }],
+    dataDir,
+  });
+  if (parsed.kind === "invalid") throw new Error(parsed.message);
+  expect(await openGateway(parsed.config, pino({ level: "silent" }))).toEqual({
+    kind: "invalid",
+    message: expect.stringContaining(`${dataDir} has data of ${found}, and this release reads only format 1`),
+  });
+  expect((await readdir(dataDir, { recursive: true })).sort()).toEqual([file, "intake"].sort());
+  expect(await readFile(join(dataDir, file), "utf8")).toBe(content);
+});

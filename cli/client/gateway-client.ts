@@ -1,7 +1,7 @@
 /** Sends files to a gateway and follows their status until it is final. */
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
-import { agentName, parseDate } from "../../gateway/iso20022/fields.ts";
+import { agentName } from "../../gateway/iso20022/fields.ts";
 import type { Transaction } from "../../gateway/iso20022/message.ts";
 import { parseCreditTransfer } from "../../gateway/iso20022/parse.ts";
 import { deriveUetr } from "../../gateway/iso20022/uetr.ts";
@@ -42,8 +42,8 @@ export function readCreditTransfer(content: Uint8Array): ParsedFile {
   if (institution === undefined)
     return { kind: "unreadable", institution, reason: "The file names no instructing agent." };
   const messageId = group.messageId ?? "";
-  const derived = ({ transactionId = "", debtorAgent, settlementDate = group.settlementDate }: Transaction): string =>
-    deriveUetr(agentName(institution), transactionId, debtorAgent, parseDate(settlementDate ?? ""));
+  const derived = ({ transactionId = "", debtorAgent }: Transaction): string =>
+    deriveUetr(agentName(institution), transactionId, debtorAgent);
   return {
     kind: "file",
     institution,

@@ -11,6 +11,7 @@ import {
   buildTransaction,
   closesEpoch,
 } from "./governance-transaction.ts";
+import { ruleBook } from "./rules.ts";
 import { type TestChain, testChain } from "./testing/chain.ts";
 
 const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));
@@ -75,10 +76,10 @@ describe("an operator", () => {
     ];
     const { state } = chain.ledger;
     expect(money.map((action) => executeAsOperator(chain, action))).toEqual(
-      money.map(({ kind }) => `${kind} is the governance set's to executeAsOperator for`),
+      money.map(({ kind }) => `${kind} is the governance set's to ask for`),
     );
     expect(chain.ledger.state.issued).toEqual(state.issued);
-    // A new action has to be added to one of these lists, which decides who may executeAsOperator for it.
+    // A new action has to be added to one of these lists, which decides who may ask for it.
     const validators = ["set-members", "rotate-seat", "delegate-seat", "change-learners", "set-learners"];
     const others = [...validators, "set-parameters", "activate-protocol"];
     const kinds = actionSchema.options.map(({ shape }) => shape.kind.value);
@@ -166,7 +167,7 @@ describe("an institution's key", () => {
   test("authorizes actions for that institution only", () => {
     const chain = chainOf();
     const fund: ActionDocument = { kind: "fund", institution: bic, currency: "EUR", amount: 1 };
-    expect(byBank(chain, fund, 11)).toBe("fund is the governance set's to executeAsOperator for");
+    expect(byBank(chain, fund, 11)).toBe("fund is the governance set's to ask for");
     expect(closesEpoch(next(11, 12))).toBe(false);
   });
 });
@@ -212,21 +213,10 @@ describe("an institution's delegate", () => {
 });
 
 test("rules that lack an action refuse it, and no block may carry it", () => {
-  const chain = testChain({ governance, institutions, accounts }, { crypto });
-  const unknown: readonly ActionDocument[] = [
-    { kind: "rotate-institution", bic, currentKey: keyOf(11), key: keyOf(12), overlapSeconds: 0 },
-    { kind: "set-governance", threshold: 1, keys: [keyOf(governor)], operators: [] },
-    { kind: "route-parties", parties: ["KLNBDE33XXX"], through: bic },
-    { kind: "delegate-institution", bic },
-    {
-      kind: "add-institution",
-      institution: { bic: "QSWBUS33XXX", key: keyOf(12), delegate: { key: keyOf(13), limits: [] } },
-    },
-  ];
-  for (const action of unknown) {
-    const transaction = governed(chain, action);
-    expect(chain.ledger.isAdmissibleInBlock(transaction)).toBe(false);
-    expect(chain.ledger.admissionStatus(transaction)).toMatchObject({ kind: "void" });
-    expect(answer(chain, transaction)).toBe("the rules in force have no such action");
-  }
+  const older = { ...ruleBook.get(1)!, knows: ({ kind }: Action) => kind !== "route-parties" };
+  const chain = testChain({ governance, institutions, accounts }, { crypto, rules: new Map([[1, older]]) });
+  const transaction = governed(chain, { kind: "route-parties", parties: ["KLNBDE33XXX"], through: bic });
+  expect(chain.ledger.isAdmissibleInBlock(transaction)).toBe(false);
+  expect(chain.ledger.admissionStatus(transaction)).toMatchObject({ kind: "void" });
+  expect(answer(chain, transaction)).toBe("the rules in force have no such action");
 });

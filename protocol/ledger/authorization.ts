@@ -14,7 +14,7 @@ import {
 
 /** The part of chain state on which authority depends. */
 export interface Authorities {
-  readonly governance: Governance;
+  readonly governance: Omit<Governance, "protocol">;
   readonly set: Pick<ValidatorSet, "members" | "owners">;
   /** Absent if unknown here. An institution's signature is then checked at execution. */
   readonly institutions?: readonly InstitutionState[] | undefined;
@@ -178,7 +178,7 @@ export function epochOf({ authority, action, sequence }: ParsedTransaction): num
  */
 export function isStaleTransaction(
   bytes: Uint8Array,
-  now: { readonly governance: Governance; readonly set: { readonly epoch: number } },
+  now: { readonly governance: Omit<Governance, "protocol">; readonly set: { readonly epoch: number } },
 ): boolean {
   const parsed = parseTransaction(bytes);
   if (parsed.kind === "refused") return false;

@@ -61,6 +61,7 @@ export function createGovernanceAdmission({
     const parsed = parseTransaction(transaction.bytes);
     if (parsed.kind === "refused") return malformedReason;
     const { action } = parsed.value;
+    if (versions.some((version) => book.get(version)?.knows(action) === false)) return malformedReason;
     const { epoch } = now.set;
     if (transaction.closesEpoch !== closesEpoch(action)) return "its closesEpoch flag contradicts its action";
     if ((epochOf(parsed.value) ?? epoch) !== epoch) return `it is for another epoch than ${epoch}`;

@@ -51,6 +51,7 @@ export function executeGovernance(
   if (parsed.kind === "refused") return toResult(parsed.error.reason);
   const { action, authority, sequence } = parsed.value;
   const { governance } = state;
+  if (!rules.knows(action)) return toResult("the rules in force have no such action");
   if (authority === "governance" && sequence !== governance.sequence)
     return toResult(`its sequence is ${sequence}, the chain's ${governance.sequence}`);
   const { epoch: now } = state.set;

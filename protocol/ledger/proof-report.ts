@@ -94,7 +94,7 @@ export function readFinalHeader(
 const governanceState = z.strictObject({
   ...genesisSchema.shape.governance.shape,
   sequence: z.int().nonnegative(),
-  protocol: protocolSchema.optional(),
+  protocol: protocolSchema,
 });
 
 /** Returns the governance set under the header's root; undefined if the root does not commit to these bytes. */

@@ -4,6 +4,7 @@
  */
 import { transferEntries } from "./bundle-entries.ts";
 import { applyGovernanceAction } from "./governance-actions.ts";
+import type { Action } from "./governance-transaction.ts";
 import { transferAll, transferEach } from "./transfers.ts";
 
 export interface Rules {
@@ -13,11 +14,19 @@ export interface Rules {
   /** Executes the entries of a bundle. */
   readonly transferEntries: typeof transferEntries;
   readonly govern: typeof applyGovernanceAction;
+  /** Returns false for actions that a later version adds. A transaction with such an action is invalid. */
+  readonly knows: (action: Action) => boolean;
 }
 
 export type RuleBook = ReadonlyMap<number, Rules>;
 
-const version1: Rules = { transferEach, transferAll, transferEntries, govern: applyGovernanceAction };
+const version1: Rules = {
+  transferEach,
+  transferAll,
+  transferEntries,
+  govern: applyGovernanceAction,
+  knows: () => true,
+};
 
 /** All protocol versions known to this release. */
 export const ruleBook: RuleBook = new Map([[1, version1]]);

@@ -13,7 +13,7 @@ function forge(swarm: Swarm, original: Uint8Array, content: Uint8Array): void {
   const copy = checkMessage(forged);
   if (copy.kind === "refused") throw new Error(copy.error.reason);
   const push = encodeBatchPush({
-    batch: buildBatch(0, [copy.value]).bytes,
+    batch: buildBatch(0, [copy.value], undefined, content.length).bytes,
     privates: [{ message: messageHash(forged), content }],
   });
   const [faulty, ...others] = swarm.nodes.toReversed();

@@ -12,8 +12,18 @@ import { submitAndAwait, submitUntilAccepted, submitUntilSettled } from "./testi
 
 const status = (swarm: Swarm, index = 0) => swarm.driver(index).services.status();
 
-test("invented batches delay no payment, and their author is reported", async () => {
-  const swarm = createByzantineSwarm(3, indexFilling, { seed: 1 });
+test("invented batches delay payments only in their author's own views, and it is reported", async () => {
+  // The author may be drawn several times in a row, with doubling timeouts, so only the others' views have a bound.
+  let honestViewsMs = 0;
+  let current = { leader: 3, since: 0 };
+  const swarm: Swarm = createByzantineSwarm(3, indexFilling, {
+    seed: 1,
+    observe(node, event) {
+      if (node !== 0 || event.kind !== "consensus" || event.event.kind !== "entered-view") return;
+      if (current.leader !== 3) honestViewsMs += swarm.world.now() - current.since;
+      current = { leader: event.event.leader, since: swarm.world.now() };
+    },
+  });
   await swarm.startAll();
   const named = () =>
     swarm.nodes[0]!.events.flatMap((event) =>
@@ -22,7 +32,9 @@ test("invented batches delay no payment, and their author is reported", async ()
   // Sixteen of its blocks name as many batches as the index has room for.
   for (let i = 0; i < 100 && named().length < 18; i++) {
     await submitUntilAccepted(swarm, i % 3, `m${i}`, 1);
-    await swarm.until(() => swarm.settled(0) > i, 1_000);
+    honestViewsMs = 0;
+    await swarm.until(() => swarm.settled(0) > i, 20_000);
+    expect(honestViewsMs).toBeLessThan(150);
   }
   expect(named().length).toBeGreaterThanOrEqual(18);
   expect(new Set(named())).toEqual(new Set([3]));

@@ -30,7 +30,7 @@ const cache = new WeakMap<
   TrustedSet,
   {
     readonly coverage: CoverageState;
-    readonly protocol: Governance["protocol"];
+    readonly protocol: Governance["protocol"] | undefined;
     readonly operatorKey: string;
     readonly sets: CertifiedSets;
   }
@@ -39,7 +39,7 @@ const cache = new WeakMap<
 function buildSets(
   { set }: TrustedSet,
   coverage: CoverageState,
-  protocol: Governance["protocol"],
+  protocol: Governance["protocol"] | undefined,
   operatorKey: string,
 ): CertifiedSets {
   const { epoch, members, learners, owners, parameters, requiredRegions } = set;

@@ -112,8 +112,7 @@ describe("back-pressure", () => {
 test("a message that came by another member is accepted once a block has it, whatever that member says of others", async () => {
   const swarm = createSwarm({
     seed: 37,
-    // Only two members hold the batch, and each view of the other two idles for a second.
-    limits: { acceptTimeoutMs: 10_000 },
+    limits: { acceptTimeoutMs: 1_000 },
     // The last member's batches reach only the first one.
     port: (node, port) => ({
       ...port,
@@ -134,13 +133,17 @@ test("a message that came by another member is accepted once a block has it, wha
   // The author's announcement claims that the others hold the batch, too.
   await swarm.world.runFor(100);
   const again = swarm.submit(0, message);
-  await swarm.until(() => again.result !== undefined, 11_000);
+  await swarm.until(() => again.result !== undefined, 2_000);
   expect(again.result).toMatchObject({ kind: "not-ready" });
-  const late = swarm.submit(0, message);
   swarm.network.tap((_from, _to, bytes) => bytes);
-  await swarm.until(() => late.result !== undefined, 11_000);
-  expect(late.result).toMatchObject({ kind: "accepted" });
-  expect(swarm.nodes[0]!.events.some((event) => event.kind === "block-final" && event.payments > 0)).toBe(true);
+  const isFinal = () => swarm.nodes[0]!.events.some((event) => event.kind === "block-final" && event.payments > 0);
+  // Only two members hold the batch, and a view of the other two idles for as long as a client waits.
+  for (let attempt = 0; attempt < 20 && !isFinal(); attempt++) {
+    const late = swarm.submit(0, message);
+    await swarm.until(() => late.result !== undefined, 2_000);
+    expect(late.result).toMatchObject({ kind: isFinal() ? "accepted" : "not-ready" });
+  }
+  expect(isFinal()).toBe(true);
 });
 
 test("a message that a member shows the others without its private payload is taken by each of them", async () => {

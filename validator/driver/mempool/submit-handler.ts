@@ -71,7 +71,7 @@ function ingressContext({ membership, chain, clock, limits }: SubmitHandlerOptio
 }
 
 export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandler {
-  const { clock, observe, runCooperatively, membership, chain, submissions, index, dissemination, limits } = options;
+  const { clock, observe, runCooperatively, membership, submissions, index, dissemination, limits } = options;
   const admission = createAdmission(options);
   /** Clients whose message is in another member's batch, by batch. */
   const foreignBatchWaiters = new Map<Digest, (() => void)[]>();

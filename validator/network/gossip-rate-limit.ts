@@ -18,9 +18,11 @@ interface RateWindow {
 }
 
 export interface GossipRateLimiter {
+  /** Returns the member or learner whose peer id has this multihash; undefined if it is not listed. */
+  nameOf(id: Uint8Array): PeerName | undefined;
   /** Returns whether the signature of a message deserves a check. `id`: its author, as the message names it. */
   admits(id: Uint8Array, frame: Uint8Array): boolean;
-  /** Counts a message whose signature is its author's. */
+  /** Counts a message whose author is authenticated. */
   count(id: Uint8Array, frame: Uint8Array): void;
 }
 
@@ -58,6 +60,7 @@ export function createGossipRateLimiter(
   }
 
   return {
+    nameOf,
     admits: (id, frame) => (windowOf(id, frame)?.used ?? 1) < 1,
     count(id, frame) {
       const current = windowOf(id, frame);

@@ -1,29 +1,64 @@
 import { type GossipSub, TopicValidatorResult } from "@chainsafe/libp2p-gossipsub";
 import { expect, test } from "vitest";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { consensusTopic, createGossip, type GossipCounters } from "./gossip.ts";
 import { createGossipCipher } from "./gossip-encryption.ts";
+import { signEnvelope } from "./gossip-envelope.ts";
+import { createGossipRateLimiter } from "./gossip-rate-limit.ts";
 import { defaultNetworkLimits as limits } from "./limits.ts";
+import { peerName } from "./peer-name.ts";
 
-test("a message sealed with a wrong key penalizes its author, not the relay", () => {
+const { Accept, Ignore, Reject } = TopicValidatorResult;
+const topic = consensusTopic("chain");
+const signer = ed25519Signer(new Uint8Array(32).fill(1));
+const forger = { ...ed25519Signer(new Uint8Array(32).fill(2)), publicKey: signer.publicKey };
+const author = peerName(Buffer.from(signer.publicKey).toString("hex"));
+
+function startReceiver(forwards: boolean) {
   const topicValidators = new Map<string, (relay: unknown, message: unknown) => TopicValidatorResult>();
   const penalized: string[] = [];
-  const [mallory, sealing] = [createGossipCipher("chain", "mallory"), createGossipCipher("chain", "bob")];
+  const delivered: string[] = [];
+  const [cipher, sealing] = [createGossipCipher("chain", author), createGossipCipher("chain", "bob")];
   createGossip({
     service: { topicValidators } as unknown as GossipSub,
     chainId: "chain",
+    signer,
     sealing,
     limits,
     counters: {} as GossipCounters,
-    allowed: () => true,
-    shouldForward: () => true,
-    deliver() {},
+    rateLimiter: createGossipRateLimiter(sealing, { allowed: new Map([[author, undefined]]) }, () => 0),
+    shouldForward: () => forwards,
+    deliver: (from) => void delivered.push(from),
     penalize: (peer) => void penalized.push(peer),
     requestKey() {},
   });
-  sealing.addSenderKey("mallory", mallory.ownKey);
-  const data = mallory.seal(Buffer.from("vote"));
-  data[data.length - 1] = (data[data.length - 1] ?? 0) ^ 1;
-  const receive = topicValidators.get(consensusTopic("chain"));
-  expect(receive?.("honest", { type: "signed", from: "mallory", data })).toBe(TopicValidatorResult.Ignore);
-  expect(penalized).toEqual(["mallory"]);
+  sealing.addSenderKey(author, cipher.ownKey);
+  const seal = () => cipher.seal(Buffer.from("vote"));
+  const receive = (relay: string, by = signer, frame = seal()) =>
+    topicValidators.get(topic)?.(relay, { data: signEnvelope(by, topic, frame) });
+  return { seal, receive, penalized, delivered };
+}
+
+test("a message sealed with a wrong key penalizes its author, not the relay", () => {
+  const { seal, receive, penalized } = startReceiver(true);
+  const frame = seal();
+  frame[frame.length - 1]! ^= 1;
+  expect(receive("relay", signer, frame)).toBe(Ignore);
+  expect(penalized).toEqual([author]);
+});
+
+test.each([
+  ["from a relay", "relay", false],
+  ["that is to be forwarded", author, true],
+])("a message %s needs its author's signature", (_, relay, forwards) => {
+  const { receive, delivered } = startReceiver(forwards);
+  expect([receive(relay, forger), receive(relay)]).toEqual([Reject, Accept]);
+  expect(delivered).toEqual([author]);
+});
+
+test("messages from a fully connected author are delivered up to its quota, and not forwarded", () => {
+  const { receive, delivered } = startReceiver(false);
+  for (let i = 0; i < 600; i++) expect(receive(author)).toBe(Ignore);
+  expect(delivered.length).toBeGreaterThan(500);
+  expect(delivered.length).toBeLessThanOrEqual(512);
 });

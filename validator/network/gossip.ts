@@ -2,12 +2,20 @@
  * Gossips consensus messages to all members over one gossipsub topic for each chain. Messages are signed by their
  * sender, sealed, and checked on arrival.
  */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type GossipSub, gossipsub, type Message, StrictSign, TopicValidatorResult } from "@chainsafe/libp2p-gossipsub";
+import {
+  type GossipSub,
+  gossipsub,
+  type Message,
+  StrictNoSign,
+  TopicValidatorResult,
+} from "@chainsafe/libp2p-gossipsub";
 import type { PeerId } from "@libp2p/interface";
+import type { Ed25519Signer } from "../../lib/keys/ed25519.ts";
 import type { PeerName } from "../driver/ports.ts";
 import { type GossipCipher, sealOverhead } from "./gossip-encryption.ts";
+import { signEnvelope, splitEnvelope, verifyEnvelope } from "./gossip-envelope.ts";
 import { createGossipPacer, type GossipRateLimiter } from "./gossip-rate-limit.ts";
 import type { NetworkLimits } from "./limits.ts";
 
@@ -70,18 +78,15 @@ export function createGossipService(
 ) {
   const topic = consensusTopic(chainId);
   return gossipsub({
-    globalSignaturePolicy: StrictSign,
-    msgIdFn(message) {
-      if (message.type !== "signed") return none;
-      const author = message.from.toMultihash().bytes;
-      rateLimiter.count(author, message.data);
-      return contentId(author, message.data);
-    },
-    // This is the same hash before the signature is checked. Only messages that passed the check are remembered by it.
-    fastMsgIdFn({ from = none, data = none }) {
-      // The library then drops the message without penalizing any peer.
-      if (!rateLimiter.admits(from, data)) throw rateLimitError;
-      return Buffer.from(contentId(from, data)).toString("latin1");
+    // Messages carry their own signature (`gossip-envelope.ts`). The id covers it, so a forgery shadows no message.
+    globalSignaturePolicy: StrictNoSign,
+    msgIdFn: ({ data }) => hash("sha256", data, "buffer"),
+    // Throwing here drops a message before the library remembers it, and penalizes no peer.
+    fastMsgIdFn({ from, data = none }) {
+      if (from !== undefined) throw new Error("gossip with a field that its signature does not cover");
+      const { author, frame } = splitEnvelope(data);
+      if (!rateLimiter.admits(author, frame)) throw rateLimitError;
+      return hash("sha256", data, "base64");
     },
     msgIdToStrFn: (id) => Buffer.from(id.buffer, id.byteOffset, id.byteLength).toString("latin1"),
     allowedTopics: [topic],
@@ -135,11 +140,6 @@ export function createGossipService(
 const none = new Uint8Array(0);
 const rateLimitError = new Error("gossip above its author's rate limit, or from an unknown author");
 
-/** Returns a hash over sender and data, so that copying another member's bytes makes no duplicate of them. */
-function contentId(from: Uint8Array, data: Uint8Array): Uint8Array {
-  return createHash("sha256").update(from).update(data).digest();
-}
-
 export interface GossipCounters {
   /** Messages on gossipsub: received (without duplicates), and published (counted for each recipient). */
   messagesIn: number;
@@ -165,7 +165,9 @@ export interface GossipOptions {
   readonly sealing: GossipCipher;
   readonly limits: NetworkLimits;
   readonly counters: GossipCounters;
-  readonly allowed: (peer: PeerName) => boolean;
+  /** Signs with this process's peer key. */
+  readonly signer: Ed25519Signer;
+  readonly rateLimiter: GossipRateLimiter;
   /** Returns whether a message that came straight from this author has to be forwarded to the mesh. */
   readonly shouldForward: (author: PeerName) => boolean;
   readonly deliver: (from: PeerName, bytes: Uint8Array) => void;
@@ -184,7 +186,7 @@ export interface Gossip {
   subscribed(peer: PeerName): boolean;
 }
 
-function createPublisher({ service, sealing, counters }: GossipOptions, topic: string): Gossip["publish"] {
+function createPublisher({ service, signer, sealing, counters }: GossipOptions, topic: string): Gossip["publish"] {
   const pace = createGossipPacer();
   return async (bytes) => {
     try {
@@ -193,7 +195,7 @@ function createPublisher({ service, sealing, counters }: GossipOptions, topic: s
       if (delayMs > 0) await sleep(delayMs, undefined, { ref: false });
       // Sealed after the delay, because the key may have been rotated meanwhile.
       const frame = sealing.seal(bytes);
-      const { recipients } = await service.publish(topic, frame);
+      const { recipients } = await service.publish(topic, signEnvelope(signer, topic, frame));
       counters.messagesOut += recipients.length;
       counters.bytesOut += frame.length;
       return recipients.map(String);
@@ -206,26 +208,31 @@ function createPublisher({ service, sealing, counters }: GossipOptions, topic: s
 }
 
 export function createGossip(options: GossipOptions): Gossip {
-  const { service, sealing, limits, counters } = options;
+  const { service, sealing, limits, counters, rateLimiter } = options;
   const topic = consensusTopic(options.chainId);
   // The validator delivers messages: it runs once for each, before it is relayed, and its verdict scores the relay.
   service.topicValidators.set(topic, receive);
 
   function receive(relay: PeerId, message: Message): TopicValidatorResult {
-    if (message.type !== "signed") return TopicValidatorResult.Reject;
-    const from = message.from.toString();
-    // The sender may have left the list while the message travelled, which is no fault of the relay.
-    if (!options.allowed(from)) return TopicValidatorResult.Ignore;
-    if (message.data.length > limits.gossipBytes + sealOverhead) {
+    const envelope = splitEnvelope(message.data);
+    const { author, frame } = envelope;
+    const from = rateLimiter.nameOf(author);
+    // The quota is checked again because the library admits all messages of an RPC before it validates the first.
+    if (from === undefined || !rateLimiter.admits(author, frame)) return TopicValidatorResult.Ignore;
+    // TLS authenticates a message that comes straight from its author, but that proves nothing to the next hop.
+    const isSingleHop = relay.toString() === from && !options.shouldForward(from);
+    if (!isSingleHop && !verifyEnvelope(envelope, topic)) return TopicValidatorResult.Reject;
+    rateLimiter.count(author, frame);
+    if (frame.length > limits.gossipBytes + sealOverhead) {
       counters.refused += 1;
       options.penalize(from, "a gossip message above the size limit");
       return TopicValidatorResult.Reject;
     }
     counters.messagesIn += 1;
-    counters.bytesIn += message.data.length;
-    const verdict = open(from, message.data);
+    counters.bytesIn += frame.length;
+    const verdict = open(from, frame);
     // "Ignore" ends the propagation of a delivered message, and changes no score.
-    return relay.toString() === from && !options.shouldForward(from) ? TopicValidatorResult.Ignore : verdict;
+    return isSingleHop ? TopicValidatorResult.Ignore : verdict;
   }
 
   function open(from: PeerName, frame: Uint8Array): TopicValidatorResult {

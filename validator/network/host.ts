@@ -3,6 +3,7 @@ import { generateKeyPairFromSeed } from "@libp2p/crypto/keys";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { multiaddr } from "@multiformats/multiaddr";
 import { deadline } from "../../lib/async/deadline.ts";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import type { Network, PeerName } from "../driver/ports.ts";
 import { createBroadcast } from "./broadcast.ts";
 import { createAdmission } from "./connection-gater.ts";
@@ -94,6 +95,7 @@ export async function createNetwork({ gossipOnly = false, ...options }: NetworkO
     return admission.dialled(peer);
   }
 
+  const rateLimiter = createGossipRateLimiter(sealing, admission);
   const host = await createPeerHost({
     privateKey,
     chainId: options.chainId,
@@ -102,7 +104,7 @@ export async function createNetwork({ gossipOnly = false, ...options }: NetworkO
     limits,
     gate: admission.gate,
     score: (name) => -penalties.of(name),
-    rateLimiter: createGossipRateLimiter(sealing, admission),
+    rateLimiter,
   });
   host.addEventListener("connection:open", ({ detail }) => links.opened(detail));
   host.addEventListener("connection:close", ({ detail }) => links.closed(detail));
@@ -117,7 +119,8 @@ export async function createNetwork({ gossipOnly = false, ...options }: NetworkO
     sealing,
     limits,
     counters,
-    allowed: (name) => admission.allowed.has(name),
+    signer: ed25519Signer(options.peerKeySeed),
+    rateLimiter,
     shouldForward: (author) => gossipOnly || reach.needsRelayFor(author),
     deliver: (from, bytes) => handlers.broadcast(from, bytes),
     penalize: links.penalize,

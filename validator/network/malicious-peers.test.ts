@@ -5,8 +5,10 @@ import { connect } from "node:net";
 import type { PrivateKey, Stream } from "@libp2p/interface";
 import { peerIdFromString } from "@libp2p/peer-id";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { encodeFrameHeader, type Frame, frameHeaderLength } from "./frames.ts";
 import { consensusTopic } from "./gossip.ts";
+import { signEnvelope } from "./gossip-envelope.ts";
 import type { RunningNetwork } from "./host.ts";
 import { bulkProtocol, urgentProtocol } from "./peer-session.ts";
 import {
@@ -165,50 +167,45 @@ function lengthPrefixed(bytes: Uint8Array): Uint8Array {
 }
 
 /** Returns a gossip message that names `from` as sender, signed by `key`, in its wire format. */
-async function gossipRpc(from: Uint8Array, key: PrivateKey, data: Uint8Array): Promise<Uint8Array> {
-  const unsigned = Buffer.concat([
-    field(1, from),
-    field(2, data),
-    field(3, randomBytes(8)),
-    field(4, Buffer.from(consensusTopic(chainId))),
-  ]);
-  const signature = await key.sign(Buffer.concat([Buffer.from("libp2p-pubsub:"), unsigned]));
-  return lengthPrefixed(field(2, Buffer.concat([unsigned, field(5, signature)])));
+function gossipRpc(from: Uint8Array, key: PrivateKey, frame: Uint8Array): Uint8Array {
+  const topic = consensusTopic(chainId);
+  const signer = { ...ed25519Signer(key.raw.subarray(0, 32)), publicKey: from.subarray(-32) };
+  return lengthPrefixed(
+    field(2, Buffer.concat([field(2, signEnvelope(signer, topic, frame)), field(4, Buffer.from(topic))])),
+  );
 }
 
+test("gossip that has gone one-way is bypassed at once, and its link is reset", async () => {
+  // The test triggers the periodic link check, so that it cannot run before the fault is complete.
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const [host, raw] = [await startHost({ limits: { unreachableAfterMs: 600_000 } }), await startRawPeer()];
+  const halfClosed = Promise.withResolvers<unknown>();
+  await raw.host.handle("/meshsub/1.1.0", (stream) => stream.addEventListener("remoteCloseWrite", halfClosed.resolve));
+  const connected = peerEvent(host, raw.self, "connected");
+  host.setPeers([{ peer: raw.self, addresses: [] }]);
+  const [urgent] = await lanes(raw, host);
+  const [spare, live] = [await raw.open(host, "/meshsub/1.1.0"), await raw.open(host, "/meshsub/1.1.0")];
+  spare.send(subscription());
+  urgent.send(encode({ kind: "key", correlation: 0, protocol: "none", payload: randomBytes(32) }));
+  await connected;
+
+  // Gossipsub sees the end of a spare connection as a failed stream. Then the live stream's subscription arrives.
+  spare.abort(new Error("the spare connection closed"));
+  await halfClosed.promise;
+  live.send(subscription());
+  live.send(gossipRpc(raw.host.peerId.toMultihash().bytes, raw.privateKey, randomBytes(100)));
+  while (host.stats().gossip.messagesIn === 0) await new Promise(setImmediate);
+  host.broadcast(Buffer.from("proposal"), "gossip");
+  await new Promise(setImmediate);
+  expect(host.stats().gossip).toMatchObject({ messagesIn: 1, messagesOut: 0, directOut: 1 });
+
+  vi.advanceTimersByTime(1_000);
+  await new Promise(setImmediate);
+  expect(host.stats().peers[raw.self]?.connected).toBe(false);
+});
+
 describe("a listed peer's gossip", () => {
-  test("that has gone one-way is bypassed at once, and its link is reset", async () => {
-    // The test triggers the periodic link check, so that it cannot run before the fault is complete.
-    vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
-    onTestFinished(() => void vi.useRealTimers());
-    const [host, raw] = [await startHost({ limits: { unreachableAfterMs: 600_000 } }), await startRawPeer()];
-    const halfClosed = Promise.withResolvers<unknown>();
-    await raw.host.handle("/meshsub/1.1.0", (stream) =>
-      stream.addEventListener("remoteCloseWrite", halfClosed.resolve),
-    );
-    const connected = peerEvent(host, raw.self, "connected");
-    host.setPeers([{ peer: raw.self, addresses: [] }]);
-    const [urgent] = await lanes(raw, host);
-    const [spare, live] = [await raw.open(host, "/meshsub/1.1.0"), await raw.open(host, "/meshsub/1.1.0")];
-    spare.send(subscription());
-    urgent.send(encode({ kind: "key", correlation: 0, protocol: "none", payload: randomBytes(32) }));
-    await connected;
-
-    // Gossipsub sees the end of a spare connection as a failed stream. Then the live stream's subscription arrives.
-    spare.abort(new Error("the spare connection closed"));
-    await halfClosed.promise;
-    live.send(subscription());
-    live.send(await gossipRpc(raw.host.peerId.toMultihash().bytes, raw.privateKey, randomBytes(100)));
-    while (host.stats().gossip.messagesIn === 0) await new Promise(setImmediate);
-    host.broadcast(Buffer.from("proposal"), "gossip");
-    await new Promise(setImmediate);
-    expect(host.stats().gossip).toMatchObject({ messagesIn: 1, messagesOut: 0, directOut: 1 });
-
-    vi.advanceTimersByTime(1_000);
-    await new Promise(setImmediate);
-    expect(host.stats().peers[raw.self]?.connected).toBe(false);
-  });
-
   test("in another's name is dropped, whatever it seals; the same frame is delivered once", async () => {
     const [a, b, raw] = [await startHost(), await startHost(), await startRawPeer()];
     await connectAll([a, b]);
@@ -217,14 +214,14 @@ describe("a listed peer's gossip", () => {
     const gossip = await raw.open(b, "/meshsub/1.1.0");
     const author = raw.host.peerId.toMultihash().bytes;
     const victim = peerIdFromString(a.self).toMultihash().bytes;
-    gossip.send(await gossipRpc(victim, raw.privateKey, randomBytes(100)));
+    gossip.send(gossipRpc(victim, raw.privateKey, randomBytes(100)));
     // So is that of an author that is not on the allowlist.
     const stranger = await startRawPeer();
-    gossip.send(await gossipRpc(stranger.host.peerId.toMultihash().bytes, stranger.privateKey, randomBytes(100)));
+    gossip.send(gossipRpc(stranger.host.peerId.toMultihash().bytes, stranger.privateKey, randomBytes(100)));
     // The peer's own frames reach the sealing, which has no key for them. A repeated frame counts once.
-    const own = await gossipRpc(author, raw.privateKey, randomBytes(100));
+    const own = gossipRpc(author, raw.privateKey, randomBytes(100));
     for (let i = 0; i < 5; i += 1) gossip.send(own);
-    for (const byte of await gossipRpc(author, raw.privateKey, randomBytes(101))) gossip.send(Buffer.of(byte));
+    for (const byte of gossipRpc(author, raw.privateKey, randomBytes(101))) gossip.send(Buffer.of(byte));
     await expect.poll(() => b.stats().gossip.parked).toBe(2);
     expect(b.stats().gossip.messagesIn).toBe(2);
     a.broadcast(Buffer.from("genuine"));
@@ -250,9 +247,9 @@ describe("a listed peer's gossip", () => {
     const gossip = await raw.open(host, "/meshsub/1.1.0");
     const author = raw.host.peerId.toMultihash().bytes;
     // Its length has two bytes. The other messages are empty.
-    const first = (await gossipRpc(author, raw.privateKey, randomBytes(100))).subarray(2);
+    const first = gossipRpc(author, raw.privateKey, randomBytes(100)).subarray(2);
     gossip.send(lengthPrefixed(Buffer.concat([first, ...Array<Buffer>(512).fill(Buffer.of(0x12, 0))])));
-    gossip.send(await gossipRpc(author, raw.privateKey, randomBytes(101)));
+    gossip.send(gossipRpc(author, raw.privateKey, randomBytes(101)));
     await expect.poll(() => host.stats().gossip.bytesIn).toBe(101);
   });
 });

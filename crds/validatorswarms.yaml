@@ -115,7 +115,7 @@ spec:
                 protocolVersion:
                   description: Version of the rules by which payments are executed. The chain starts with it; later, governance can only raise it, at a chosen height.
                   type: integer
-                  default: 8
+                  default: 1
                   format: int32
                   minimum: 1
                   maximum: 1000
@@ -2507,11 +2507,10 @@ spec:
                       type: string
                       maxLength: 253
                     purpose:
-                      description: Why the disruption lock is held. Only former releases use `drain`.
+                      description: Why the disruption lock is held.
                       type: string
                       enum:
                         - restart
-                        - drain
                         - membership
                         - parameters
                     seats:
@@ -3085,14 +3084,6 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
-                    declinedDrains:
-                      description: Only used by former releases.
-                      type: array
-                      maxItems: 1000
-                      items:
-                        type: string
-                        maxLength: 253
-                      x-kubernetes-list-type: atomic
                     refused:
                       description: Last transaction that the chain refused.
                       type: object

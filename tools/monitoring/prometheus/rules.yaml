@@ -154,7 +154,7 @@ groups:
           description: The condition CheckpointFresh says why. What the store lacks would be lost with all volumes.
           runbook_url: /d/swarm-runbooks#swarmcheckpointstale
       - alert: AuditTrailNotArchived
-        expr: min by (swarm, seat) ((audit_trail_limit_bytes - audit_trail_unarchived_bytes) / rate(audit_trail_written_bytes_total[10m])) and on (swarm, seat) audit_trail_unarchived_bytes > 0.5 * audit_trail_limit_bytes
+        expr: min by (swarm, seat) ((audit_trail_limit_bytes - audit_trail_unarchived_bytes) / rate(audit_trail_written_bytes_total[10m])) and on (swarm, seat) audit_trail_unarchived_bytes > 0.5 * audit_trail_limit_bytes unless on (swarm, seat) audit_trail_archive_seen == 0
         for: 15m
         labels:
           severity: warning

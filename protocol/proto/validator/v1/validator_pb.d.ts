@@ -454,8 +454,6 @@ export declare type GetProofResponse = Message<"validator.v1.GetProofResponse"> 
 export declare const GetProofResponseSchema: GenMessage<GetProofResponse>;
 
 /**
- * A request for one message, and its answer, have the same bytes as in releases that could ask for one only.
- *
  * @generated from message validator.v1.GetPrivateRequest
  */
 export declare type GetPrivateRequest = Message<"validator.v1.GetPrivateRequest"> & {

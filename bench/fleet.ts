@@ -80,10 +80,7 @@ async function targetOf(fleet: Devnet): Promise<LoadTarget> {
     chainId: Buffer.from(directory.chainId).toString("hex"),
     expiry: Date.now() + Number(directory.expiryWindow) / 2,
     settledBy: Number(directory.faultPower) + 1,
-    institutions: directory.institutions.map(({ index, bic }) => ({
-      index,
-      seed: seeds.get(bic) ?? "",
-    })),
+    institutions: directory.institutions.map(({ index, bic }) => ({ index, seed: seeds.get(bic) ?? "" })),
     delegate: seeds.get(delegateKey),
     accounts: directory.accounts.map(({ index, institution, currency }) => ({
       index,

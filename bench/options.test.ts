@@ -30,18 +30,7 @@ test("defaults to three runs of every figure, or of the figures that the peer su
 test("with a commit as the peer, defaults to many short runs to detect small differences", () => {
   const short = { figures: ["alone", "cpu"], runs: 10, measureMs: 6_000, warmupMs: 4_000 };
   expect(parseOptions(["--peer", "098f20d"])).toMatchObject({ options: { peer: "098f20d", ...short } });
-  const explicit = parseOptions([
-    "--peer",
-    "HEAD~3",
-    "--figure",
-    "files",
-    "--runs",
-    "2",
-    "--seconds",
-    "3",
-    "--warmup",
-    "0",
-  ]);
+  const explicit = parseOptions("--peer HEAD~3 --figure files --runs 2 --seconds 3 --warmup 0".split(" "));
   expect(explicit).toMatchObject({ options: { figures: ["files"], runs: 2, measureMs: 3_000, warmupMs: 0 } });
 });
 

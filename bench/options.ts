@@ -79,22 +79,9 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   if (!(seconds > 0) || !(warmup >= 0) || !(soak > 0))
     return { kind: "wrong", reason: "--seconds, --warmup and --soak are positive numbers" };
   if (!Number.isInteger(portBase)) return { kind: "wrong", reason: "--port-base is a port" };
-  return {
-    kind: "run",
-    options: {
-      figures,
-      runs,
-      warmupMs: warmup * 1000,
-      measureMs: seconds * 1000,
-      soakMs: soak * 60_000,
-      peer,
-      json: values.json,
-      write: values.write,
-      directory: values.directory,
-      portBase,
-      profile: values.profile,
-    },
-  };
+  const { json, write, directory, profile } = values;
+  const times = { warmupMs: warmup * 1000, measureMs: seconds * 1000, soakMs: soak * 60_000 };
+  return { kind: "run", options: { figures, runs, ...times, peer, json, write, directory, portBase, profile } };
 }
 
 function readArguments(args: readonly string[]) {

@@ -3,6 +3,7 @@ import type { Measurement } from "./figures/figure.ts";
 import type { HostInfo } from "./host-info.ts";
 import { spread } from "./statistics.ts";
 import { formatResultTable, hasEnoughRuns, type Row } from "./table.ts";
+import { readFileSync, writeFileSync } from "node:fs";
 
 /** One run of one figure. */
 export interface RunRecord {
@@ -93,4 +94,13 @@ export function replaceTable(document: string, text: string, peer: string | unde
   const to = document.indexOf("<!-- /bench -->", from);
   if (from < 0 || to < 0) throw new Error(`the document has no ${begin} … <!-- /bench -->`);
   return `${document.slice(0, from + begin.length)}\n${text}\n${document.slice(to)}`;
+}
+
+/** Puts the text between a file's comments `<!-- section -->` and `<!-- /section -->`. Throws if it has none. */
+export function writeSection(file: string, section: string, text: string): void {
+const marks = new RegExp(`(?<=<!-- ${section} -->\n).*?(?=<!-- /${section} -->)`, "s");
+const document = readFileSync(file, "utf8");
+if (!marks.test(document)) throw new Error(`${file} has no ${section} comments`);
+const updated = document.replace(marks, () => `${text}\n`);
+writeFileSync(file, updated);
 }

@@ -27,18 +27,14 @@ export function formatResultTable(rows: readonly Row[]): string {
   const compared = rows.some(({ peers }) => peers.length > 0);
   const showDifference = hasEnoughRuns(rows);
   const head = ["", "figure", "unit", "ours, min / median / max", "goal"];
-  const peerHead = [
-    "peer",
-    "its min / median / max",
-    "ours ÷ peer, min / median / max",
-    ...(showDifference ? ["difference"] : []),
-  ];
+  const peerHead = ["peer", "its min / median / max", "ours ÷ peer, min / median / max"];
+  if (showDifference) peerHead.push("difference");
   const body = rows.flatMap(({ figure, name, unit, goal, spread, peers }) => {
-    const own = [figure, name, unit, spreadCell(spread), goal === undefined ? "" : goalCell(goal, spread.median)];
+    const own = [figure, name, unit, formatSpread(spread), goal === undefined ? "" : goalCell(goal, spread.median)];
     if (!compared) return [own];
     if (peers.length === 0) return [[...own, ...peerHead.map(() => "")]];
     return peers.map(({ system, spread, ratio }) => {
-      const cells = [...own, system, spreadCell(spread), spreadCell(ratio)];
+      const cells = [...own, system, formatSpread(spread), formatSpread(ratio)];
       return showDifference ? [...cells, differenceCell(ratio)] : cells;
     });
   });
@@ -58,7 +54,7 @@ export function formatMarkdownTable(cells: readonly (readonly string[])[]): stri
   return [line(head), `|${widths.map((width) => "-".repeat(width + 2)).join("|")}|`, ...body.map(line)].join("\n");
 }
 
-function spreadCell({ min, median, max }: Spread): string {
+export function formatSpread({ min, median, max }: Spread): string {
   return [min, median, max].map(formatNumber).join(" / ");
 }
 

@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync
 import { delimiter, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
-import { type Cluster, createCluster, swarmResource } from "./testing/cluster.ts";
-import { mainFile } from "./testing/run.ts";
+import { failure, type Cluster, createCluster, swarmResource } from "./testing/cluster.ts";
+import { mainFile, type RunOptions } from "./testing/run.ts";
 
 interface Config {
   readonly users: readonly { readonly name: string }[];
@@ -15,14 +15,14 @@ interface Config {
 let theirs: Cluster;
 let ours: Cluster;
 let users: string;
-let machines: string;
+let devnetConfig: string;
 beforeEach(async () => {
   theirs = await createCluster();
   ours = await createCluster();
   theirs.put(swarmResource, "theirs", { spec: {} });
   ours.put(swarmResource, "ours", { spec: {} });
   users = join(theirs.home.path, ".kube", "config");
-  machines = join(theirs.home.path, ".swarm", "kubeconfig");
+  devnetConfig = join(theirs.home.path, ".swarm", "kubeconfig");
   mkdirSync(join(theirs.home.path, ".swarm"));
 });
 afterEach(async () => {
@@ -30,9 +30,9 @@ afterEach(async () => {
   await ours[Symbol.asyncDispose]();
 });
 
-const copyOurs = () => writeFileSync(machines, readFileSync(join(ours.home.path, ".kube", "config")));
+const copyOurs = () => writeFileSync(devnetConfig, readFileSync(join(ours.home.path, ".kube", "config")));
 /** Names of the swarms that the program shows. */
-async function seen(args: readonly string[] = [], options: Parameters<Cluster["run"]>[1] = {}): Promise<string[]> {
+async function listSwarms(args: readonly string[] = [], options: RunOptions = {}): Promise<string[]> {
   const { out, err } = await theirs.run(["status", "--output", "json", ...args], options);
   expect(err).toBe("");
   const { swarms } = JSON.parse(out) as { swarms: { name: string }[] };
@@ -40,22 +40,22 @@ async function seen(args: readonly string[] = [], options: Parameters<Cluster["r
 }
 
 test("precedence: --kubeconfig, then KUBECONFIG, then a devnet, then the user's configuration", async () => {
-  expect(await seen()).toEqual(["theirs"]);
+  expect(await listSwarms()).toEqual(["theirs"]);
   copyOurs();
-  expect(await seen()).toEqual(["ours"]);
-  expect(await seen([], { env: { KUBECONFIG: users } })).toEqual(["theirs"]);
-  expect(await seen(["--kubeconfig", machines], { env: { KUBECONFIG: users } })).toEqual(["ours"]);
+  expect(await listSwarms()).toEqual(["ours"]);
+  expect(await listSwarms([], { env: { KUBECONFIG: users } })).toEqual(["theirs"]);
+  expect(await listSwarms(["--kubeconfig", devnetConfig], { env: { KUBECONFIG: users } })).toEqual(["ours"]);
 });
 
 test("of several files in KUBECONFIG, the first that names a context, as for kubectl", async () => {
   const others = join(ours.home.path, ".kube", "config");
   const listed = (...files: readonly string[]) => ({ env: { KUBECONFIG: files.join(delimiter) } });
   // Both files use the same names.
-  expect(await seen([], listed(users, others))).toEqual(["theirs"]);
+  expect(await listSwarms([], listed(users, others))).toEqual(["theirs"]);
   const text = readFileSync(others, "utf8");
   writeFileSync(others, text.replace(/"(name|cluster|user|current-context)":"/g, "$&other-"));
-  expect(await seen([], listed("missing", users, others))).toEqual(["theirs"]);
-  expect(await seen(["--context", "other-loaded-context"], listed(users, others))).toEqual(["ours"]);
+  expect(await listSwarms([], listed("missing", users, others))).toEqual(["theirs"]);
+  expect(await listSwarms(["--context", "other-loaded-context"], listed(users, others))).toEqual(["ours"]);
 });
 
 test.each<[string, (config: Config) => unknown]>([
@@ -79,7 +79,7 @@ test.each<[string, (config: Config) => unknown]>([
     }),
   ],
 ])("an auto-discovered file that %s is not used", async (_, changed) => {
-  writeFileSync(machines, stringify(changed(parse(readFileSync(users, "utf8")))));
+  writeFileSync(devnetConfig, stringify(changed(parse(readFileSync(users, "utf8")))));
   const { code, err } = await theirs.run(["status"]);
   expect([code, err]).toEqual([2, expect.stringContaining("was not written by a swarm on this machine")]);
   expect(existsSync(join(theirs.home.path, "run"))).toBe(false);
@@ -89,8 +89,8 @@ test("as a kubectl plugin: uses kubectl's cluster and the plugin's name", async 
   copyOurs();
   const plugin = join(theirs.home.path, "kubectl-swarm");
   symlinkSync(mainFile, plugin);
-  expect(await seen([], { file: plugin })).toEqual(["theirs"]);
-  expect(await seen(["--kubeconfig", machines], { file: plugin })).toEqual(["ours"]);
+  expect(await listSwarms([], { file: plugin })).toEqual(["theirs"]);
+  expect(await listSwarms(["--kubeconfig", devnetConfig], { file: plugin })).toEqual(["ours"]);
   const { out } = await theirs.run(["scale", "--help"], { file: plugin });
   expect(out).toMatch(/^Usage: kubectl swarm scale \[options\] <name>\n/);
 });
@@ -101,9 +101,9 @@ test("contexts and namespaces", async () => {
   const [first] = config.contexts;
   const second = { name: "second", context: { ...first?.context, namespace: "abroad" } };
   writeFileSync(users, stringify({ ...config, contexts: [first, second] }));
-  expect(await seen()).toEqual(["theirs"]);
-  expect(await seen(["--context", "second"])).toEqual(["abroad"]);
-  expect(await seen(["--context", "second", "-n", "default"])).toEqual(["theirs"]);
+  expect(await listSwarms()).toEqual(["theirs"]);
+  expect(await listSwarms(["--context", "second"])).toEqual(["abroad"]);
+  expect(await listSwarms(["--context", "second", "-n", "default"])).toEqual(["theirs"]);
   const unknown = await theirs.run(["status", "--context", "third"]);
   expect(unknown).toMatchObject({ code: 2, err: `${users} has no context third. It has: ${first?.name}, second.\n` });
 });
@@ -113,9 +113,9 @@ test("a stopped devnet is named", async () => {
   await ours.server.close();
   const { code, err } = await theirs.run(["status"]);
   expect(code).toBe(6);
-  expect(err).toContain(`(${machines}) does not answer: `);
+  expect(err).toContain(`(${devnetConfig}) does not answer: `);
   expect(err).toContain("Is npm start running? Another server is chosen with --kubeconfig FILE.");
-  const KUBECONFIG = [machines, users].join(delimiter);
+  const KUBECONFIG = [devnetConfig, users].join(delimiter);
   expect((await theirs.run(["status"], { env: { KUBECONFIG } })).err).toContain("Is npm start running?");
 });
 
@@ -126,17 +126,11 @@ test("none, or one that cannot be read", async () => {
     6,
     "There is no swarm on this machine and no kubeconfig. Start one with npm start, or name a cluster with --kubeconfig FILE.\n",
   ]);
-  expect(await theirs.run(["status", "--kubeconfig", "none"])).toMatchObject({
-    code: 2,
-    err: expect.stringMatching(/^none cannot be read: /),
-  });
+  expect(await theirs.run(["status", "--kubeconfig", "none"])).toMatchObject(failure(2, /^none cannot be read: /));
   writeFileSync(users, "clusters: []\n");
-  expect(await theirs.run(["status"])).toMatchObject({
-    code: 2,
-    err: expect.stringMatching(/ names no current cluster/),
-  });
+  expect(await theirs.run(["status"])).toMatchObject(failure(2, / names no current cluster/));
   writeFileSync(users, "a: [");
-  expect(await theirs.run(["status"])).toMatchObject({ code: 2, err: expect.stringMatching(/ cannot be read: /) });
+  expect(await theirs.run(["status"])).toMatchObject(failure(2, / cannot be read: /));
 });
 
 test("a bearer token goes to its server", async () => {
@@ -145,7 +139,7 @@ test("a bearer token goes to its server", async () => {
     users,
     stringify({ ...config, users: [{ name: config.users[0]?.name, user: { token: "secret-token" } }] }),
   );
-  expect(await seen()).toEqual(["theirs"]);
+  expect(await listSwarms()).toEqual(["theirs"]);
   expect(new Set(theirs.server.requests.map(({ authorization }) => authorization))).toEqual(
     new Set(["Bearer secret-token"]),
   );

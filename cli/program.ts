@@ -8,22 +8,13 @@ import { type CommandBuilder, createCommandBuilder, exitCodeHelp } from "./parsi
 import {
   completeCommandLine,
   completeWord,
-  completionScript,
+  completionScripts,
   filesLine,
   type Shell,
   shells,
 } from "./parsing/completion.ts";
 import { addPaymentCommands, addProofCommands } from "./payments/commands.ts";
 import { addGovernanceCommands, addObjectCommands, addRolloutCommands, addSwarmCommands } from "./swarms/commands.ts";
-
-export interface ProgramOptions {
-  /** `swarm` or `kubectl swarm`. */
-  readonly name?: string;
-  /** Writes to standard output. */
-  readonly write?: (text: string) => void;
-  /** Writes to standard error. */
-  readonly writeError?: (text: string) => void;
-}
 
 export interface Program {
   /** Runs one command line and resolves with the exit code. */
@@ -34,29 +25,30 @@ export interface Program {
   readonly commands: Command;
 }
 
-export function createProgram(options: ProgramOptions = {}): Program {
-  const {
-    name = "swarm",
-    write = (text) => process.stdout.write(text),
-    writeError = (text) => process.stderr.write(text),
-  } = options;
+const write = (text: string): void => void process.stdout.write(text);
+const printError = (text: string): void => void process.stderr.write(`${sanitizeForTerminal(text)}\n`);
+
+const outputOf = ({ output }: OutputOptions): Output => ({
+  json: output === "json",
+  line: (text) => write(`${sanitizeForTerminal(text)}\n`),
+  redraw: (text) =>
+    write(process.stdout.isTTY ? `\u001b[H\u001b[J${sanitizeForTerminal(text)}\n` : `${sanitizeForTerminal(text)}\n\n`),
+  error: printError,
+  fail(code, reason) {
+    printError(reason);
+    return code;
+  },
+});
+
+/** `name` is `swarm` or `kubectl swarm`. */
+export function createProgram({ name = "swarm" } = {}): Program {
   const plugin = name.startsWith("kubectl");
   let code: ExitCode = exitCodes.ok;
-  const outputOf = ({ output }: OutputOptions): Output => ({
-    json: output === "json",
-    line: (text) => write(`${sanitizeForTerminal(text)}\n`),
-    redraw: (text) =>
-      write(
-        process.stdout.isTTY ? `\u001b[H\u001b[J${sanitizeForTerminal(text)}\n` : `${sanitizeForTerminal(text)}\n\n`,
-      ),
-    error: (text) => writeError(`${sanitizeForTerminal(text)}\n`),
-  });
 
   const program = new Command(name)
     .description("Manage swarms of validators, send payments and prove that they settled.")
     .option("-V, --version", "print the release, the commit and the protocol version")
     .enablePositionalOptions()
-    .configureOutput({ writeOut: write, writeErr: writeError })
     .exitOverride()
     .addHelpText("after", exitCodeHelp);
 
@@ -67,7 +59,7 @@ export function createProgram(options: ProgramOptions = {}): Program {
       code = given;
     },
   });
-  addCommands(program, builder, write);
+  addCommands(program, builder);
 
   /**
    * Prints the candidates for the last word, one per line, with a tab before the description. Resolves with whether
@@ -116,7 +108,7 @@ export function createProgram(options: ProgramOptions = {}): Program {
 }
 
 /** Adds the commands, grouped by the role that uses them. */
-function addCommands(program: Command, builder: CommandBuilder, write: (text: string) => void): void {
+function addCommands(program: Command, builder: CommandBuilder): void {
   const { command, run } = builder;
   program.commandsGroup("Operating a swarm:");
   addSwarmCommands(builder);
@@ -152,7 +144,7 @@ function addCommands(program: Command, builder: CommandBuilder, write: (text: st
     .description("Print a shell script that completes `swarm` commands.")
     .addArgument(new Argument("<shell>", "name of the shell").choices(shells))
     .addHelpText("after", completionHelp)
-    .action((shell: Shell) => write(completionScript(shell)));
+    .action((shell: Shell) => write(completionScripts[shell]));
 }
 
 const completionHelp = `

@@ -82,10 +82,8 @@ async function repeatOutages({ plan: { region }, cluster, view, live, progress, 
   await sleep(firstOutageAfterMs, signal);
   while (!signal.aborted) {
     const seats = view.endpoints.seats.filter((seat) => seat.region === region);
-    const revive = killAndHold(
-      run,
-      seats.map(({ identity }) => pidFilePath(run, `${cluster.namespace}.${identity}`)),
-    );
+    const pidFiles = seats.map(({ identity }) => pidFilePath(run, `${cluster.namespace}.${identity}`));
+    const revive = killAndHold(run, pidFiles);
     const before = totals.settled;
     progress(yellow(`demo: ${region} is down for ${outageMs / 1_000} s`));
     await sleep(outageMs, signal);

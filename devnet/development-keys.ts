@@ -42,17 +42,10 @@ export function createDevelopmentKeys(api: ApiClient, signal: AbortSignal): Keys
             metadata: { name: secret, labels: swarmLabels(name, "gateway") },
             data: encoded,
           };
-    const written = await api.request(
-      found.kind === "ok"
-        ? { method: "PATCH", path, body: { type: "application/merge-patch+json", value: body }, signal, deadlineMs }
-        : {
-            method: "POST",
-            path: pathOf(secrets, namespace),
-            body: { type: "application/json", value: body },
-            signal,
-            deadlineMs,
-          },
-    );
+    const request = found.kind === "ok"
+    ? ({ method: "PATCH", path, body: { type: "application/merge-patch+json", value: body } } as const)
+    : ({ method: "POST", path: pathOf(secrets, namespace), body: { type: "application/json", value: body } } as const);
+    const written = await api.request({ ...request, signal, deadlineMs });
     return written.kind === "ok"
       ? { kind: "ok", data: { ...data, ...generated } }
       : missing(`Secret ${secret} cannot be written: ${written.failure.message}.`);

@@ -11,18 +11,12 @@ import { bundleInto } from "../tools/image/bundle.ts";
 import { type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
 import { killAndHold } from "./kill-and-hold.ts";
 import { kubeletLayout } from "./kubelet/layout.ts";
-import { pidFilePath, readPidFile } from "./pid-files.ts";
-import { isAlive } from "./process-identity.ts";
+import { pidFilePath, readLivePid } from "./pid-files.ts";
 import { waitUntilReady } from "./readiness.ts";
-import { openSwarmView, type SwarmView } from "./swarm-view.ts";
+import { openSwarmView, type SwarmObserver } from "./swarm-view.ts";
 
-export interface Devnet {
-  readonly cluster: EmbeddedCluster;
-  readonly view: SwarmView;
-  /** Returns the swarm's status, with every condition. */
-  readonly status: ReturnType<typeof openSwarmView>["status"];
-  /** Calls the listener after every change in the API. */
-  readonly watch: ReturnType<typeof openSwarmView>["watch"];
+export interface Devnet extends Pick<SwarmObserver, "view" | "status" | "watch"> {
+readonly cluster: EmbeddedCluster;
   /** Returns the pid of a pod's process; undefined while it has none. */
   readonly pidOf: (pod: string) => number | undefined;
   /** Kills the processes of these pods, and suspends their successors until the returned function is called. */
@@ -95,10 +89,7 @@ export async function startDevnet(swarm: ValidatorSwarm, options: DevnetOptions)
       view: observer.view,
       status: observer.status,
       watch: observer.watch,
-      pidOf: (pod) => {
-        const identity = readPidFile(fileOf(pod));
-        return identity && isAlive(identity) ? identity.pid : undefined;
-      },
+      pidOf: (pod) => readLivePid(fileOf(pod)),
       killAndHold: (pods) => killAndHold(run, pods.map(fileOf)),
       async patchSpec(patch) {
         const body = { type: "application/merge-patch+json", value: { spec: patch } } as const;

@@ -1,7 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -10,64 +9,56 @@ import { pods } from "../operator/kube/kinds.ts";
 import { pathOf } from "../operator/kube/objects.ts";
 import { openEmbeddedCluster } from "./embedded-cluster.ts";
 import { writePidFile } from "./pid-files.ts";
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, "close");
-  return port;
-}
+import { findFreePort } from "../lib/testing/free-port.ts";
 
 const program = `require("node:net").createServer().listen(0, "127.0.0.1", function () {
   console.log(this.address().port);
 })`;
 
 test("an orphan of an earlier start is killed, not reported as a port conflict", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "world-"));
-  const left = spawn(process.execPath, ["-e", program], { stdio: ["ignore", "pipe", "inherit"] });
-  const [line] = await once(createInterface(left.stdout!), "line");
+  const directory = mkdtempSync(join(tmpdir(), "cluster-"));
+  const orphan = spawn(process.execPath, ["-e", program], { stdio: ["ignore", "pipe", "inherit"] });
+  const [line] = await once(createInterface(orphan.stdout!), "line");
   mkdirSync(join(directory, "run"));
-  writePidFile(join(directory, "run"), "left", left.pid!);
+  writePidFile(join(directory, "run"), "orphan", orphan.pid!);
   const problems: string[] = [];
   const opened = await openEmbeddedCluster({
     directory,
     portBase: 7_400,
-    fixedPorts: { page: Number(line), "api server": await freePort() },
+    fixedPorts: { page: Number(line), "api server": await findFreePort() },
     operated: false,
     onProblem: (message) => problems.push(message),
   });
-  left.kill("SIGKILL");
-  expect([opened.kind, problems]).toEqual(["open", ["killed orphans of an earlier start: left"]]);
+  orphan.kill("SIGKILL");
+  expect([opened.kind, problems]).toEqual(["open", ["killed orphans of an earlier start: orphan"]]);
   if (opened.kind === "open") await opened.cluster.close();
   rmSync(directory, { recursive: true });
 });
 
 test("validator pods with ports of another base are recreated", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "world-"));
-  const started = async (portBase: number) => {
-    const fixedPorts = { "api server": await freePort() };
+  const directory = mkdtempSync(join(tmpdir(), "cluster-"));
+  const openCluster = async (portBase: number) => {
+    const fixedPorts = { "api server": await findFreePort() };
     const opened = await openEmbeddedCluster({ directory, portBase, fixedPorts, operated: false, onProblem: () => {} });
     if (opened.kind === "failed") throw new Error(opened.reason);
     return opened.cluster;
   };
   const request = { signal: new AbortController().signal, deadlineMs: 10_000 };
-  const isThere = async (portBase: number) => {
-    const world = await started(portBase);
-    const path = pathOf(pods, world.namespace, "quick-a");
-    const { kind } = await world.api("test").request({ method: "GET", path, ...request });
-    await world.close();
+  const hasPod = async (portBase: number) => {
+    const cluster = await openCluster(portBase);
+    const path = pathOf(pods, cluster.namespace, "quick-a");
+    const { kind } = await cluster.api("test").request({ method: "GET", path, ...request });
+    await cluster.close();
     return kind === "ok";
   };
-  const first = await started(30_600);
+  const first = await openCluster(30_600);
   const ports = [{ name: "p2p", containerPort: first.addresses.pod("quick-a").p2p }];
   const pod = { metadata: { name: "quick-a" }, spec: { containers: [{ name: "validator", image: "none", ports }] } };
   const body = { type: "application/json", value: { apiVersion: "v1", kind: "Pod", ...pod } } as const;
   const path = pathOf(pods, first.namespace);
   expect(await first.api("test").request({ method: "POST", path, body, ...request })).toMatchObject({ kind: "ok" });
   await first.close();
-  expect(await isThere(30_600)).toBe(true);
-  expect(await isThere(30_700)).toBe(false);
+  expect(await hasPod(30_600)).toBe(true);
+  expect(await hasPod(30_700)).toBe(false);
   rmSync(directory, { recursive: true });
 });

@@ -91,7 +91,7 @@ async function lockDirectory(directory: string) {
 }
 
 export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Promise<OpenClusterResult> {
-  const { direct = false, onProblem, onAction, operated = true } = options;
+  const { direct = false, onProblem, onAction, auditorKey, operated = true } = options;
   const programs = { ...sources, ...options.programs };
   const directory = resolve(options.directory);
   const lock = await lockDirectory(directory);
@@ -112,19 +112,16 @@ export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Prom
     return failed(opened.message);
   }
   const { server } = opened;
-  const ports = await openPorts(directory, options, server.client("kubelet"));
-  if (typeof ports === "string") {
-    await server.close();
+  const abandon = async (reason: string) => {
+  await server.close();
     lock.release();
-    return failed(ports);
-  }
+  return failed(reason);
+  };
+  const ports = await openPorts(directory, options, server.client("kubelet"));
+  if (typeof ports === "string") return abandon(ports);
   const kubeconfig = join(directory, "kubeconfig");
   const listening = await server.listen({ port: ports.port(apiPortName), kubeconfig });
-  if (listening.kind === "failed") {
-    await server.close();
-    lock.release();
-    return failed(listening.message);
-  }
+  if (listening.kind === "failed") return abandon(listening.message);
 
   const addresses = createAddresses(ports);
   const links = createLinks();
@@ -134,25 +131,14 @@ export async function openEmbeddedCluster(options: EmbeddedClusterOptions): Prom
     const namespaces = [namespace];
     kubelet = await startKubelet({ api, clock, random, directory, namespaces, programs, addresses, links, onProblem });
   } catch (error) {
-    await server.close();
-    lock.release();
-    return failed(`Pods cannot be run in ${directory}: ${error instanceof Error ? error.message : error}.`);
+    return abandon(`Pods cannot be run in ${directory}: ${error instanceof Error ? error.message : error}.`);
   }
   server.setHooks(hooksOf(kubelet));
   kubelet.failed.catch(fatal.reject);
 
   const metrics = createMetrics();
-  const operator = operated
-    ? await startDevnetOperator({
-        api: server.client(operatorName),
-        namespace,
-        addresses,
-        direct,
-        metrics,
-        auditorKey: options.auditorKey,
-        ...(onAction ? { onAction } : {}),
-      })
-    : undefined;
+  const operatorOptions = { namespace, addresses, direct, metrics, auditorKey, onAction };
+  const operator = operated ? await startDevnetOperator({ ...operatorOptions, api: server.client(operatorName) }) : undefined;
   operator?.done.catch(fatal.reject);
 
   return {

@@ -1,23 +1,18 @@
 /** Keeps processes dead although the kubelet starts them again. */
 import { watch } from "node:fs";
-import { readPidFile } from "./pid-files.ts";
-import { isAlive } from "./process-identity.ts";
+import { readLivePid } from "./pid-files.ts";
 
 /**
  * Kills the processes that these files in the directory `run` name, and suspends their successors until the returned
  * function is called.
  */
 export function killAndHold(run: string, files: readonly string[]): () => void {
-  const alive = (file: string) => {
-    const identity = readPidFile(file);
-    return identity && isAlive(identity) ? identity.pid : undefined;
-  };
-  const killed = new Map(files.map((file) => [file, alive(file)]));
+  const killed = new Map(files.map((file) => [file, readLivePid(file)]));
   for (const pid of killed.values()) if (pid !== undefined) process.kill(pid, "SIGKILL");
   const suspended = new Set<number>();
   const watcher = watch(run, () => {
     for (const [file, dead] of killed) {
-      const pid = alive(file);
+      const pid = readLivePid(file);
       if (pid === undefined || pid === dead || suspended.has(pid)) continue;
       suspended.add(pid);
       process.kill(pid, "SIGSTOP");
@@ -26,7 +21,7 @@ export function killAndHold(run: string, files: readonly string[]): () => void {
   return () => {
     watcher.close();
     for (const file of files) {
-      const pid = alive(file);
+      const pid = readLivePid(file);
       if (pid !== undefined && suspended.has(pid)) process.kill(pid, "SIGCONT");
     }
   };

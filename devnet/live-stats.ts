@@ -6,6 +6,7 @@ import type { SeatStatus } from "./seat-status.ts";
 import { followSettlements } from "./settlement-feed.ts";
 import type { SwarmView } from "./swarm-view.ts";
 import type { ValidatorLink } from "./validator-link.ts";
+import { createEmitter } from "../lib/emitter.ts";
 
 /** Statistics at one point in time. */
 export interface SwarmStats {
@@ -51,8 +52,8 @@ const windowMs = 3_000;
 const maxSettlementTimes = 1_024;
 
 export function startLiveStats(swarmView: SwarmView): LiveStats {
-  const finals = new Set<(block: FinalBlock) => void>();
-  const settlements = new Set<(block: SettledBlock, link: ValidatorLink) => void>();
+  const finals = createEmitter<[FinalBlock]>();
+  const settlements = createEmitter<[SettledBlock, ValidatorLink]>();
   const recent: { readonly at: number; readonly payments: number; readonly blocks: number }[] = [];
   const settledAt = new Map<number, number>();
   let height = 0;
@@ -69,8 +70,7 @@ export function startLiveStats(swarmView: SwarmView): LiveStats {
     // The first status covers the chain's whole past, which must not count in the rate.
     recordSample(0, height === 0 ? 0 : finalizedHeight - height);
     height = finalizedHeight;
-    const final = { height, view: blockView, time: blockTime, hash: block, payments: blockPayments };
-    for (const listener of [...finals]) listener(final);
+    finals.emit({ height, view: blockView, time: blockTime, hash: block, payments: blockPayments });
   });
   const stopSettlements = followSettlements(
     () => swarmView.links,
@@ -78,11 +78,9 @@ export function startLiveStats(swarmView: SwarmView): LiveStats {
       settledAt.set(Number(block.height), performance.now());
       const [oldest] = settledAt.keys();
       if (settledAt.size > maxSettlementTimes && oldest !== undefined) settledAt.delete(oldest);
-      recordSample(
-        block.messages.reduce((sum, { settled }) => sum + settled, 0),
-        0,
-      );
-      for (const listener of [...settlements]) listener(block, link);
+      const payments = block.messages.reduce((sum, { settled }) => sum + settled, 0);
+      recordSample(payments, 0);
+      settlements.emit(block, link);
     },
   );
 
@@ -99,6 +97,7 @@ export function startLiveStats(swarmView: SwarmView): LiveStats {
       // Statuses of unreachable validators count too, since the chain does not shrink.
       const seen = views.flatMap(({ status }) => status ?? []);
       const maxOf = (value: (status: SeatStatus) => number) => Math.max(0, ...seen.map(value));
+      const voting = views.filter(({ reachable, status }) => reachable && status?.voting);
       return {
         time: Date.now(),
         view: maxOf(({ view }) => view),
@@ -109,24 +108,15 @@ export function startLiveStats(swarmView: SwarmView): LiveStats {
         p50: median(reachable.map(({ settlementP50 }) => settlementP50).filter((ms) => ms > 0)),
         p99: maximum(reachable.map(({ settlementP99 }) => settlementP99).filter((ms) => ms > 0)),
         settledPayments: maxOf(({ settledPayments }) => settledPayments),
-        votingPower: views.reduce(
-          (sum, { seat, status, reachable }) => sum + (reachable && status?.voting ? seat.power : 0),
-          0,
-        ),
+        votingPower: voting.reduce((sum, { seat }) => sum + seat.power, 0),
         totalPower,
         faultPower,
         quorum,
         degradedRegions: [...new Set(reachable.flatMap(({ degradedRegions }) => degradedRegions))].sort(),
       };
     },
-    onFinal: (listener) => {
-      finals.add(listener);
-      return () => finals.delete(listener);
-    },
-    onSettled: (listener) => {
-      settlements.add(listener);
-      return () => settlements.delete(listener);
-    },
+    onFinal: finals.subscribe,
+    onSettled: settlements.subscribe,
     settledAt: (at) => settledAt.get(at),
     close: async () => {
       stopState();

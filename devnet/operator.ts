@@ -66,11 +66,7 @@ export async function startDevnetOperator(options: DevnetOperatorOptions): Promi
     identity: `operator-${randomUUID()}`,
     lease: { namespace, name: operatorName, times: lease },
     uniqueId: randomUUID,
-    platform: {
-      ...createDevnetPlatform(addresses, direct),
-      auditorKey: options.auditorKey,
-      localUser: userName(),
-    },
+    platform: { ...createDevnetPlatform(addresses, direct), auditorKey: options.auditorKey, localUser: userName() },
     validators,
     keys: createDevelopmentKeys(api, stop.signal),
     ...(onAction ? { onAction } : {}),

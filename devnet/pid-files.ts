@@ -28,6 +28,12 @@ export function readPidFile(file: string): ProcessIdentity | undefined {
   }
 }
 
+/** Returns the pid that the file names; undefined unless that process still runs. */
+export function readLivePid(file: string): number | undefined {
+const identity = readPidFile(file);
+return identity && isAlive(identity) ? identity.pid : undefined;
+}
+
 /**
  * Kills the processes of an earlier run (their lifeline should have ended them) and waits until they are gone. Returns
  * the names of those that were still alive. Throws when one does not end within five seconds.

@@ -17,8 +17,8 @@ afterEach(() => rmSync(directory, { recursive: true }));
 
 describe("port allocator", () => {
   test("assigns each use a distinct port that is stable across restarts", async () => {
-    const book = openPortAllocator({ file, base: 7400, fixed: { gateway: 7400, page: 7401 } });
-    expect(["gateway", "a p2p", "a rpc", "a p2p"].map(book.port)).toEqual([7400, 7402, 7403, 7402]);
+    const allocator = openPortAllocator({ file, base: 7400, fixed: { gateway: 7400, page: 7401 } });
+    expect(["gateway", "a p2p", "a rpc", "a p2p"].map(allocator.port)).toEqual([7400, 7402, 7403, 7402]);
     await Promise.resolve();
     expect(statSync(file).mode & 0o777).toBe(0o600);
     const again = openPortAllocator({ file, base: 7400, fixed: { gateway: 7400, page: 7401 } });
@@ -37,9 +37,9 @@ describe("port allocator", () => {
   test("reassigns a use whose port is now fixed for another", async () => {
     openPortAllocator({ file, base: 7400 }).port("a");
     await Promise.resolve();
-    const book = openPortAllocator({ file, base: 7400, fixed: { gateway: 7400 } });
-    expect(book.port("a")).toBe(7401);
-    expect(book.port("gateway")).toBe(7400);
+    const allocator = openPortAllocator({ file, base: 7400, fixed: { gateway: 7400 } });
+    expect(allocator.port("a")).toBe(7401);
+    expect(allocator.port("gateway")).toBe(7400);
   });
 
   test("never gives one port to two uses", () => {
@@ -47,11 +47,11 @@ describe("port allocator", () => {
     const step = fc.record({ use, release: fc.boolean() });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-        const book = openPortAllocator({ file: join(directory, "random.json"), base: 32_750, fixed: { x: 32_751 } });
+        const allocator = openPortAllocator({ file: join(directory, "random.json"), base: 32_750, fixed: { x: 32_751 } });
         for (const { use: name, release } of steps) {
-          if (release) book.release(name);
-          else book.port(name);
-          const given = [...book.uses().values()];
+          if (release) allocator.release(name);
+          else allocator.port(name);
+          const given = [...allocator.uses().values()];
           expect(new Set(given).size).toBe(given.length);
         }
       }),
@@ -59,26 +59,26 @@ describe("port allocator", () => {
   });
 
   test("throws when no ports are left", () => {
-    const book = openPortAllocator({ file, base: 32_766 });
-    expect([book.port("a"), book.port("b")]).toEqual([32_766, 32_767]);
-    expect(() => book.port("c")).toThrow("all ports from 32766 to 32767 are given out");
-    book.release("a");
-    expect(book.port("c")).toBe(32_766);
+    const allocator = openPortAllocator({ file, base: 32_766 });
+    expect([allocator.port("a"), allocator.port("b")]).toEqual([32_766, 32_767]);
+    expect(() => allocator.port("c")).toThrow("all ports from 32766 to 32767 are given out");
+    allocator.release("a");
+    expect(allocator.port("c")).toBe(32_766);
   });
 
   test("lists the ports in use by other programs in one message", async () => {
-    const stranger = createServer().listen(0, "127.0.0.1");
-    await once(stranger, "listening");
-    const address = stranger.address();
+    const otherProgram = createServer().listen(0, "127.0.0.1");
+    await once(otherProgram, "listening");
+    const address = otherProgram.address();
     const port = typeof address === "object" && address ? address.port : 0;
-    const book = openPortAllocator({ file, base: 7400, fixed: { "the gateway": port } });
-    const taken = await book.findConflicts(["the gateway", "unknown"]);
+    const allocator = openPortAllocator({ file, base: 7400, fixed: { "the gateway": port } });
+    const taken = await allocator.findConflicts(["the gateway", "unknown"]);
     expect(describePortConflicts(taken, 7400)).toBe(
       `Port taken by another program: ${port} for the gateway. Stop it, or choose others with --port-base N (now 7400).`,
     );
-    stranger.close();
-    await once(stranger, "close");
-    expect(await book.findConflicts(["the gateway"])).toEqual([]);
+    otherProgram.close();
+    await once(otherProgram, "close");
+    expect(await allocator.findConflicts(["the gateway"])).toEqual([]);
     expect(describePortConflicts([], 7400)).toBe("");
   });
 });

@@ -2,7 +2,7 @@
  * Assigns TCP ports of 127.0.0.1 to the processes of this machine's swarms, from a base upwards. A file keeps the
  * assignments, so that each use has the same port at every start.
  */
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { dirname } from "node:path";
 import { z } from "zod";
@@ -124,7 +124,6 @@ export function describePortConflicts(conflicts: readonly PortConflict[], base: 
 }
 
 function readAssignments(file: string, base: number): Map<string, number> {
-  if (!existsSync(file)) return new Map();
   try {
     const parsed = fileSchema.safeParse(JSON.parse(readFileSync(file, "utf8")));
     if (parsed.success && parsed.data.base === base) return new Map(Object.entries(parsed.data.ports));

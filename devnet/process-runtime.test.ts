@@ -185,7 +185,7 @@ describe("a start after a crash", () => {
     const left = spawn(process.execPath, ["-e", "setInterval(() => {}, 1e6)"], { stdio: "ignore" });
     const died = once(left, "exit");
     writePidFile(run, "left", left.pid!);
-    writeFileSync(join(run, "stranger.pid"), JSON.stringify({ pid: process.pid, started: "long ago" }));
+    writeFileSync(join(run, "unrelated.pid"), JSON.stringify({ pid: process.pid, started: "long ago" }));
     writeFileSync(join(run, "torn.pid"), '{"pid":');
     expect(await killOrphans(run)).toEqual(["left"]);
     expect((await died)[1]).toBe("SIGKILL");

@@ -16,6 +16,7 @@ import { type Backoff, defaultBackoff } from "./backoff.ts";
 import { watchLogSize } from "./log-rotation.ts";
 import { watchMemory } from "./memory-limit.ts";
 import { removePidFile, writePidFile } from "./pid-files.ts";
+import { createEmitter } from "../lib/emitter.ts";
 
 export interface ProcessSpec {
   /** Unique in the runtime, e.g. `quickstart-eu-west-0-g1`. */
@@ -29,9 +30,8 @@ export interface ProcessSpec {
   readonly restart?: boolean;
   /** Variables added to the runtime's environment. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Standard output and standard error are appended here; at most `2 × logBytes` are kept. */
+  /** Standard output and standard error are appended here; at most 32 MiB are kept. */
   readonly logFile: string;
-  readonly logBytes?: number;
   /** Absent: `defaultBackoff`. */
   readonly backoff?: Backoff;
   /** Memory above which the process is killed; absent: no limit. */
@@ -97,12 +97,12 @@ export function createProcessRuntime(
   environment: Readonly<Record<string, string | undefined>> = process.env,
 ): ProcessRuntime {
   const entries = new Map<string, Entry>();
-  const listeners = new Set<ProcessListener>();
+  const changes = createEmitter<Parameters<ProcessListener>>();
   mkdirSync(runDir, { recursive: true });
 
   const setState = (entry: Entry, state: ProcessState) => {
     entry.state = state;
-    for (const listener of [...listeners]) listener(entry.spec.name, state);
+    changes.emit(entry.spec.name, state);
   };
 
   const start = (entry: Entry, restarts: number) => {
@@ -143,11 +143,8 @@ export function createProcessRuntime(
 
   const handleExit = (entry: Entry, exit: Exit, uptimeMs: number, restarts: number) => {
     const { spec } = entry;
-    if (
-      entry.removing ||
-      spec.restart === false ||
-      (exit.code !== null && (spec.finalExitCodes ?? []).includes(exit.code))
-    ) {
+    const isFinalCode = exit.code !== null && spec.finalExitCodes?.includes(exit.code);
+    if (entry.removing || spec.restart === false || isFinalCode) {
       entry.stopLogWatch();
       setState(entry, { kind: "ended", exit, restarts });
       entry.exited.resolve();
@@ -185,7 +182,7 @@ export function createProcessRuntime(
         failures: 0,
         removing: false,
         cancelRestart: () => {},
-        stopLogWatch: watchLogSize(spec.logFile, spec.logBytes ?? 16 * 1024 * 1024),
+        stopLogWatch: watchLogSize(spec.logFile, 16 * 1024 * 1024),
         exited: Promise.withResolvers(),
       };
       entries.set(spec.name, entry);
@@ -193,10 +190,7 @@ export function createProcessRuntime(
     },
     signal: (name, signal) => entries.get(name)?.child?.kill(signal) ?? false,
     observe: (name) => entries.get(name)?.state,
-    watch(listener) {
-      listeners.add(listener);
-      return () => listeners.delete(listener);
-    },
+    watch: changes.subscribe,
     remove,
     async close(graceMs) {
       await Promise.all([...entries.keys()].map((name) => remove(name, graceMs)));

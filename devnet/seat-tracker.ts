@@ -2,6 +2,7 @@
 import { createRootAgreement } from "./root-agreement.ts";
 import type { SeatStatus } from "./seat-status.ts";
 import type { Seat } from "./seats.ts";
+import { createEmitter } from "../lib/emitter.ts";
 
 /** State of a seat's process. */
 export interface ProcessView {
@@ -45,23 +46,16 @@ export interface SeatTracker {
 export function createSeatTracker(seats: readonly Seat[]): SeatTracker {
   const unseen = { process: undefined, status: undefined, reachable: false, problem: "starting" };
   const views = new Map<string, SeatView>(seats.map((seat) => [seat.name, { seat, ...unseen }]));
-  const listeners = new Set<(event: SeatEvent) => void>();
+  const { emit, subscribe: watch } = createEmitter<[SeatEvent]>();
   const agreement = createRootAgreement();
   let diverged: number | undefined;
 
-  const emit = (event: SeatEvent) => {
-    for (const listener of [...listeners]) listener(event);
-  };
   const updateSeat = (name: string, part: Partial<SeatView>) => {
     const before = views.get(name);
     if (before === undefined) return;
     const view = { ...before, ...part };
     views.set(name, view);
     emit({ kind: "seat", view });
-  };
-  const watch: SeatTracker["watch"] = (listener) => {
-    listeners.add(listener);
-    return () => listeners.delete(listener);
   };
 
   return {

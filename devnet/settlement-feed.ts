@@ -20,10 +20,8 @@ export function followSettlements(
       const all = links();
       const link = all[attempt % all.length];
       try {
-        for await (const block of link?.settlement.watchSettlements(
-          { fromHeight: next, institution: allInstitutions },
-          { signal },
-        ) ?? []) {
+        const request = { fromHeight: next, institution: allInstitutions };
+        for await (const block of link?.settlement.watchSettlements(request, { signal }) ?? []) {
           if (block.height < next) continue;
           next = block.height + 1n;
           if (link) onBlock(block, link);

@@ -37,11 +37,11 @@ test("Ctrl-C during startup is not reported as a manifest error", async () => {
     env: environment(directory),
     stdio: ["ignore", "pipe", "pipe"],
   });
-  const said = text(child.stderr);
+  const stderr = text(child.stderr);
   await once(child.stdout, "data");
   child.stdout.resume();
   child.kill("SIGINT");
   const [code] = await once(child, "exit");
-  expect([code, await said]).toEqual([0, ""]);
+  expect([code, await stderr]).toEqual([0, ""]);
   rmSync(directory, { recursive: true });
 });

@@ -95,10 +95,7 @@ async function main(options: StartOptions): Promise<number> {
   const clients = `${gatewayName(swarm.metadata.name)} clients`;
   const auditor = developmentAuditorDirectory();
   const problem = await prepareDirectory(auditor).catch((error: Error) => error.message);
-  if (problem !== "") {
-    console.error(`\n${red("The operator did not start.")} ${problem}`);
-    return exit.failed;
-  }
+  if (problem !== "") return reportFailure("The operator did not start.", problem);
   const opened = await openEmbeddedCluster({
     directory: swarmDirectory(),
     auditorKey: readFileSync(join(auditor, "trail.pub"), "utf8"),
@@ -106,15 +103,10 @@ async function main(options: StartOptions): Promise<number> {
     fixedPorts: { [clients]: swarm.spec.gateway.port ?? options.portBase, page: options.portBase + 1 },
     onProblem: (message) => progress(red(message)),
   });
-  if (opened.kind === "failed") {
-    console.error(`\n${red("The operator did not start.")} ${opened.reason}`);
-    return exit.failed;
-  }
+  if (opened.kind === "failed") return reportFailure("The operator did not start.", opened.reason);
   const { cluster } = opened;
-  const fatal = Promise.withResolvers<never>();
-  cluster.failed.catch(fatal.reject);
   try {
-    return await Promise.race([runSwarm(cluster, swarm, text, { ...options, plan }, stopping), fatal.promise]);
+    return await Promise.race([runSwarm(cluster, swarm, text, { ...options, plan }, stopping), cluster.failed]);
   } finally {
     if (!options.once || stopping.aborted) progress("ending every process");
     await cluster.close();
@@ -163,8 +155,7 @@ async function runSwarm(
     const outcome = await waitUntilReady(opened, progress, stopping);
     if (outcome.kind === "failed") {
       if (stopping.aborted) return exit.ok;
-      console.error(`\n${red("The swarm did not start.")} ${outcome.reason}\n${logs}`);
-      return exit.failed;
+      return reportFailure("The swarm did not start.", `${outcome.reason}\n${logs}`);
     }
     const live = startLiveStats(view);
     const source = createConsoleSource(opened, live);
@@ -172,18 +163,14 @@ async function runSwarm(
     if (page instanceof Error) {
       source.close();
       await live.close();
-      console.error(
-        `\n${red(`The page cannot listen on port ${port}`)} (${page.code}). Choose others with --port-base.`,
-      );
-      return exit.failed;
+      return reportFailure(`The page cannot listen on port ${port}`, `(${page.code}). Choose others with --port-base.`);
     }
     progress(`the console is at ${cyan(page.url)}`);
     const code = await Promise.race([serve(cluster, opened, live, options, stopping), whenStopped(stopping)]);
     source.close();
     await Promise.all([page.close(), live.close()]);
     if (!options.once || code !== exit.ok || crashes.length === 0) return code;
-    console.error(`\n${red("The sample settled, but processes exited unexpectedly:")} ${crashes.join(", ")}.\n${logs}`);
-    return exit.failed;
+    return reportFailure("The sample settled, but processes exited unexpectedly:", `${crashes.join(", ")}.\n${logs}`);
   } finally {
     await opened.close();
   }
@@ -221,25 +208,17 @@ async function serve(
 async function settleSample(view: SwarmView, live: LiveStats): Promise<number> {
   const logs = `Logs: ${view.layout.logs}`;
   const sent = await sendSamples(view, live, printResult);
-  if (sent.kind === "failed") {
-    console.error(`\n${red("The sample did not settle.")} ${sent.reason}\n${logs}`);
-    return exit.failed;
-  }
+  if (sent.kind === "failed") return reportFailure("The sample did not settle.", `${sent.reason}\n${logs}`);
   const all = sent.results.flatMap(({ status }) => status.payments);
   const settled = all.filter(({ status }) => status === "ACSC").length;
   const agreement = await awaitAgreement(view, sent.results, agreementTimeoutMs);
   switch (agreement.kind) {
     case "late":
-      console.error(`\n${red("The sample did not settle everywhere:")} ${agreement.reason}\n${logs}`);
-      return exit.failed;
+      return reportFailure("The sample did not settle everywhere:", `${agreement.reason}\n${logs}`);
     case "differs":
-      console.error(`\n${red("Validators disagree:")} their state roots differ at block ${agreement.height}.\n${logs}`);
-      return exit.failed;
+      return reportFailure("Validators disagree:", `their state roots differ at block ${agreement.height}.\n${logs}`);
     case "agreed":
-      if (settled === 0) {
-        console.error(`\n${red("No payment of the sample settled.")} ${logs}`);
-        return exit.failed;
-      }
+      if (settled === 0) return reportFailure("No payment of the sample settled.", logs);
       console.log();
       progress(
         `${green("settled")} ${settled} payments, rejected ${all.length - settled} with a reason; ` +
@@ -271,6 +250,11 @@ function whenStopped(signal: AbortSignal): Promise<number> {
   if (signal.aborted) resolve(exit.ok);
   else signal.addEventListener("abort", () => resolve(exit.ok), { once: true });
   return promise;
+}
+
+function reportFailure(summary: string, details: string): number {
+console.error(`\n${red(summary)} ${details}`);
+return exit.failed;
 }
 
 function usageError(reason: string): number {

@@ -16,6 +16,8 @@ import { portAddress } from "../operator/objects/pod.ts";
 import { createSeatTracker, type SeatTracker } from "./seat-tracker.ts";
 import type { Seat } from "./seats.ts";
 import { linkValidator, type RpcEndpoint, type ValidatorLink } from "./validator-link.ts";
+import { isReady } from "./kubelet/pod-status.ts";
+import { createEmitter } from "../lib/emitter.ts";
 
 /** Current data of a swarm for the web page, the terminal and the samples. */
 export interface SwarmView {
@@ -91,8 +93,8 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
   const layout = swarmLayout(name, directory);
   createLayout(layout);
   const closeController = new AbortController();
-  const listeners = new Set<() => void>();
-  const crashListeners = new Set<(crash: Crash) => void>();
+  const changes = createEmitter();
+  const crashes = createEmitter<[Crash]>();
   const restarts = new Map<string, number>();
   const links = new Map<string, Linked>();
   const closings = new Set<Promise<void>>();
@@ -142,17 +144,13 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
       if (read.kind !== "damaged") ({ status } = read);
     }
     seats = seatsOf(swarm, status);
-    if (
-      !sameSeats(
-        seats,
-        state.seats().map(({ seat }) => seat),
-      )
-    )
+    const tracked = state.seats().map(({ seat }) => seat);
+    if (!sameSeats(seats, tracked))
       state.setSeats(seats);
     for (const pod of ownPods()) trackRestarts(pod);
     syncLinks();
     saveGenesis();
-    for (const listener of [...listeners]) listener();
+    changes.emit();
   }
 
   function trackRestarts(pod: StoredObject): void {
@@ -165,17 +163,17 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
       state.recordProcessState(pod.metadata.name, { kind: running ? "running" : "backing-off", restarts: count });
     // Restarts that are there at first sight happened under an earlier operator.
     if (before === undefined || count <= before) return;
-    for (const listener of [...crashListeners]) listener({ pod: pod.metadata.name, cause: describeExit(container) });
+    crashes.emit({ pod: pod.metadata.name, cause: describeExit(container) });
   }
 
   /** Keeps one link to each validator that holds a seat, as long as its pod stays the same. */
   function syncLinks(): void {
-    const wanted = new Map<string, { readonly seat: string; readonly way: RpcEndpoint }>();
+    const wanted = new Map<string, { readonly seat: string; readonly endpoint: RpcEndpoint }>();
     for (const seat of seats) {
       const pod = podNamed(seat.identity);
       const url = rpcOf(seat.identity);
       if (pod && url !== undefined)
-        wanted.set(pod.metadata.uid, { seat: seat.name, way: options.dial?.(pod) ?? { url } });
+        wanted.set(pod.metadata.uid, { seat: seat.name, endpoint: options.dial?.(pod) ?? { url } });
     }
     for (const [uid, { link }] of [...links]) {
       if (wanted.has(uid)) continue;
@@ -183,13 +181,11 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
       const closing = link.close().finally(() => closings.delete(closing));
       closings.add(closing);
     }
-    for (const [uid, { seat, way }] of wanted) {
+    for (const [uid, { seat, endpoint }] of wanted) {
       if (links.has(uid)) continue;
-      const link = linkValidator(seat, way, undefined, {
-        identity: () => {},
+      const link = linkValidator(seat, endpoint, {
         status: (reported) => links.has(uid) && state.recordStatus(seat, reported),
         down: (reason) => links.has(uid) && state.markUnreachable(seat, reason),
-        refused: (reason) => links.has(uid) && state.markUnreachable(seat, reason),
       });
       links.set(uid, { link, seat });
     }
@@ -238,15 +234,9 @@ export function openSwarmView(options: ViewOptions): SwarmObserver {
     status: () => status,
     rpcOf,
     pods: () => ownPods().map(({ metadata }) => metadata.name),
-    gatewayReady: () => swarm.spec.gateway.replicas === 0 || (gateways().length > 0 && gateways().every(isReady)),
-    watch(listener) {
-      listeners.add(listener);
-      return () => listeners.delete(listener);
-    },
-    onCrash(listener) {
-      crashListeners.add(listener);
-      return () => crashListeners.delete(listener);
-    },
+    gatewayReady: () => swarm.spec.gateway.replicas === 0 || (gateways().length > 0 && gateways().every(isPodReady)),
+    watch: changes.subscribe,
+    onCrash: crashes.subscribe,
     async close() {
       closeController.abort();
       await Promise.all([...[...links.values()].map(({ link }) => link.close()), ...closings, watched.done]);
@@ -266,10 +256,7 @@ function seatsOf(swarm: ValidatorSwarm, status: ValidatorSwarmStatus | undefined
 
 const sameSeats = (a: readonly Seat[], b: readonly Seat[]) => JSON.stringify(a) === JSON.stringify(b);
 
-function isReady(pod: StoredObject | undefined): boolean {
-  const ready = arrayAt(pod?.["status"], "conditions").find((each) => textAt(each, "type") === "Ready");
-  return textAt(ready, "status") === "True";
-}
+const isPodReady = (pod: StoredObject) => isReady(pod["status"]);
 
 function describeExit(container: unknown): string {
   const last =

@@ -1,4 +1,4 @@
-/** The connection to one validator: it reads the identity, provides the genesis document, and follows the status. */
+/** The connection to one validator, which follows its status. */
 import type { SecureClientSessionOptions } from "node:http2";
 import { type Client, Code, ConnectError, createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
@@ -7,21 +7,10 @@ import { withReadDeadline } from "../lib/net/deadline-transport.ts";
 import { AdminService, SettlementService } from "../protocol/proto/validator/v1/validator_pb.js";
 import { type SeatStatus, toSeatStatus } from "./seat-status.ts";
 
-/** Public keys of the identity in a validator's volume. */
-export interface Identity {
-  readonly blsKey: Uint8Array;
-  readonly peerKey: Uint8Array;
-  readonly proofOfPossession: Uint8Array;
-}
-
 export interface LinkHandlers {
-  /** Called at every connection and reconnection. */
-  readonly identity: (identity: Identity) => void;
   readonly status: (status: SeatStatus) => void;
   /** Called when a connection was lost or failed; it is tried again. */
   readonly down: (reason: string) => void;
-  /** Called when the validator refuses the genesis document, so that trying again is pointless. */
-  readonly refused: (reason: string) => void;
 }
 
 export interface ValidatorLink {
@@ -44,35 +33,19 @@ const statusTimes = { intervalMs: 250, closestMs: 100 };
 /** Delays between attempts, ms, short because a process on this machine is either there or starting. */
 const retryMs = { initial: 20, max: 500 };
 
-/** Opens a link, which gives the validator the genesis document once `genesis` resolves; absent: it gives none. */
-export function linkValidator(
-  seat: string,
-  { url, nodeOptions }: RpcEndpoint,
-  genesis: Promise<Uint8Array> | undefined,
-  handlers: LinkHandlers,
-): ValidatorLink {
-  const transport = withReadDeadline(
-    createConnectTransport({
-      httpVersion: "2",
-      baseUrl: url,
-      ...(nodeOptions ? { nodeOptions } : {}),
-    }),
-  );
+export function linkValidator(seat: string, { url, nodeOptions }: RpcEndpoint, handlers: LinkHandlers): ValidatorLink {
+const options = { httpVersion: "2", baseUrl: url, ...(nodeOptions ? { nodeOptions } : {}) } as const;
+const transport = withReadDeadline(createConnectTransport(options));
   const admin = createClient(AdminService, transport);
   const settlement = createClient(SettlementService, transport);
   const closing = new AbortController();
   const { signal } = closing;
-  const aborted = new Promise<never>((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
-  aborted.catch(() => {});
 
   const follow = async () => {
     for (let wait = retryMs.initial; !signal.aborted; wait = Math.min(retryMs.max, wait * 2)) {
       try {
-        handlers.identity(await admin.getIdentity({}, { signal, timeoutMs: rpcTimeoutMs }));
-        if (genesis) {
-          const document = await Promise.race([genesis, aborted]);
-          await admin.provideGenesis({ genesis: document }, { signal, timeoutMs: rpcTimeoutMs });
-        }
+        // The stream has no deadline, so a unary call first checks that the validator responds.
+        await admin.getIdentity({}, { signal, timeoutMs: rpcTimeoutMs });
         wait = retryMs.initial;
         for await (const response of admin.watchStatus(statusTimes, { signal }))
           handlers.status(toSeatStatus(response));
@@ -80,8 +53,8 @@ export function linkValidator(
       } catch (error) {
         if (signal.aborted) return;
         const { code, rawMessage } = ConnectError.from(error);
-        if (code === Code.FailedPrecondition || code === Code.InvalidArgument) return handlers.refused(rawMessage);
         handlers.down(rawMessage);
+        if (code === Code.FailedPrecondition || code === Code.InvalidArgument) return;
       }
       await sleep(wait, signal);
     }

@@ -1,29 +1,24 @@
 /** Checks on real validator processes which path consensus messages take, from the ValidatorSwarm to the metric. */
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { quickstart, startQuickstart } from "./rollouts/harness.ts";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { parse } from "yaml";
 import { scrapeMetrics, sumOf } from "../bench/scrape.ts";
-import { type Devnet, startDevnet } from "../devnet/devnet.ts";
+import { type Devnet } from "../devnet/devnet.ts";
 import { findUnsettled, startLoad } from "../devnet/load/load-generator.ts";
-import { parseValidatorSwarm } from "../operator/api/validator-swarm.ts";
 
 const paymentsPerMessage = 50;
 const polling = { interval: 200 };
 
 /** Starts the quickstart's validators with additional fields of `spec.consensus`. */
 async function startSwarm(consensus: object, signal: AbortSignal): Promise<Devnet> {
-  const manifest = parse(readFileSync(join(import.meta.dirname, "../manifests/quickstart.yaml"), "utf8"));
-  Object.assign(manifest.spec, { consensus: { ...manifest.spec.consensus, ...consensus }, gateway: { replicas: 0 } });
-  const parsed = parseValidatorSwarm(JSON.stringify(manifest));
-  if (parsed.kind === "invalid") throw new Error(JSON.stringify(parsed.problems));
   const directory = mkdtempSync(join(tmpdir(), "gossip-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  const started = await startDevnet(parsed.swarm, { portBase: 12_600, directory, direct: true, signal });
-  if (started.kind === "failed") throw new Error(started.reason);
-  onTestFinished(started.devnet.close);
-  return started.devnet;
+  const spec = { consensus: { ...quickstart.spec.consensus, ...consensus }, gateway: { replicas: 0 } };
+  const devnet = await startQuickstart({ portBase: 12_600, directory, direct: true, signal }, spec);
+  onTestFinished(devnet.close);
+  return devnet;
 }
 
 /** Submits at least 1,000 payments to these validators and waits until each of them has settled all. */

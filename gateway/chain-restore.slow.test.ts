@@ -23,8 +23,7 @@ async function pay(n: number, height: number): Promise<void> {
 /** Restores the chain from block 1, which has the first file, and starts the gateway as its process does. */
 async function restore(more: Record<string, unknown> = {}, webhook?: string): Promise<void> {
   it.swarm.restore(1);
-  await it.stop();
-  await it.start(more, webhook);
+  await it.restart(more, webhook);
 }
 
 const uetrsOf = (entries: readonly { readonly uetrs: readonly string[] }[]) => entries.flatMap(({ uetrs }) => uetrs);
@@ -52,8 +51,7 @@ test("a payment that the restored ledger has is refused as a duplicate, under it
   const again = await it.post(fileOf(1));
   expect([again.status, /<Cd>(\w+)</.exec(await again.text())?.[1]]).toEqual([422, "DU01"]);
   await it.post(writeFile({ messageId: "OTHER", payments: [{ uetr: uetrAt(1) }] }));
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 2);
+  await it.settle();
   expect(await it.statusOf("OTHER")).toMatchObject({ payments: [{ status: "RJCT", reason: { code: "DU03" } }] });
 });
 
@@ -104,22 +102,21 @@ test("a gateway without records of the old chain responds the same, but cannot l
 });
 
 test("a webhook gets what had settled before the checkpoint, nothing that was lost, and the new payments", async () => {
-  const taken: (string | undefined)[] = [];
+  const cursors: (string | undefined)[] = [];
   let isOpen = false;
   const { url, close } = await startWebhookServer(({ headers }) => {
-    if (isOpen) taken.push(String(headers["x-feed-cursor"]));
+    if (isOpen) cursors.push(String(headers["x-feed-cursor"]));
     return isOpen ? 204 : 500;
   });
-  await it.stop();
-  await it.start({}, url);
+  await it.restart({}, url);
   await pay(1, 1);
   await pay(2, 2);
   const [old] = await it.feedOf(receiver);
   await restore({}, url);
   await pay(3, 2);
   isOpen = true;
-  await until(() => taken.length === 2);
-  expect(taken).toEqual([old!.cursor, (await it.feedOf(receiver))[0]!.cursor]);
+  await until(() => cursors.length === 2);
+  expect(cursors).toEqual([old!.cursor, (await it.feedOf(receiver))[0]!.cursor]);
   close();
 });
 
@@ -129,8 +126,7 @@ test("a gateway that was running during the restore stops serving its old record
   await it.gateway.outdated;
   expect((await it.post(fileOf(2))).status).toBe(503);
   expect((await it.get("/readyz")).status).toBe(503);
-  await it.stop();
-  await it.start();
+  await it.restart();
   await pay(2, 2);
 });
 
@@ -139,8 +135,7 @@ test("a reader is notified of pruned blocks before it gets later entries", async
   await pay(2, 2);
   const all = await it.feedOf(receiver);
   it.swarm.keptFrom = 3;
-  await it.stop();
-  await it.start({ dataDir: join(it.folder, "other") });
+  await it.restart({ dataDir: join(it.folder, "other") });
   await pay(3, 3);
   const { status, detail, from } = await problemOf(`?from=${all[0]!.cursor}`);
   expect([status, detail]).toEqual([410, expect.stringContaining("blocks 1 to 2")]);
@@ -153,22 +148,20 @@ test("records of an earlier chain are removed in time, but never those of the ch
   await restore();
   await pay(2, 2);
   await restore();
-  const restart = async (days: number) => {
-    await it.stop();
-    await it.start({ earlierChainDays: 30 }, undefined, () => Date.now() + days * 86_400_000);
-  };
-  const room = async () => {
+  const restart = (days: number) =>
+    it.restart({ earlierChainDays: 30 }, undefined, () => Date.now() + days * 86_400_000);
+  const retainedBytes = async () => {
     const { body } = await it.gateway.metrics.scrape();
     return Number(/^gateway_previous_chains_bytes (\d+)$/m.exec(body)?.[1]);
   };
   const folders = async () => (await readdir(join(it.folder, "data"))).sort();
 
   await restart(29);
-  await expect.poll(room).toBeGreaterThan(0);
+  await expect.poll(retainedBytes).toBeGreaterThan(0);
   expect(await folders()).toEqual(expect.arrayContaining(["feeds", "store", "reports"]));
   await restart(31);
   await expect.poll(folders).toEqual(["04".repeat(8), "05".repeat(8), "chains.json", "format"]);
-  await expect.poll(room).toBeGreaterThan(0);
+  await expect.poll(retainedBytes).toBeGreaterThan(0);
   expect(uetrsOf(await it.feedOf(receiver, "?lost=true"))).toEqual([uetrAt(2)]);
 });
 
@@ -177,12 +170,11 @@ test("a cursor from before the swarm was recreated skips no payment", async () =
   expect(await it.feedOf(receiver, old)).toEqual([]);
   const other = await startSwarm();
   Object.assign(other, { chain: { chainId: new Uint8Array(32).fill(9) } });
-  await it.stop();
-  await it.start({ validators: other.validators });
+  await it.restart({ validators: other.validators });
   expect(await problemOf(old)).toMatchObject({ status: 410, from: "0" });
   expect(await it.feedOf(receiver, `?from=${lastCursorOfBlock(500)}`)).toEqual([]);
   // A gateway that is far behind the new chain does not send its readers back to the beginning.
-  for (const { seat } of other.validators) other.scripts.set(seat, { accounts: () => ({ height: 5_000n }) });
+  other.scriptAll({ accounts: () => ({ height: 5_000n }) });
   expect(await it.feedOf(receiver, old)).toEqual([]);
   await other.close();
 });
@@ -191,11 +183,9 @@ test("a chain that the validators come back to has its records again", async () 
   await pay(1, 1);
   const other = await startSwarm();
   other.restore(0);
-  await it.stop();
-  await it.start({ validators: other.validators });
+  await it.restart({ validators: other.validators });
   expect((await it.get("/messages/FILE-1")).status).toBe(404);
-  await it.stop();
-  await it.start({ earlierChainDays: 1 }, undefined, () => Date.now() + 2 * 86_400_000);
+  await it.restart({ earlierChainDays: 1 }, undefined, () => Date.now() + 2 * 86_400_000);
   expect(await it.statusOf("FILE-1")).toMatchObject({ status: "ACSC" });
   await other.close();
 });

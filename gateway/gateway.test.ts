@@ -14,6 +14,7 @@ import { parseCreditTransfer } from "./iso20022/parse.ts";
 import { longestRemittance, uetrAt, writeFile, writeHeader } from "./testing/files.ts";
 import { asSender, harness, until } from "./testing/harness.ts";
 import { fetchChecked, loadContract, readCheckedStatus } from "./testing/openapi-client.ts";
+import { failWith } from "./testing/fake-swarm.ts";
 
 const it = harness();
 
@@ -29,8 +30,7 @@ test("a file is accepted, settles, is delivered to the creditor's bank and repor
   expect(await it.statusOf()).toMatchObject({ status: "ACSP" });
   expect(await it.feedOf("QSWDSESSXXX")).toEqual([]);
 
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
 
   expect(await it.statusOf()).toMatchObject({ status: "ACSC", payments: [{ status: "ACSC" }, { status: "ACSC" }] });
   const [delivered, ...rest] = await it.feedOf("QSWDSESSXXX");
@@ -63,8 +63,7 @@ test("a file is accepted, settles, is delivered to the creditor's bank and repor
 
 test("the longest remittance that a scheme allows is delivered as it came, beside a short payment", async () => {
   expect((await it.post(writeFile({ payments: [{}, { after: longestRemittance }] }))).status).toBe(202);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC", payments: [{ status: "ACSC" }, { status: "ACSC" }] });
   expect((await it.feedOf("QSWDSESSXXX"))[0]!.xml.includes(longestRemittance)).toBe(true);
 });
@@ -79,8 +78,7 @@ test("the signed message carries nothing private, and its payload matches its co
 
 test("a payment the ledger rejects is reported with its reason and not delivered", async () => {
   await it.post(writeFile({ payments: [{}, {}, {}] }));
-  it.swarm.settle((payment) => (payment === 1 ? 9 : 0));
-  await until(() => it.settledHeight() === 1);
+  await it.settle((payment) => (payment === 1 ? 9 : 0));
   expect(await it.statusOf()).toMatchObject({
     status: "PART",
     payments: [{ status: "ACSC" }, { status: "RJCT", reason: { code: "AM04" } }, { status: "ACSC" }],
@@ -98,10 +96,8 @@ test("a retry with the same message id is idempotent, before and after settlemen
   const first = await (await it.post(writeFile())).text();
   expect(await (await it.post(writeFile())).text()).toBe(first);
   expect(it.swarm.submissions).toHaveLength(1);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
-  await it.stop();
-  await it.start();
+  await it.settle();
+  await it.restart();
   const again = await it.post(writeFile());
   expect(again.status).toBe(202);
   expect(await again.text()).toBe(first);
@@ -124,8 +120,7 @@ test("the same message id with another account is a duplicate, also where accoun
 test("the same payments with another envelope, copy mark, version or time get the first response", async () => {
   const file = { payments: [{ uetr: undefined }, { uetr: undefined }] };
   const first = await (await it.post(writeFile(file))).text();
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
   const duplicate = writeHeader("pacs.008.001.08", "<CpyDplct>DUPL</CpyDplct>");
   const again = [
     `<Envelope>${duplicate}${writeFile({ ...file, head: "" })}</Envelope>`,
@@ -137,13 +132,7 @@ test("the same payments with another envelope, copy mark, version or time get th
 });
 
 test("a file whose first attempt failed is submitted again with the same bytes, after a restart too", async () => {
-  for (const { seat } of it.swarm.validators) {
-    it.swarm.scripts.set(seat, {
-      submit() {
-        throw new ConnectError("stopping", Code.Unavailable);
-      },
-    });
-  }
+  it.swarm.scriptAll({ submit: failWith("stopping", Code.Unavailable) });
   const refused = await it.post(writeFile());
   expect(refused.status).toBe(503);
   expect(refused.headers.get("retry-after")).toBe("1");
@@ -151,8 +140,7 @@ test("a file whose first attempt failed is submitted again with the same bytes, 
   // A status query does not report the file as accepted.
   for (const path of ["/messages/FILE-1", `/payments/${uetrAt(1)}`]) expect((await it.get(path)).status).toBe(503);
   it.swarm.scripts.clear();
-  await it.stop();
-  await it.start();
+  await it.restart();
   expect((await it.post(writeFile())).status).toBe(202);
   const [first, last] = [it.swarm.submissions[0]!, it.swarm.submissions.at(-1)!];
   expect(Buffer.compare(first.message, last.message)).toBe(0);
@@ -160,12 +148,8 @@ test("a file whose first attempt failed is submitted again with the same bytes, 
 });
 
 test("an unacknowledged file keeps its original signing key; other files get the rotated one", async () => {
-  const unavailable = {
-    submit() {
-      throw new ConnectError("stopping", Code.Unavailable);
-    },
-  };
-  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, unavailable);
+  const unavailable = { submit: failWith("stopping", Code.Unavailable) };
+  it.swarm.scriptAll(unavailable);
   expect((await it.post(writeFile())).status).toBe(503);
   it.swarm.scripts.clear();
 
@@ -192,7 +176,7 @@ test("full queues become 429 with a validator's retry delay, and only two valida
       { desc: RetryInfoSchema, value: { retryDelay: { seconds: 6n, nanos: 1 } } },
     ]);
   };
-  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { submit: full });
+  it.swarm.scriptAll({ submit: full });
   const answer = await it.post(writeFile());
   expect(answer.status).toBe(429);
   expect(answer.headers.get("retry-after")).toBe("7");
@@ -200,11 +184,7 @@ test("full queues become 429 with a validator's retry delay, and only two valida
 });
 
 test("one full validator is skipped", async () => {
-  it.swarm.scripts.set(it.swarm.validators[0]!.seat, {
-    submit() {
-      throw new ConnectError("full", Code.ResourceExhausted);
-    },
-  });
+  it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: failWith("full", Code.ResourceExhausted) });
   expect((await it.post(writeFile())).status).toBe(202);
 });
 
@@ -233,11 +213,7 @@ test("an unknown residency zone submits nothing, and the file is accepted once t
 
 test("no refusal is final while another validator may have the message queued", async () => {
   const [first, ...behind] = it.swarm.validators.map(({ seat }) => seat);
-  it.swarm.scripts.set(first!, {
-    submit() {
-      throw new ConnectError("too few members have reported the message's batch durable", Code.Unavailable);
-    },
-  });
+  it.swarm.scripts.set(first!, { submit: failWith("too few members have reported the message's batch durable", Code.Unavailable) });
   const refused = { outcome: Outcome.REFUSED, reasonCode: "DS17", reason: "not genuine" };
   for (const seat of behind) it.swarm.scripts.set(seat, { submit: () => refused });
   // The second attempt begins with a validator that refuses.
@@ -247,10 +223,7 @@ test("no refusal is final while another validator may have the message queued", 
 });
 
 test("a refusal by all validators rejects the file with its code", async () => {
-  for (const { seat } of it.swarm.validators)
-    it.swarm.scripts.set(seat, {
-      submit: () => ({ outcome: Outcome.REFUSED, reasonCode: "DS0E", reason: "no such key" }),
-    });
+  it.swarm.scriptAll({ submit: () => ({ outcome: Outcome.REFUSED, reasonCode: "DS0E", reason: "no such key" }) });
   const answer = await it.post(writeFile());
   expect(answer.status).toBe(422);
   expect(await answer.text()).toContain("no such key");
@@ -279,8 +252,7 @@ test("a large file is split into numbered messages and its status joins them", a
   const payments = Array.from({ length: 8_001 }, () => ({ after: "" }));
   expect((await it.post(writeFile({ payments }))).status).toBe(202);
   expect(it.swarm.submissions.length).toBeGreaterThan(1);
-  it.swarm.settle((payment, message) => (message === 1 && payment === 0 ? 7 : 0));
-  await until(() => it.settledHeight() === 1);
+  await it.settle((payment, message) => (message === 1 && payment === 0 ? 7 : 0));
   const status = await it.statusOf();
   expect(status.status).toBe("PART");
   expect(status.payments.filter((one) => one.status === "RJCT")).toHaveLength(1);
@@ -290,30 +262,26 @@ test("a large file is split into numbered messages and its status joins them", a
 test("a retry completes a partly submitted file, although its first part has settled", async () => {
   const file = writeFile({ payments: Array.from({ length: 8_001 }, () => ({ after: "" })) });
   const isSecond = (message: Uint8Array) => message.length < 100_000;
-  for (const { seat } of it.swarm.validators)
-    it.swarm.scripts.set(seat, {
+  it.swarm.scriptAll({
       submit(message) {
         if (isSecond(message)) throw new ConnectError("the queue is full", Code.ResourceExhausted);
         return undefined;
       },
     });
   expect((await it.post(file)).status).toBe(429);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
   it.swarm.scripts.clear();
   const before = it.swarm.submissions.length;
   expect((await it.post(file)).status).toBe(202);
   expect(it.swarm.submissions.slice(before).map(({ message }) => isSecond(message))).toEqual([true]);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 2);
+  await it.settle();
   expect((await it.statusOf()).status).toBe("ACSC");
 });
 
 test("a bank has one large message in flight at a time, and its other payments overtake them", async () => {
   const held = Promise.withResolvers<undefined>();
   const isLarge = (message: Uint8Array) => message.length > 100_000;
-  for (const { seat } of it.swarm.validators)
-    it.swarm.scripts.set(seat, { submit: (message) => (isLarge(message) ? held.promise : undefined) });
+  it.swarm.scriptAll({ submit: (message) => (isLarge(message) ? held.promise : undefined) });
   const payments = Array.from({ length: 5_000 }, () => ({ after: "" }));
   const files = ["LARGE-1", "LARGE-2"].map((messageId, file) =>
     it.post(
@@ -351,8 +319,7 @@ test("a bank that this gateway does not serve yet is directed to another gateway
 
 test("a payment's status is visible only to its two parties, from the ledger if there is no record", async () => {
   await it.post(writeFile());
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
   expect(await (await it.get(`/payments/${uetrAt(1)}`, "QSWDSESSXXX")).json()).toMatchObject({
     status: "ACSC",
     from: "QSWADEFFXXX",
@@ -366,8 +333,7 @@ test("a receiver finds its payment however many banks might have sent it", async
   it.swarm.others = 100;
   await it.start();
   await it.post(writeFile());
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
   expect(await (await it.get(`/payments/${uetrAt(1)}`, "QSWDSESSXXX")).json()).toMatchObject({ from: "QSWADEFFXXX" });
 });
 
@@ -398,8 +364,7 @@ test("a seat whose power changes keeps its connection", async () => {
 
 test("a validator that does not answer holds up no payment's status", async () => {
   await it.post(writeFile());
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
   const waiting: AbortSignal[] = [];
   it.swarm.scripts.set("a", { hang: (signal) => void waiting.push(signal) });
   expect((await it.get(`/payments/${uetrAt(1)}`, "QSWDSESSXXX")).status).toBe(200);
@@ -409,8 +374,7 @@ test("a validator that does not answer holds up no payment's status", async () =
 });
 
 test("one bank's slow uploads and idle readers leave capacity for the others", async () => {
-  await it.stop();
-  await it.start({ limits: { maxConcurrentFiles: 4, maxWaiting: 4 } });
+  await it.restart({ limits: { maxConcurrentFiles: 4, maxWaiting: 4 } });
   const { port } = new URL(it.base);
   const slow = Array.from({ length: 4 }, () => {
     const file = request({ port, path: "/iso20022", method: "POST", headers: asSender });
@@ -434,8 +398,7 @@ test("one bank's slow uploads and idle readers leave capacity for the others", a
 });
 
 test("a file above the limit is refused", async () => {
-  await it.stop();
-  await it.start({ limits: { maxFileBytes: 4096 } });
+  await it.restart({ limits: { maxFileBytes: 4096 } });
   const answer = await it.post(
     writeFile({ payments: [{ after: `<RmtInf><Ustrd>${"x".repeat(5000)}</Ustrd></RmtInf>` }] }),
   );

@@ -55,10 +55,8 @@ export async function openGateway(baseConfig: GatewayConfig, log: Logger, now = 
   const config = { ...baseConfig, dataDir: records.folder };
   const institutions = new Map<string, Institution>();
   const keyring = createKeyring();
-  const newBics = await findNewInstitutions(
-    config.dataDir,
-    config.institutions.map(({ bic }) => bic),
-  );
+  const bics = config.institutions.map(({ bic }) => bic);
+  const newBics = await findNewInstitutions(config.dataDir, bics);
   for (const { bic, keyFile, zone, webhook } of config.institutions) {
     const watched = await watchKeyFile(keyFile, keyring, log);
     if (watched.kind === "invalid") {
@@ -74,10 +72,7 @@ export async function openGateway(baseConfig: GatewayConfig, log: Logger, now = 
     log.warn({ reason: delegateKeys.message }, "single payments are signed one by one");
   const delegate = delegateKeys?.kind === "ok" ? delegateKeys.keys : undefined;
   const store = await openStore(join(config.dataDir, "store"), config.limits.maxRetainedPayments);
-  return {
-    kind: "ok",
-    gateway: assembleGateway(config, log, records, institutions, delegate, keyring, store, now),
-  };
+  return { kind: "ok", gateway: assembleGateway(config, log, records, institutions, delegate, keyring, store, now) };
 }
 
 /** Rejects when one of the tasks fails before the signal aborts. */
@@ -122,52 +117,35 @@ function assembleGateway(
   store: Store,
   now: () => number,
 ): Gateway {
+  const { dataDir, submitTimeoutMs, messageLifetimeMs } = config;
   const metrics = createMetrics();
   const { validators, use: useValidators, close: disconnect } = connectValidators(config, log, metrics);
   const stop = new AbortController();
   const { signal } = stop;
-  const watch = watchDirectory({
-    validators,
-    records,
-    log,
-    timeoutMs: config.submitTimeoutMs,
-    signal,
-    onPoll() {
-      for (const { bic, keys } of institutions.values()) metrics.keyUsable.set({ bic }, keys.usable() ? 1 : 0);
-      void measureVolume(config.dataDir, metrics);
-    },
-  });
+  const onPoll = () => {
+    for (const { bic, keys } of institutions.values()) metrics.keyUsable.set({ bic }, keys.usable() ? 1 : 0);
+    void measureVolume(dataDir, metrics);
+  };
+  const watch = watchDirectory({ validators, records, log, timeoutMs: submitTimeoutMs, signal, onPoll });
   void watch.outdated.then(() => stop.abort());
   const served = () => watch.served;
 
-  const common = { validators, store, metrics, submitTimeoutMs: config.submitTimeoutMs, signal };
+  const common = { validators, store, metrics, submitTimeoutMs, signal };
   const dispatchOptions = { ...common, institutions, directory: () => watch.newest, log, files: () => files };
-  const { caughtUp, ...backfill } = startBackfill(config.dataDir, dispatchOptions, () =>
-    streamOptionsOf(dispatchOptions),
-  );
+  const streamOptions = () => streamOptionsOf(dispatchOptions);
+  const { caughtUp, ...backfill } = startBackfill(dataDir, dispatchOptions, streamOptions);
   const dispatcher = createDispatcher({ ...dispatchOptions, ...backfill });
-  const resubmitter = createResubmitter({
-    ...common,
-    dataDir: config.dataDir,
-    directory: served,
-    includedUpTo: dispatcher.includedUpTo,
-    now,
-  });
-  const files: FileSubmitter = createFileSubmitter({
-    ...common,
-    bundles: createBundles({ keys: delegate, directory: served, resubmitter, now }),
-    resubmitter,
-    directory: served,
-    messageLifetimeMs: config.messageLifetimeMs,
-    now,
-  });
+  const submitOptions = { ...common, directory: served, now };
+  const resubmitter = createResubmitter({ ...submitOptions, dataDir, includedUpTo: dispatcher.includedUpTo });
+  const bundles = createBundles({ keys: delegate, directory: served, resubmitter, now });
+  const files: FileSubmitter = createFileSubmitter({ ...submitOptions, bundles, resubmitter, messageLifetimeMs });
   const followChain = async (): Promise<void> => {
     while (watch.newest === undefined && !signal.aborted) await sleep(50, signal);
     if (watch.newest === undefined) return;
     await files.resume(institutions);
     const retention = runRetention({ records, days: config.earlierChainDays, metrics, log, now, signal });
     await followSettlements({
-      ...streamOptionsOf(dispatchOptions),
+      ...streamOptions(),
       height: store.height,
       onBlock: dispatcher.dispatchBlock,
       onStream: (seat, open) => metrics.streams.set({ seat }, open ? 1 : 0),
@@ -182,11 +160,8 @@ function assembleGateway(
   };
   const webhooks = [...institutions.values()]
     .filter(({ webhook }) => webhook !== undefined)
-    .map((institution) =>
-      runAsInstitution(institution.bic, () => pushFeeds({ ...dispatchOptions, records }, institution)),
-    );
+    .map((each) => runAsInstitution(each.bic, () => pushFeeds({ ...dispatchOptions, records }, each)));
   const running = [watch.running, followChain(), caughtUp, ...webhooks];
-  const failed = firstFailure([...running, dispatcher.failed], signal);
 
   return {
     config,
@@ -204,7 +179,7 @@ function assembleGateway(
     records,
     outdated: watch.outdated,
     withoutKey: () => [...institutions.values()].flatMap(({ bic, keys }) => (keys.usable() ? [] : [bic])),
-    failed,
+    failed: firstFailure([...running, dispatcher.failed], signal),
     async close() {
       stop.abort();
       await Promise.allSettled(running);

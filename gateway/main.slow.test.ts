@@ -82,8 +82,7 @@ test("on shutdown it first reports the outcomes of accepted payments, because it
   for await (const line of createInterface(child.stdout)) if (line.includes("directory agreed")) break;
   child.stdout.resume();
   // Validators accept the message and never order it.
-  for (const { seat } of swarm.validators)
-    swarm.scripts.set(seat, { submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+  swarm.scriptAll({ submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
   const url = `http://127.0.0.1:${port}`;
   const headers = { ...asSender, "content-type": "application/xml" };
   await expect.poll(() => fetchChecked(`${url}/readyz`).then(({ status }) => status, String)).toBe(200);

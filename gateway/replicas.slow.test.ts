@@ -5,14 +5,14 @@ import { expect, test } from "vitest";
 import { SubmitResponse_Outcome as Outcome } from "../protocol/proto/validator/v1/validator_pb.js";
 import { uetrAt, writeFile } from "./testing/files.ts";
 import { harness, until } from "./testing/harness.ts";
+import { failWith } from "./testing/fake-swarm.ts";
 
 const it = harness();
 
 test("another gateway with the same keys builds the same messages for a file whose response was lost", async () => {
   const file = writeFile({ creationTime: new Date().toISOString() });
   await it.post(file);
-  await it.stop();
-  await it.start({ dataDir: join(it.folder, "other") });
+  await it.restart({ dataDir: join(it.folder, "other") });
   expect((await it.post(file)).status).toBe(202);
   const [first, last] = [it.swarm.submissions[0]!, it.swarm.submissions.at(-1)!];
   expect(it.swarm.submissions).toHaveLength(2);
@@ -31,12 +31,10 @@ test("a file that another gateway has settled with the same messages gets that o
     await until(() => it.settledHeight() === it.swarm.blocks.length);
     const messageId = `FILE-${name}`;
     await it.post(writeFile({ messageId, payments: [{ uetr: uetrAt(it.swarm.blocks.length + 2) }] }));
-    it.swarm.settle();
-    await until(() => it.settledHeight() === it.swarm.blocks.length);
+    await it.settle();
     if (name === "third") {
       // From here on the gateway relies on its record of blocks, which has nothing of other gateways' files.
-      await it.stop();
-      await it.start({ dataDir: join(it.folder, name) });
+      await it.restart({ dataDir: join(it.folder, name) });
     }
     expect((await it.post(writeFile(file))).status).toBe(202);
     expect(await it.statusOf()).toMatchObject({ status: "PART", payments });
@@ -59,13 +57,10 @@ test("payments that were rejected through another gateway are not made when thei
   await until(() => it.settledHeight() === 1);
   // With an outcome of its own on record, the gateway reads no earlier block again.
   await it.post(writeFile({ messageId: "OWN", payments: [{ uetr: uetrAt(9) }] }));
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 2);
-  await it.stop();
-  await it.start(other);
+  await it.settle();
+  await it.restart(other);
   expect((await it.post(file)).status).toBe(202);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 3);
+  await it.settle();
   const rejected = { status: "RJCT", reason: { code: "AM04" } };
   expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [rejected, rejected] });
   expect(it.swarm.submissions).toHaveLength(2);
@@ -74,18 +69,15 @@ test("payments that were rejected through another gateway are not made when thei
 test("rejected payments that settle later, through a gateway unaware of the rejection, are settled at every gateway", async () => {
   const file = writeFile();
   await it.post(file);
-  it.swarm.settle(() => 9);
-  await until(() => it.settledHeight() === 1);
+  await it.settle(() => 9);
   expect(await it.statusOf()).toMatchObject({ status: "RJCT" });
   await it.stop();
   it.swarm.keptFrom = 2;
   await it.start({ dataDir: join(it.folder, "new") });
   await it.post(file);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 2);
+  await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
-  await it.stop();
-  await it.start();
+  await it.restart();
   await until(() => it.settledHeight() === 2);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
   await it.stop();
@@ -95,34 +87,28 @@ test("rejected payments that settle later, through a gateway unaware of the reje
   const other = { dataDir: join(it.folder, "other") };
   await it.start(other);
   await it.post(writeFile({ messageId: "OWN", payments: [{ uetr: uetrAt(9) }] }));
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 3);
-  await it.stop();
-  await it.start(other);
+  await it.settle();
+  await it.restart(other);
   await it.post(file);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
   expect(it.swarm.submissions).toHaveLength(3);
 });
 
 test("an evicted file gets the same response, and settles when another gateway makes its payment", async () => {
-  const little = { limits: { maxRetainedPayments: 1 } };
-  await it.stop();
-  await it.start(little);
+  const smallCache = { limits: { maxRetainedPayments: 1 } };
+  await it.restart(smallCache);
   const first = await (await it.post(writeFile())).text();
   it.swarm.settle(() => 9);
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 2);
+  await it.settle();
   expect(await (await it.post(writeFile())).text()).toBe(first);
   expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AM04" } }] });
   await it.stop();
   it.swarm.keptFrom = 3;
   await it.start({ dataDir: join(it.folder, "new") });
   await it.post(writeFile());
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 3);
-  await it.stop();
-  await it.start(little);
+  await it.settle();
+  await it.restart(smallCache);
   await until(() => it.settledHeight() === 3);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
@@ -131,20 +117,17 @@ test("a settled payment is settled at every gateway, whatever the outcome of oth
   const status = async () => (await it.get(`/payments/${uetrAt(1)}`)).json();
   const settle = async (messageId: string, code = 0) => {
     expect((await it.post(writeFile({ messageId }))).status).toBe(202);
-    const { height } = it.swarm.settle(() => code);
-    await until(() => it.settledHeight() === Number(height));
+    await it.settle(() => code);
   };
   await settle("REJECTED", 9);
   expect(await status()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AM04" } }] });
-  await it.stop();
-  await it.start({ dataDir: join(it.folder, "other") });
+  await it.restart({ dataDir: join(it.folder, "other") });
   await settle("MADE");
   await settle("DUPLICATE");
   expect(await it.statusOf("DUPLICATE")).toMatchObject({ payments: [{ status: "RJCT", reason: { code: "DU03" } }] });
   const made = { messageId: "MADE", status: "ACSC", payments: [{ status: "ACSC" }] };
   expect(await status()).toMatchObject(made);
-  await it.stop();
-  await it.start();
+  await it.restart();
   expect(await status()).toMatchObject(made);
 });
 
@@ -155,8 +138,7 @@ test("every gateway reports the same status for a file, whichever accepted it", 
   const payments = [{}, {}, { uetr: undefined }];
   await it.post(writeFile({ payments }));
   await it.post(writeFile({ messageId: "FILE-2", version: 4, payments: [{ transactionId: "TX-9" }] }));
-  it.swarm.settle((payment) => (payment === 1 ? 9 : 0));
-  await until(() => it.settledHeight() === 1);
+  await it.settle((payment) => (payment === 1 ? 9 : 0));
   const paths = ["/messages/FILE-1", "/messages/FILE-2", `/payments/${uetrAt(2)}`];
   const readStatuses = async () => ({
     statuses: await Promise.all(paths.map(async (path) => ({ ...(await (await it.get(path)).json()), time: "" }))),
@@ -166,14 +148,12 @@ test("every gateway reports the same status for a file, whichever accepted it", 
   });
   const first = await readStatuses();
   expect(first.reports).toHaveLength(2);
-  await it.stop();
-  await it.start({ dataDir: join(it.folder, "other") });
+  await it.restart({ dataDir: join(it.folder, "other") });
   await until(() => it.settledHeight() === 1);
   expect(await readStatuses()).toEqual(first);
 
   await it.post(writeFile({ messageId: "FILE-3", payments: [{ uetr: uetrAt(7) }] }));
-  await it.stop();
-  await it.start();
+  await it.restart();
   expect(await it.statusOf("FILE-3")).toMatchObject({ status: "ACTC", payments: [] });
   expect((await it.get("/messages/FILE-4")).status).toBe(404);
 });
@@ -193,11 +173,8 @@ test("a request for several payments gets their file's report, and is refused if
 
 test("another gateway's file is not reported as unknown while too few validators reply", async () => {
   await it.post(writeFile());
-  await it.stop();
-  await it.start({ dataDir: join(it.folder, "other") });
-  const message = () => {
-    throw new ConnectError("not now", Code.Unavailable);
-  };
+  await it.restart({ dataDir: join(it.folder, "other") });
+  const message = failWith("not now", Code.Unavailable);
   for (const { seat } of it.swarm.validators.slice(1)) it.swarm.scripts.set(seat, { message });
   expect((await it.get("/messages/FILE-1")).status).toBe(503);
   const asked = await it.post(statusRequest);
@@ -210,14 +187,12 @@ test("another gateway's file is not reported as unknown while too few validators
 test("of two files that two gateways accept under one message id, one is paid and the other is reported as a duplicate", async () => {
   await it.post(writeFile({ payments: [{ amount: "7.00" }] }));
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
-  await it.stop();
-  await it.start({ dataDir: join(it.folder, "other") });
+  await it.restart({ dataDir: join(it.folder, "other") });
   const now = new Date().toISOString();
   await it.post(writeFile({ payments: [{ uetr: uetrAt(3) }] }));
   await it.post(writeFile({ messageId: "FILE-2", creationTime: now, payments: [{ uetr: uetrAt(2) }] }));
   expect(new Set(it.swarm.submissions.map(({ message }) => Buffer.from(message).toString("hex"))).size).toBe(4);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
   expect(await it.statusOf()).toMatchObject({ payments: [{ status: "RJCT", reason: { code: "DU01" } }] });
   expect(await it.statusOf("FILE-2")).toMatchObject({ payments: [{ status: "ACSC" }] });
   const reports = await it.feedOf("QSWADEFFXXX", "", "reports");
@@ -235,14 +210,12 @@ test("a file with a corrected account is a duplicate at another gateway, too, on
   await it.post(writeFile());
   it.swarm.settle();
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
-  await it.stop();
-  await it.start({ dataDir: join(it.folder, "other") });
+  await it.restart({ dataDir: join(it.folder, "other") });
   await until(() => it.settledHeight() === 1);
   expect(await (await it.post(corrected("FILE-1", uetrAt(1)))).text()).toContain("<Cd>DU01</Cd>");
   // The first gateway's file has not settled yet, so both are accepted.
   expect((await it.post(corrected("FILE-2", uetrAt(2)))).status).toBe(202);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 2);
+  await it.settle();
   expect(await it.statusOf("FILE-2")).toMatchObject({ payments: [{ status: "RJCT", reason: { code: "DU01" } }] });
 });
 
@@ -252,31 +225,27 @@ test("a payment submitted with and without a UETR is paid once, whichever gatewa
     const answer = await it.post(writeFile({ messageId, payments: [payment] }));
     return /<Cd>(\w+)</.exec(await answer.text())?.[1] ?? String(answer.status);
   };
-  const settle = async () => {
-    const { height } = it.swarm.settle();
-    await until(() => it.settledHeight() === Number(height));
-  };
   expect(await send("FILE-1", { ...withIt, transactionId: "A" })).toBe("202");
   expect(await send("FILE-2", { ...without, transactionId: "B" })).toBe("202");
-  await settle();
+  await it.settle();
   await it.stop();
   for (const [round, dataDir] of ["data", "other"].entries()) {
     for (const time of ["first", "again"]) {
       await it.start({ dataDir: join(it.folder, dataDir) });
       await until(() => it.settledHeight() === it.swarm.blocks.length);
       if (time === "again") break;
-      // The gateway knows its own files only from what it wrote down.
+      // The gateway knows its own files only from its journal.
       await it.post(
         writeFile({ messageId: `OWN-${round}`, payments: [{ uetr: uetrAt(8 + round), transactionId: "C" }] }),
       );
-      await settle();
+      await it.settle();
       await it.stop();
     }
     expect(await send(`AGAIN-1-${round}`, { ...without, transactionId: "A" })).toBe("202");
     expect(await send(`AGAIN-2-${round}`, { uetr: uetrAt(2), transactionId: "B" })).toBe("DU03");
     // Two payments with different UETRs are two, whatever their TxId.
     expect(await send(`OTHER-${round}`, { uetr: uetrAt(3 + round), transactionId: "A" })).toBe("202");
-    await settle();
+    await it.settle();
     expect(await it.statusOf(`AGAIN-1-${round}`)).toMatchObject({ payments: [{ reason: { code: "DU03" } }] });
     expect(await it.statusOf(`OTHER-${round}`)).toMatchObject({ status: "ACSC" });
     await it.stop();
@@ -290,23 +259,22 @@ test("a payment that another gateway sent in time is not called late while it ma
   const days = 3 * 24 * 60 * 60 * 1000;
   await it.start({ dataDir: join(it.folder, "other") }, undefined, () => Date.now() + days);
   expect((await it.post(writeFile())).status).toBe(503);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
   expect((await it.post(writeFile())).status).toBe(202);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
 
 /**
  * A gateway answers a file with this status, and no validator keeps it. Another one takes `copy` under its message id,
- * which expires later, and a block has that. Returns the statuses that the first gateway reports; `isAway`: it starts
+ * which expires later, and a block has that. Returns the statuses that the first gateway reports; `wasDown`: it starts
  * again only after that block.
  */
-async function settleLater(copy: string, first: number, isAway: boolean): Promise<readonly (string | undefined)[]> {
+async function settleLater(copy: string, first: number, wasDown: boolean): Promise<readonly (string | undefined)[]> {
   const submit = (message: Uint8Array) => {
     if (first === 429) throw new ConnectError("full", Code.ResourceExhausted);
     return { outcome: Outcome.ACCEPTED, message };
   };
-  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { submit });
+  it.swarm.scriptAll({ submit });
   expect((await it.post(writeFile())).status).toBe(first);
   it.swarm.scripts.clear();
   await it.stop();
@@ -316,23 +284,23 @@ async function settleLater(copy: string, first: number, isAway: boolean): Promis
   await it.stop();
 
   it.swarm.pass(later);
-  if (isAway) it.swarm.settle(undefined, later);
+  if (wasDown) it.swarm.settle(undefined, later);
   await it.start();
   await until(() => it.settledHeight() >= 1);
-  if (!isAway) it.swarm.settle(undefined, later);
+  if (!wasDown) it.swarm.settle(undefined, later);
   await until(() => it.settledHeight() === 2);
   const reports = await it.feedOf("QSWADEFFXXX", "", "reports");
   return reports.map(({ xml }) => /<GrpSts>(\w+)</.exec(xml)?.[1]);
 }
 
 test.each([
-  { first: 429, isAway: true },
-  { first: 429, isAway: false },
-  { first: 202, isAway: true },
+  { first: 429, wasDown: true },
+  { first: 429, wasDown: false },
+  { first: 202, wasDown: true },
 ])(
-  "a payment that settles through another gateway has not expired at the one that had answered $first (was away: $isAway)",
-  async ({ first, isAway }) => {
-    expect(await settleLater(writeFile(), first, isAway)).toEqual(["ACSC"]);
+  "a payment that settles through another gateway has not expired at the one that had answered $first (was down: $wasDown)",
+  async ({ first, wasDown }) => {
+    expect(await settleLater(writeFile(), first, wasDown)).toEqual(["ACSC"]);
     expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
   },
 );
@@ -346,12 +314,11 @@ test("a file that another gateway has settled gets that outcome, however late it
   const file = { payments: [{}, {}] };
   await it.post(writeFile(file));
   it.swarm.settle((payment) => (payment === 1 ? 9 : 0));
-  await it.stop();
-  await it.start({ dataDir: join(it.folder, "other") });
+  await it.restart({ dataDir: join(it.folder, "other") });
   await until(() => it.settledHeight() === 1);
   // Validators know the message id with other bytes, because this gateway counts the expiry from now.
   const known = { outcome: Outcome.REFUSED, reasonCode: "DU01", reason: "another message has this message id" };
-  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { submit: () => known });
+  it.swarm.scriptAll({ submit: () => known });
   // It also describes the same account differently.
   const again = writeFile(file).replaceAll("</CdtrAcct>", "<Ccy>EUR</Ccy></CdtrAcct>");
   expect((await it.post(again)).status).toBe(202);
@@ -383,13 +350,11 @@ async function settleElsewhere(byzantine: number): Promise<void> {
   const other = { dataDir: join(it.folder, "other") };
   await it.start(other);
   await it.post(writeFile({ messageId: "OWN", payments: [{ uetr: uetrAt(9) }] }));
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 2);
+  await it.settle();
   // From here on the gateway relies on its record of blocks, which has nothing of other gateways' files.
-  await it.stop();
-  await it.start(other);
+  await it.restart(other);
   const known = { outcome: Outcome.REFUSED, reasonCode: "DU01", reason: "another message has this message id" };
-  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { submit: () => known });
+  it.swarm.scriptAll({ submit: () => known });
   it.swarm.scripts.set(it.swarm.validators[byzantine]!.seat, { submit: () => ({ outcome: Outcome.ACCEPTED }) });
 }
 
@@ -416,15 +381,13 @@ test("a new gateway starts at the oldest block that validators retain", async ()
   it.swarm.keptFrom = 2;
   await it.start({ dataDir: join(it.folder, "new") });
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 2);
+  await it.settle();
   expect(await it.statusOf("FILE-2")).toMatchObject({ status: "ACSC" });
 });
 
 test("a payment in a pruned block is settled for its sender, and hidden from all others", async () => {
   await it.post(writeFile());
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
   await it.stop();
   it.swarm.keptFrom = 2;
   await it.start({ dataDir: join(it.folder, "new") });
@@ -436,10 +399,7 @@ test("a payment in a pruned block is settled for its sender, and hidden from all
     expect(await answer.json()).toMatchObject({ detail: expect.stringContaining("validators still keep") });
   }
   // The same payment under another message id is still known to have been made.
-  const again = await it.post(
-    writeFile({ messageId: "FILE-2", payments: [{ amount: "1.00" }] }),
-    undefined,
-    "?dry-run",
-  );
+  const copy = writeFile({ messageId: "FILE-2", payments: [{ amount: "1.00" }] });
+  const again = await it.post(copy, undefined, "?dry-run");
   expect(await again.text()).toContain("<Cd>DU03</Cd>");
 });

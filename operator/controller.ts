@@ -18,7 +18,7 @@ import {
   swarmCheckpoints,
   validatorSwarms,
 } from "./kube/kinds.ts";
-import { keyOf, type ObjectKey, type StoredObject, textAt } from "./kube/objects.ts";
+import { keyOf, type ObjectKey, type StoredObject, textAt, objectKey } from "./kube/objects.ts";
 import { collidingNames, managedSelector, operatorName, swarmOf } from "./objects/names.ts";
 import type { ReconcileOptions } from "./reconcile/context.ts";
 import { createReconciler } from "./reconciler.ts";
@@ -34,8 +34,7 @@ export function startOperator(options: OperatorOptions): Controller {
   const swarms = new Set<string>();
   const swarmKeyOf = (object: StoredObject): ObjectKey | undefined => {
     const swarm = swarmOf(object);
-    const { namespace } = object.metadata;
-    return swarm === undefined || namespace === undefined ? swarm : `${namespace}/${swarm}`;
+    return swarm === undefined ? undefined : objectKey(object.metadata.namespace, swarm);
   };
   const swarmKeysOf = (object: StoredObject) => [swarmKeyOf(object) ?? []].flat();
   const checkpointOf = ({ metadata: { namespace }, spec }: StoredObject): ObjectKey | undefined =>

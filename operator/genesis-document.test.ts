@@ -30,7 +30,7 @@ function member(region: string, zones: readonly string[], seed: number): MemberC
 }
 
 const members = spec.regions.map(({ name, zones }, i) => member(name, zones, i + 1));
-const order: GenesisInput = {
+const input: GenesisInput = {
   name: "quickstart",
   spec,
   members,
@@ -53,7 +53,7 @@ function genesisOf(given: GenesisInput) {
 }
 
 test("matches the spec, with the keys generated on the volumes", () => {
-  const genesis = genesisOf(order);
+  const genesis = genesisOf(input);
   expect(genesis.members.map(({ id, power, zones }) => [id, power, zones])).toEqual([
     ["quickstart-eu-west-0", 12, ["EU"]],
     ["quickstart-us-east-0", 12, []],
@@ -71,27 +71,27 @@ test("matches the spec, with the keys generated on the volumes", () => {
 });
 
 test("the operator governs validators alone; with an owner of its seats it is their delegate", () => {
-  const alone = genesisOf(order);
-  expect(alone.governance).toEqual({ threshold: 1, keys: [], operators: [order.operatorKey] });
+  const alone = genesisOf(input);
+  expect(alone.governance).toEqual({ threshold: 1, keys: [], operators: [input.operatorKey] });
   expect(alone.members.every(({ owner, delegate }) => owner === undefined && delegate === undefined)).toBe(true);
 
   const governance = { threshold: 2, keys: [ed25519(0xb1), ed25519(0xb2)] };
   const owned = { ...spec, genesis: { ...spec.genesis, governance }, authority: { seatOwner: ed25519(0xcc) } };
-  const genesis = genesisOf({ ...order, spec: owned, managed: new Set([members[0]!.id]) });
+  const genesis = genesisOf({ ...input, spec: owned, managed: new Set([members[0]!.id]) });
   expect(genesis.governance).toEqual(governance);
   expect(genesis.members.map(({ owner, delegate }) => [owner, delegate])).toEqual([
-    [ed25519(0xcc), order.operatorKey],
+    [ed25519(0xcc), input.operatorKey],
     ...members.slice(1).map(() => [undefined, undefined]),
   ]);
 });
 
 test("a chain begins with the protocol version of its spec", () => {
-  expect(genesisOf(order).protocolVersion).toBe(1);
-  expect(genesisOf({ ...order, spec: { ...spec, protocolVersion: 2 } }).protocolVersion).toBe(2);
+  expect(genesisOf(input).protocolVersion).toBe(1);
+  expect(genesisOf({ ...input, spec: { ...spec, protocolVersion: 2 } }).protocolVersion).toBe(2);
 });
 
 test("of a retained chain is compared with a later spec", () => {
-  const made = buildGenesisDocument(order);
+  const made = buildGenesisDocument(input);
   if (made.kind === "invalid") throw new Error(made.reason);
   const { genesis } = spec;
   const differing = (change: Partial<typeof genesis>, rest: Partial<typeof spec> = {}) =>
@@ -141,7 +141,7 @@ test("a spec differs from the genesis exactly when another genesis would be made
   // What the spec leaves out is as it was.
   const institutionKeys = new Map(["QSWADEFFXXX", "QSWBUS33XXX", "delegate"].map((name) => [name, key]));
   const consensus = { ...spec.consensus, coverage: {} };
-  const one = { ...order, members: members.slice(0, 1), institutionKeys, swarmSubject: certificateSubject };
+  const one = { ...input, members: members.slice(0, 1), institutionKeys, swarmSubject: certificateSubject };
   const specOf = (edits: Edits) => {
     const read = specSchema.safeParse(Object(withEdits({ spec: { ...spec, consensus, genesis } }, edits)).spec);
     return read.success ? read.data : undefined;
@@ -164,7 +164,7 @@ test("a spec differs from the genesis exactly when another genesis would be made
 test("refuses a validator that does not prove that it holds its key", () => {
   const [first, second] = members;
   const stolen = { ...first!, proofOfPossession: second!.proofOfPossession };
-  expect(buildGenesisDocument({ ...order, members: [stolen, ...members.slice(1)] })).toEqual({
+  expect(buildGenesisDocument({ ...input, members: [stolen, ...members.slice(1)] })).toEqual({
     kind: "invalid",
     reason: "quickstart-eu-west-0 does not prove that it holds its key.",
   });
@@ -210,12 +210,9 @@ test("can be made of whatever genesis the API admits", () => {
       const consensus = { ...spec.consensus, coverage: {} };
       const checked = checkValidatorSwarm({ ...readQuickstart(), spec: { ...spec, consensus, genesis } });
       seen[checked.kind === "ok" ? "admitted" : "refused"]++;
-      if (checked.kind === "ok")
-        expect(buildGenesisDocument({ ...order, members: seat ? [seat] : [], spec: checked.swarm.spec })).toMatchObject(
-          {
-            kind: "ok",
-          },
-        );
+      if (checked.kind !== "ok") return;
+      const built = buildGenesisDocument({ ...input, members: seat ? [seat] : [], spec: checked.swarm.spec });
+      expect(built).toMatchObject({ kind: "ok" });
     }),
     { numRuns: 300 },
   );
@@ -228,7 +225,7 @@ test("an institution authenticates with its registered certificate, or else with
   const certificateSubject = "CN=payments,O=Example Bank,C=DE";
   const institutions = [{ ...first, certificateSubject }, ...others];
   const registered = (given: Partial<GenesisInput>) =>
-    genesisOf({ ...order, spec: { ...spec, genesis: { ...spec.genesis, institutions } }, ...given }).institutions.map(
+    genesisOf({ ...input, spec: { ...spec, genesis: { ...spec.genesis, institutions } }, ...given }).institutions.map(
       (each) => each.certificateSubject,
     );
   const own = "CN=quickstart,O=bank";

@@ -33,11 +33,8 @@ async function run(settings: OperatorSettings, identity: string, log: OperatorLo
   const clock = systemClock;
   const random = Math.random;
   const metrics = createMetrics();
-  const api = createApiClient({
-    config: settings.config,
-    clock,
-    userAgent: `validatorswarm-operator/${packageJson.version}`,
-  });
+  const userAgent = `validatorswarm-operator/${packageJson.version}`;
+  const api = createApiClient({ config: settings.config, clock, userAgent });
   const { lease, scope } = settings;
   const certificates = createCertificates({
     api,

@@ -80,6 +80,7 @@ afterAll(async () => {
 
 const key = `${namespace}/quickstart`;
 const path = { resource: "validatorswarm.io/v1alpha1/validatorswarms", namespace, name: "quickstart" };
+const read = (at: typeof path) => fixture.server.objects.get(at).body;
 const list = (kind: typeof pods) =>
   fixture.server.objects.list(`${kind.group}/${kind.version}/${kind.plural}`, namespace);
 
@@ -89,25 +90,25 @@ async function waitForObjects(wanted: () => boolean): Promise<void> {
   const recheck = () => {
     if (wanted()) resolve();
   };
-  const leave = fixture.server.objects.onEntry(recheck);
+  const unsubscribe = fixture.server.objects.onEntry(recheck);
   recheck();
   await promise;
-  leave();
+  unsubscribe();
 }
 
 /** Resolves with the swarm, or with the Status that the server returns instead. */
 async function waitForSwarm(wanted: (swarm: JsonRecord) => boolean): Promise<JsonRecord> {
-  await waitForObjects(() => wanted(fixture.server.objects.get(path).body));
-  return fixture.server.objects.get(path).body;
+  await waitForObjects(() => wanted(read(path)));
+  return read(path);
 }
 const conditionOf = ({ status }: JsonRecord, type: string) =>
   arrayAt(status, "conditions").find((each) => textAt(each, "type") === type);
 const isTrue = (swarm: JsonRecord, type: string) => textAt(conditionOf(swarm, type), "status") === "True";
 
-async function create(value: ValidatorSwarm): Promise<void> {
+async function create(value: ValidatorSwarm | JsonRecord, kind = validatorSwarms): Promise<void> {
   const answer = await fixture.api.request({
     method: "POST",
-    path: pathOf(validatorSwarms, namespace),
+    path: pathOf(kind, namespace),
     body: { type: "application/json", value },
     signal: stop.signal,
     deadlineMs: 5_000,
@@ -123,7 +124,7 @@ const uids = () => list(pods).map(({ metadata }) => `${textAt(metadata, "name")}
 describe("a new swarm", () => {
   test("that causes an internal error reports it and blocks no other swarm", async () => {
     await create({ ...quickstart(), metadata: { name: "sick", namespace } });
-    const status = () => JSON.stringify(fixture.server.objects.get({ ...path, name: "sick" }).body["status"]);
+    const status = () => JSON.stringify(read({ ...path, name: "sick" })["status"]);
     await waitForObjects(() => status()?.includes("InternalError"));
     expect(status()).toContain("A bug in the operator prevents its work on this swarm: unexpected failure.");
   });
@@ -156,7 +157,7 @@ describe("a new swarm", () => {
     const second = { ...path, name: `${first.name}-gateway` };
     const spec = { ...quickstart().spec, paused: true };
     for (const { name } of [first, second]) await create({ ...quickstart(), metadata: { name, namespace }, spec });
-    const status = () => JSON.stringify(fixture.server.objects.get(second).body["status"]);
+    const status = () => JSON.stringify(read(second)["status"]);
     await waitForObjects(() => status()?.includes("already has objects with the names that this swarm needs"));
     fixture.server.objects.remove(first, {});
     await waitForObjects(() => status().includes("Paused"));
@@ -171,9 +172,9 @@ describe("a new swarm", () => {
     const consensus = { ...spec.consensus, coverage: {} };
     await create({ ...quickstart(), metadata: { name, namespace }, spec: { ...spec, regions, consensus } });
     const at = { ...path, name };
-    await waitForObjects(() => isTrue(fixture.server.objects.get(at).body, "Ready"));
+    await waitForObjects(() => isTrue(read(at), "Ready"));
     fixture.server.objects.remove(at, {});
-    await waitForObjects(() => textAt(fixture.server.objects.get(at).body, "kind") === "Status");
+    await waitForObjects(() => textAt(read(at), "kind") === "Status");
     // The volumes are kept, and this server has no garbage collector.
     for (const resource of ["/v1/persistentvolumeclaims", "apps/v1/statefulsets"])
       for (const { metadata } of fixture.server.objects.list(resource, namespace)) {
@@ -188,7 +189,7 @@ describe("a running swarm", () => {
   test("grows to seven seats and shrinks to four, the power of every region unchanged", async () => {
     for (const replicas of [7, 4]) {
       change({ replicas });
-      await waitForSwarm((each) => isTrue(each, "Ready") && seen(each) && list(pods).length === replicas);
+      await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each) && list(pods).length === replicas);
       await waitForObjects(() => list(persistentVolumeClaims).length === replicas);
       expect(voters()).toHaveLength(replicas);
       const powers = Map.groupBy(validators.set(key)?.members ?? [], ({ region }) => region);
@@ -207,7 +208,7 @@ describe("a running swarm", () => {
         disruption: { allowSettlementPause: true },
       });
     apply([...regions, north]);
-    await waitForSwarm((each) => isTrue(each, "Ready") && seen(each) && list(pods).length === 5);
+    await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each) && list(pods).length === 5);
     expect(uids()).toEqual(expect.arrayContaining(before));
 
     const team = () => list(pods).map(({ metadata }) => textAt(isRecord(metadata) ? metadata["labels"] : {}, "team"));
@@ -221,7 +222,7 @@ describe("a running swarm", () => {
       JSON.stringify(list(pods).map(({ spec }) => arrayAt(spec, "containers"))).split('"cpu":"2"').length;
     change({ resources: { requests: { cpu: "2" } } });
     await waitForObjects(() => cpu() === 6);
-    await waitForSwarm((each) => isTrue(each, "Ready") && seen(each));
+    await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each));
     const after = uids();
 
     // The pod is lost while its power moves away, and has to come back in its former region.
@@ -230,32 +231,32 @@ describe("a running swarm", () => {
         textAt(metadata, "name") === "quickstart-north-0-g1" && isRecord(spec) ? [spec["nodeSelector"]] : [],
       );
     const made: unknown[] = [];
-    const leave = fixture.server.objects.onEntry(() => made.push(...selectorOf()));
+    const unsubscribe = fixture.server.objects.onEntry(() => made.push(...selectorOf()));
     apply(regions);
     fixture.server.objects.remove({ resource: "/v1/pods", namespace, name: "quickstart-north-0-g1" }, {});
-    await waitForSwarm((each) => isTrue(each, "Ready") && seen(each) && list(pods).length === 4);
-    leave();
+    await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each) && list(pods).length === 4);
+    unsubscribe();
     for (const selector of made) expect(selector).toMatchObject({ pool: "north" });
     expect(uids()).toEqual(after.filter((each) => !each.startsWith("quickstart-north")));
   });
 
   test("reports a quota rejection verbatim until the write is accepted", async () => {
-    const words = "pods is forbidden: exceeded quota: small, requested: pods=1, used: pods=4, limited: pods=4";
+    const rejection = "pods is forbidden: exceeded quota: small, requested: pods=1, used: pods=4, limited: pods=4";
     const explanation = { resource: "/v1/configmaps", namespace, name: "quickstart-explain" };
-    const isExplained = () => JSON.stringify(fixture.server.objects.get(explanation).body["data"]).includes(words);
+    const isExplained = () => JSON.stringify(read(explanation)["data"]).includes(rejection);
     const progressing = (swarm: JsonRecord) => conditionOf(swarm, "Progressing");
-    const isSaid = (swarm: JsonRecord) => textAt(progressing(swarm), "message").includes(words);
+    const isReported = (swarm: JsonRecord) => textAt(progressing(swarm), "message").includes(rejection);
     fixture.server.admission(({ resource }) =>
-      resource === "/v1/pods" ? statusReply(403, "Forbidden", words) : undefined,
+      resource === "/v1/pods" ? statusReply(403, "Forbidden", rejection) : undefined,
     );
     change({ replicas: 5 });
-    expect(progressing(await waitForSwarm(isSaid))).toMatchObject({ status: "False", reason: "Refused" });
+    expect(progressing(await waitForSwarm(isReported))).toMatchObject({ status: "False", reason: "Refused" });
     await waitForObjects(isExplained);
     fixture.server.admission(() => undefined);
-    await waitForSwarm((each) => isTrue(each, "Ready") && list(pods).length === 5 && !isSaid(each));
+    await waitForSwarm((each) => isTrue(each, "Ready") && list(pods).length === 5 && !isReported(each));
     await waitForObjects(() => !isExplained());
     change({ replicas: 4 });
-    await waitForSwarm((each) => isTrue(each, "Ready") && seen(each) && list(pods).length === 4);
+    await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each) && list(pods).length === 4);
   });
 });
 
@@ -271,10 +272,7 @@ describe("a swarm that is reached from outside", () => {
   test("removes an annotation from the gateway Service once the spec drops it", async () => {
     const name = "cloud.example/scheme";
     const service = { resource: "/v1/services", namespace, name: "quickstart-gateway" };
-    const isThere = () => {
-      const { metadata } = fixture.server.objects.get(service).body;
-      return textAt(isRecord(metadata) ? metadata["annotations"] : undefined, name) === "internal";
-    };
+    const isThere = () => annotationOf(read(service), name) === "internal";
     change({ gateway: { service: { annotations: { [name]: "internal" } } } });
     await waitForObjects(isThere);
     change({ gateway: { service: { annotations: { [name]: null } } } });
@@ -284,14 +282,14 @@ describe("a swarm that is reached from outside", () => {
   test("leaves gateway replicas to an external scaler and keeps reconciling", async () => {
     const resource = "apps/v1/statefulsets";
     const gateways = { resource, namespace, name: "quickstart-gateway" };
-    const replicas = () => numberAt(fixture.server.objects.get(gateways).body["spec"], "replicas");
+    const replicas = () => numberAt(read(gateways)["spec"], "replicas");
     await waitForObjects(() => replicas() === 1);
     fixture.server.objects.merge(gateways, { spec: { replicas: 3 } }, "autoscaler");
     // Every region has a single seat, whose restart leaves the region without a vote.
     change({ disruption: { allowSettlementPause: true }, image: "validator-swarm:next" });
-    await waitForSwarm((each) => isTrue(each, "Ready") && seen(each) && list(pods).every(isNext));
+    await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each) && list(pods).every(isNext));
     await waitForObjects(() =>
-      JSON.stringify(fixture.server.objects.get(gateways).body).includes("validator-swarm:next"),
+      JSON.stringify(read(gateways)).includes("validator-swarm:next"),
     );
     expect(replicas()).toBe(3);
 
@@ -301,11 +299,11 @@ describe("a swarm that is reached from outside", () => {
     const runReconciles = async (...allowed: readonly boolean[]) => {
       for (const allowSettlementPause of allowed) {
         change({ disruption: { allowSettlementPause } });
-        await waitForSwarm(seen);
+        await waitForSwarm(isObserved);
       }
     };
     // Replicas are applied once more after the StatefulSet has changed.
-    await waitForObjects(() => seen(fixture.server.objects.get(gateways).body));
+    await waitForObjects(() => isObserved(read(gateways)));
     await runReconciles(false, true);
     const before = asked();
     await runReconciles(false, true, false);
@@ -318,9 +316,9 @@ describe("a changed swarm", () => {
     change({ image: "validator-swarm:missing", disruption: { allowSettlementPause: true } });
     await waitForSwarm((each) => JSON.stringify(each["status"]).includes("UpdatedPodNotVoting"));
     const gateways = { resource: "apps/v1/statefulsets", namespace, name: "quickstart-gateway" };
-    expect(JSON.stringify(fixture.server.objects.get(gateways).body)).toContain("validator-swarm:next");
+    expect(JSON.stringify(read(gateways))).toContain("validator-swarm:next");
     change({ image: "validator-swarm:next" });
-    await waitForSwarm((each) => isTrue(each, "Ready") && seen(each) && list(pods).every(isNext));
+    await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each) && list(pods).every(isNext));
   });
 
   test("has its gateways read a changed configuration at once", async () => {
@@ -328,24 +326,15 @@ describe("a changed swarm", () => {
     const request = { signal: stop.signal, deadlineMs: 5_000 };
     const metadata = { name, labels: swarmLabels("quickstart", "gateway") };
     const value = { apiVersion: "v1", kind: "Pod", metadata, spec: { containers: [{ name: "gateway", image: "a" }] } };
-    const made = await fixture.api.request({
-      method: "POST",
-      path: pathOf(pods, namespace),
-      body: { type: "application/json", value },
-      ...request,
-    });
-    expect(made.kind).toBe("ok");
-    const config = () => {
-      const { metadata } = fixture.server.objects.get({ resource: "/v1/pods", namespace, name }).body;
-      return textAt(isRecord(metadata) ? metadata["annotations"] : undefined, configAnnotation);
-    };
+    await create(value, pods);
+    const config = () => annotationOf(read({ resource: "/v1/pods", namespace, name }), configAnnotation);
     await waitForObjects(() => config() !== "");
     const first = config();
     change({ replicas: 5 });
     await waitForObjects(() => config() !== first);
     await fixture.api.request({ method: "DELETE", path: pathOf(pods, namespace, name), ...request });
     change({ replicas: 4 });
-    await waitForSwarm((each) => isTrue(each, "Ready") && seen(each) && list(pods).length === 4);
+    await waitForSwarm((each) => isTrue(each, "Ready") && isObserved(each) && list(pods).length === 4);
   });
 
   test("lets its volumes grow, their keys still recorded", async () => {
@@ -377,7 +366,7 @@ describe("a swarm that loses objects", () => {
         textAt(metadata, "name") === seat ? [textAt(arrayAt(spec, "containers")[0], "image")] : [],
       );
     const lose = async (pod: string) => {
-      const { metadata } = fixture.server.objects.get({ resource: "/v1/pods", namespace, name: pod }).body;
+      const { metadata } = read({ resource: "/v1/pods", namespace, name: pod });
       fixture.server.objects.remove({ resource: "/v1/pods", namespace, name: pod }, {});
       await waitForObjects(() => !JSON.stringify(list(pods)).includes(`"${textAt(metadata, "uid")}"`));
     };
@@ -433,13 +422,15 @@ describe("a swarm that loses objects", () => {
     await create({ ...again, spec: { ...again.spec, genesis: { ...genesis, accounts } } });
     const matches = (swarm: JsonRecord) => conditionOf(swarm, "GenesisMatches");
     const swarm = await waitForSwarm((each) => textAt(matches(each), "status") === "False");
-    const said = textAt(matches(swarm), "message");
-    expect(said).toContain("Volumes of a former swarm quickstart were kept, and its chain continues.");
-    expect(said).toContain("account QSWADEFFXXX EUR");
+    const message = textAt(matches(swarm), "message");
+    expect(message).toContain("Volumes of a former swarm quickstart were kept, and its chain continues.");
+    expect(message).toContain("account QSWADEFFXXX EUR");
   });
 });
 
 const isNext = ({ spec }: JsonRecord) => JSON.stringify(spec).includes("validator-swarm:next");
-const seen = ({ metadata, status }: JsonRecord) =>
+const isObserved = ({ metadata, status }: JsonRecord) =>
   numberAt(status, "observedGeneration") === numberAt(metadata, "generation");
 const identities = ({ status }: JsonRecord) => arrayAt(status, "seats").map((seat) => textAt(seat, "identity"));
+const annotationOf = ({ metadata }: JsonRecord, name: string) =>
+  textAt(isRecord(metadata) ? metadata["annotations"] : undefined, name);

@@ -78,20 +78,25 @@ function launchWith(name: string, args: readonly string[]): Seat {
     stderr: () => errors,
     ended,
     logged: (event, peer) => {
-      const isIt = (line: Record<string, unknown>) => line["event"] === event && (!peer || line["peer"] === peer);
-      const past = lines.find(isIt);
+      const matches = (line: Record<string, unknown>) => line["event"] === event && (!peer || line["peer"] === peer);
+      const past = lines.find(matches);
       if (past) return Promise.resolve(past);
-      const come = new Promise<Record<string, unknown>>((resolve) => {
-        waiting.add((line) => (isIt(line) ? resolve(line) : undefined));
+      const future = new Promise<Record<string, unknown>>((resolve) => {
+        waiting.add((line) => (matches(line) ? resolve(line) : undefined));
       });
       const gone = ended.then((how): never => {
         throw new Error(`${name} ended (${how}) before ${event}: ${errors}${JSON.stringify(lines.slice(-3))}`);
       });
-      return Promise.race([come, gone]);
+      return Promise.race([future, gone]);
     },
   };
   running.add(seat);
   return seat;
+}
+
+async function killRunningSeats(): Promise<void> {
+  for (const seat of running) seat.process.kill("SIGKILL");
+  await Promise.all([...running].map((seat) => seat.ended));
 }
 
 /** Returns ports below the range that the system assigns by itself, so that a restarted seat finds its port free. */
@@ -122,12 +127,12 @@ const institutions = ["BANKDEFFXXX", "BANKFRPPXXX"].map((bic) => ({
 }));
 const governor = ed25519Signer(sha256(Buffer.from("governance")));
 
-interface Asked extends Pick<ReturnType<typeof createClients>, "admin"> {
+interface SeatClient extends Pick<ReturnType<typeof createClients>, "admin"> {
   readonly name: string;
 }
 
 /** Asks the seats who they are, and returns the genesis document of their chain. */
-async function genesisOf(seats: readonly Asked[]): Promise<Uint8Array> {
+async function genesisOf(seats: readonly SeatClient[]): Promise<Uint8Array> {
   const members = seats.map(async ({ name, admin }) => {
     const { blsKey, peerKey, proofOfPossession } = await admin.getIdentity({});
     return {
@@ -152,11 +157,34 @@ async function genesisOf(seats: readonly Asked[]): Promise<Uint8Array> {
   return Buffer.from(canonicalJson(document));
 }
 
+function signedMessage(chainId: string, id: string, payments: number): Uint8Array {
+  const records = new Uint8Array(payments * recordLength);
+  for (let i = 0; i < payments; i++)
+    writeRecord(records, i, {
+      uetr: sha256(Buffer.from(`${id} ${i}`)).subarray(0, 16),
+      debtor: 0,
+      creditor: 1,
+      amount: 1,
+      currency: 978,
+      purpose: 0,
+      valueDate: 20_260_101,
+      commitment: new Uint8Array(24),
+    });
+  const fields = {
+    kind: creditTransfer,
+    institution: 0,
+    zone: 0,
+    atomic: false,
+    messageKey: messageKey(id),
+    chainId: digest(chainId),
+    expiry: Date.now() + 3_600_000,
+    privateRoot: new Uint8Array(32),
+  };
+  return buildMessage(fields, records, (bytes) => institutions[0]?.signer.sign(bytes) ?? new Uint8Array(64));
+}
+
 describe("exit codes", () => {
-  afterEach(async () => {
-    for (const seat of running) seat.process.kill("SIGKILL");
-    await Promise.all([...running].map((seat) => seat.ended));
-  });
+  afterEach(killRunningSeats);
 
   test("2 and an error message for invalid arguments and configuration", async () => {
     const cases: [readonly string[], RegExp][] = [
@@ -268,35 +296,9 @@ describe("four seats", () => {
     (await fetch(`http://127.0.0.1:${ports[3 * index + 2]}${path}`)).text();
   const ready = (index: number) => expect.poll(() => text(index, "/readyz").catch(String)).toBe("ready\n");
 
-  function message(id: string, payments: number): Uint8Array {
-    const records = new Uint8Array(payments * recordLength);
-    for (let i = 0; i < payments; i++)
-      writeRecord(records, i, {
-        uetr: sha256(Buffer.from(`${id} ${i}`)).subarray(0, 16),
-        debtor: 0,
-        creditor: 1,
-        amount: 1,
-        currency: 978,
-        purpose: 0,
-        valueDate: 20_260_101,
-        commitment: new Uint8Array(24),
-      });
-    const fields = {
-      kind: creditTransfer,
-      institution: 0,
-      zone: 0,
-      atomic: false,
-      messageKey: messageKey(id),
-      chainId: digest(chainId),
-      expiry: Date.now() + 3_600_000,
-      privateRoot: new Uint8Array(32),
-    };
-    return buildMessage(fields, records, (bytes) => institutions[0]?.signer.sign(bytes) ?? new Uint8Array(64));
-  }
-
   /** Submits at one seat and waits until another has settled the message. */
   async function settle(from: number, to: number, id: string, payments = 3): Promise<number> {
-    const answer = await at(from).settlement.submit({ message: message(id, payments) });
+    const answer = await at(from).settlement.submit({ message: signedMessage(chainId, id, payments) });
     expect(answer).toMatchObject({ outcome: Outcome.ACCEPTED, reason: "" });
     const key = Buffer.from(messageKey(id));
     for await (const block of at(to).settlement.watchSettlements({ fromHeight: 1n, institution: allInstitutions }))
@@ -312,10 +314,7 @@ describe("four seats", () => {
     chainId = bytesToHex(taken[0]?.chainId ?? new Uint8Array());
   });
 
-  afterAll(async () => {
-    for (const seat of running) seat.process.kill("SIGKILL");
-    await Promise.all([...running].map((seat) => seat.ended));
-  });
+  afterAll(killRunningSeats);
 
   test("become ready once they reach each other", async () => {
     await Promise.all(names.map((_, index) => ready(index)));
@@ -326,12 +325,8 @@ describe("four seats", () => {
     expect(await settle(2, 1, "second")).toBe(3);
     const status = await at(0).admin.getStatus({});
     expect(status).toMatchObject({ seat: names[0], role: "validator", voting: true, notReady: "" });
-    expect(
-      status.peers
-        .filter(({ connected }) => connected)
-        .map(({ seat }) => seat)
-        .sort(),
-    ).toEqual([...names].filter((name) => name !== names[0]).sort());
+    const connected = status.peers.filter((peer) => peer.connected).map(({ seat }) => seat);
+    expect(connected.sort()).toEqual(names.slice(1).sort());
   });
 
   test("the same genesis again is no error, another one is refused", async () => {
@@ -372,13 +367,13 @@ describe("four seats", () => {
     expect(await killed?.ended).toBe("SIGKILL");
     expect(await settle(0, 1, "while one is dead")).toBe(3);
     // On a busy machine the member may also have been silent earlier, and was heard again in between.
-    const calls = () =>
+    const transitions = () =>
       seats[0]?.lines.flatMap(({ event, peer }) =>
         peer === names[3] && /^peer-(un)?reachable$/.test(`${event}`) ? [event] : [],
       ) ?? [];
-    await expect.poll(() => calls().at(-1)).toBe("peer-unreachable");
-    expect(calls()).toEqual(calls().map((_, index) => (index % 2 === 0 ? "peer-unreachable" : "peer-reachable")));
-    const silences = Math.ceil(calls().length / 2);
+    await expect.poll(() => transitions().at(-1)).toBe("peer-unreachable");
+    expect(transitions()).toEqual(transitions().map((_, index) => (index % 2 === 0 ? "peer-unreachable" : "peer-reachable")));
+    const silences = Math.ceil(transitions().length / 2);
     expect(await text(0, "/metrics")).toMatch(
       new RegExp(`network_partition_events_total\\{.*peer="eu-north-0".*\\} ${silences}\n`),
     );
@@ -397,9 +392,9 @@ describe("four seats", () => {
   test("SIGTERM ends all in order with 0, and nothing secret or private was logged", async () => {
     for (const seat of seats) seat.process.kill("SIGTERM");
     expect(await Promise.all(seats.map((seat) => seat.ended))).toEqual([0, 0, 0, 0]);
-    const troubles = seats.flatMap((seat) => seat.lines.filter(({ level }) => level === "error" || level === "fatal"));
+    const errors = seats.flatMap((seat) => seat.lines.filter(({ level }) => level === "error" || level === "fatal"));
     // The only error is the refusal of the other document above, which is intended.
-    expect(troubles.map(({ event }) => event)).toEqual(["genesis-refused"]);
+    expect(errors.map(({ event }) => event)).toEqual(["genesis-refused"]);
 
     const logs = seats.map((seat) => JSON.stringify(seat.lines) + seat.stderr()).join();
     for (const name of names)

@@ -57,6 +57,8 @@ export interface Composition {
   readonly network?: (network: Network, config: ValidatorConfig) => Network;
 }
 
+type Closer = () => Promise<void> | void;
+
 /** Interval at which the volume is checked, ms. */
 const volumeCheckMs = 1_000;
 /** Interval at which the certificate's files are read, ms. Certificates are renewed days before the old one ends. */
@@ -68,7 +70,7 @@ const reachabilityCheckMs = 250;
 async function run(
   config: ValidatorConfig,
   log: Log,
-  closers: (() => Promise<void> | void)[],
+  closers: Closer[],
   composition: Composition,
 ): Promise<void> {
   const { dataDir } = config;
@@ -115,7 +117,7 @@ async function run(
   let services: ValidatorServices | undefined;
   const started = Promise.withResolvers<void>();
   /** Closes the chain, after the ports: until then it answers the calls that are under way. */
-  const chainClosers: typeof closers = [];
+  const chainClosers: Closer[] = [];
   const start = async (chain: Chain): Promise<void> => {
     await startOn(chain);
     // Registered only now: otherwise the store could close while its blocks are being replayed.
@@ -225,18 +227,9 @@ async function run(
       return pendingGenesis;
     },
   };
-  const ports = await startServers(
-    config,
-    host,
-    {
-      metrics,
-      log,
-      telemetry,
-      release: packageJson.version,
-      settlementLatency: () => observation?.settlementLatency() ?? { p50: 0, p99: 0 },
-    },
-    closers,
-  );
+  const settlementLatency = () => observation?.settlementLatency() ?? { p50: 0, p99: 0 };
+  const instruments = { metrics, log, telemetry, release: packageJson.version, settlementLatency };
+  const ports = await startServers(config, host, instruments, closers);
   log("started", { version: packageJson.version, ...ports, p2pAddresses: config.p2p.listen.join(" ") });
 
   const ticking = setInterval(() => observation?.tick(), reachabilityCheckMs);
@@ -266,7 +259,7 @@ interface StartChainOptions {
   readonly observation: Observation;
   readonly telemetry: Telemetry;
   readonly trail: ProcessTrail;
-  readonly closers: (() => Promise<void> | void)[];
+  readonly closers: Closer[];
   readonly composition: Composition;
 }
 
@@ -291,11 +284,8 @@ async function startChain(options: StartChainOptions): Promise<ValidatorServices
   closers.push(() => network.stop());
   observeBroadcasts(options.metrics, () => network.stats().gossip);
 
-  const observers = [
-    observation.observe,
-    options.trail.observe,
-    ...(telemetry === noTelemetry ? [] : [telemetry.observe]),
-  ];
+  const observers = [observation.observe, options.trail.observe];
+  if (telemetry !== noTelemetry) observers.push(telemetry.observe);
   const observe: Observer = (event) => {
     for (const observer of observers) observer(event);
   };
@@ -334,7 +324,7 @@ async function startServers(
   config: ValidatorConfig,
   host: Host,
   instruments: Instruments,
-  closers: (() => Promise<void> | void)[],
+  closers: Closer[],
 ): Promise<{ readonly rpcPort: number; readonly metricsPort: number }> {
   const files = config.rpc.tls;
   const tls = files && readTls(files);
@@ -405,7 +395,7 @@ function exitProcess(exit: Exit): never {
 }
 
 /** Closes everything from the last to the first: the ports, then the driver, then the network and store under it. */
-async function shutDown(log: Log, signal: string, closers: (() => Promise<void> | void)[]): Promise<never> {
+async function shutDown(log: Log, signal: string, closers: Closer[]): Promise<never> {
   log("stopping", { signal });
   for (const close of closers.splice(0).reverse()) await close();
   log("stopped", {});
@@ -442,7 +432,7 @@ export function main(composition: Composition = {}): void {
 
   const config = composition.config?.(parsed.config) ?? parsed.config;
   const log = createLog({ level: config.log.level, seat: config.seat });
-  const closers: (() => Promise<void> | void)[] = [];
+  const closers: Closer[] = [];
   const crashed = createCrashHandler(log);
   process.on("uncaughtException", crashed);
   process.on("unhandledRejection", crashed);

@@ -29,14 +29,10 @@ export const leaderKill: Figure = {
     return onFreshChain(context, { watch: watched, finality: true }, async (chain, load) => {
       await load.prepare(((warmupMs + deadMs) / 1000) * perSecond + 1, 1);
       let victim: Promise<string> | undefined;
-      const result = await load.run(
-        { kind: "open", perSecond, warmupMs, measureMs: deadMs },
-        {
-          measuring: () => {
-            victim = chain.killLeader();
-          },
-        },
-      );
+      const measuring = () => {
+      victim = chain.killLeader();
+      };
+      const result = await load.run({ kind: "open", perSecond, warmupMs, measureMs: deadMs }, { measuring });
       assertAllSettled(result);
       return {
         measurements: measureKillImpact(result.samples, warmupMs, deadMs),

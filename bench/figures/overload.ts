@@ -79,19 +79,11 @@ async function offerLoad(context: RunContext, { payments, paymentsPerSecond, win
 async function observeLoad(fleet: BenchFleet, load: LoadGenerator, run: LoadRun): Promise<Outcome> {
   const urls = fleet.fleet.view.endpoints.seats.map(({ metrics }) => metrics);
   // Each scrape begins a new interval of the event loop's statistics.
-  const all = () => Promise.all(urls.map(scrapeMetrics));
-  let before: Promise<readonly string[]> | undefined;
-  let after: Promise<readonly string[]> | undefined;
-  const result = await load.run(run, {
-    measuring: () => {
-      before = all();
-    },
-    measured: () => {
-      after = all();
-    },
-  });
+  const scrapes: Promise<readonly string[]>[] = [];
+  const scrape = () => scrapes.push(Promise.all(urls.map(scrapeMetrics)));
+  const result = await load.run(run, { measuring: scrape, measured: scrape });
   assertAllSettled(result);
-  const [from, to] = [await before, await after];
+  const [from, to] = await Promise.all(scrapes);
   if (!from || !to) throw new Error("nothing was measured");
   const blocks = (scraped: readonly string[]) => sumOf(scraped[0] ?? "", "consensus_blocks_total");
   return {

@@ -30,11 +30,7 @@ export interface SwarmTarget {
    */
   readonly delegate?: string | undefined;
   /** `code` is the ISO 4217 number. */
-  readonly accounts: readonly {
-    readonly index: number;
-    readonly institution: number;
-    readonly code: number;
-  }[];
+  readonly accounts: readonly { readonly index: number; readonly institution: number; readonly code: number }[];
 }
 
 export type LoadCommand =

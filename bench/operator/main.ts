@@ -4,8 +4,6 @@
  * changes.
  */
 import { randomUUID } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
@@ -24,7 +22,9 @@ import { startModelKubelet } from "../../operator/testing/model-kubelet.ts";
 import { createModelValidators, modelKey } from "../../operator/testing/model-validators.ts";
 import { describeHost, loadAverage } from "../host-info.ts";
 import { percentiles, spread } from "../statistics.ts";
-import { formatMarkdownTable, formatNumber } from "../table.ts";
+import { formatMarkdownTable, formatSpread } from "../table.ts";
+import type { Measurement } from "../figures/figure.ts";
+import { writeSection } from "../report.ts";
 
 const namespace = "default";
 const help = `npm run bench:operator -- [options]
@@ -49,13 +49,6 @@ if (values.help) {
   process.exit(0);
 }
 const [swarms, runs, restSeconds] = [values.swarms, values.runs, values.rest].map(Number) as [number, number, number];
-
-/** A figure of one run. */
-interface Measured {
-  readonly name: string;
-  readonly unit: string;
-  readonly value: number;
-}
 
 setFlagsFromString("--expose-gc");
 const collectGarbage: () => void = runInNewContext("gc");
@@ -85,11 +78,9 @@ function withRequestCounts(api: ApiClient): { readonly api: ApiClient; readonly 
 
 const nameOf = (i: number) => `swarm-${String(i).padStart(3, "0")}`;
 
-async function runBenchmark(): Promise<readonly Measured[]> {
-  const { signal, ...stop } = (() => {
-    const controller = new AbortController();
-    return { signal: controller.signal, abort: () => controller.abort() };
-  })();
+async function runBenchmark(): Promise<readonly Measurement[]> {
+  const stop = new AbortController();
+  const { signal } = stop;
   const before = measureMemory();
   const opened = await createApiServer({ clock: systemClock });
   if (opened.kind === "failed") throw new Error(opened.message);
@@ -141,61 +132,31 @@ async function runBenchmark(): Promise<readonly Measured[]> {
   const kubelet = startModelKubelet(server.client("kubelet"), signal);
   const awaitReconciled = watchReconciled(server.client("watcher"), signal);
 
-  const measured: Measured[] = [];
-  const stage = async (name: string, act: () => Promise<void>, replicas: number) => {
+  const measured: Measurement[] = [];
+  const record = (name: string, value: number, unit = "") => measured.push({ name, unit, value });
+  const stage = async (name: string, replicas: number, act: (swarm: string) => Promise<void>) => {
     reconcileDurations.length = 0;
     own.counts.clear();
     const [started, cpu] = [performance.now(), process.cpuUsage()];
-    await act();
+    for (let i = 0; i < swarms; i++) await act(nameOf(i));
     await awaitReconciled(replicas);
     const [ms, used] = [performance.now() - started, process.cpuUsage(cpu)];
     const { p50, p99, max, count } = percentiles(reconcileDurations);
-    const per = (what: string) => (own.counts.get(what) ?? 0) / swarms;
-    measured.push(
-      { name: `${name}: all ${swarms} settled after`, unit: "s", value: ms / 1_000 },
-      { name: `${name}: reconcile p50`, unit: "ms", value: p50 },
-      { name: `${name}: reconcile p99`, unit: "ms", value: p99 },
-      { name: `${name}: reconcile longest`, unit: "ms", value: max },
-      { name: `${name}: reconciles per swarm`, unit: "", value: count / swarms },
-      ...["GET", "POST", "PATCH", "DELETE"].map((method) => ({
-        name: `${name}: ${method} per swarm`,
-        unit: "",
-        value: per(method),
-      })),
-      { name: `${name}: events per swarm`, unit: "", value: per("events") },
-      {
-        name: `${name}: CPU per swarm, with API server and models`,
-        unit: "ms",
-        value: (used.user + used.system) / 1_000 / swarms,
-      },
-    );
+    record(`${name}: all ${swarms} settled after`, ms / 1_000, "s");
+    record(`${name}: reconcile p50`, p50, "ms");
+    record(`${name}: reconcile p99`, p99, "ms");
+    record(`${name}: reconcile longest`, max, "ms");
+    record(`${name}: reconciles per swarm`, count / swarms);
+    for (const what of ["GET", "POST", "PATCH", "DELETE", "events"]) record(`${name}: ${what} per swarm`, (own.counts.get(what) ?? 0) / swarms);
+    record(`${name}: CPU per swarm, with API server and models`, (used.user + used.system) / 1_000 / swarms, "ms");
   };
 
-  await stage(
-    "bring-up",
-    async () => {
-      for (let i = 0; i < swarms; i++) await send("POST", pathOf(validatorSwarms, namespace), manifest(nameOf(i)));
-    },
-    4,
-  );
-  await stage(
-    "four seats to five",
-    async () => {
-      for (let i = 0; i < swarms; i++)
-        await send("PATCH", pathOf(validatorSwarms, namespace, nameOf(i)), { spec: { replicas: 5 } });
-    },
-    5,
-  );
+  await stage("bring-up", 4, (swarm) => send("POST", pathOf(validatorSwarms, namespace), manifest(swarm)));
+  await stage("four seats to five", 5, (swarm) => send("PATCH", pathOf(validatorSwarms, namespace, swarm), { spec: { replicas: 5 } }));
 
   const after = measureMemory();
-  measured.push(
-    {
-      name: "memory per swarm, with API server and models",
-      unit: "kB",
-      value: (after.heap - before.heap) / swarms / 1_000,
-    },
-    { name: "resident memory of the process", unit: "MB", value: after.resident / 1e6 },
-  );
+  record("memory per swarm, with API server and models", (after.heap - before.heap) / swarms / 1_000, "kB");
+  record("resident memory of the process", after.resident / 1e6, "MB");
   // Events are sent at a limited rate; wait until none are left, because they do not belong to the idle state.
   const sent = () => own.counts.get("events") ?? 0;
   for (let before = -1; before !== sent(); await delay(2_000)) before = sent();
@@ -206,19 +167,9 @@ async function runBenchmark(): Promise<readonly Measured[]> {
   const used = process.cpuUsage(cpu);
   const minute = 60 / restSeconds;
   const requests = [...own.counts.values()].reduce((sum, each) => sum + each, 0);
-  measured.push(
-    {
-      name: "at rest: CPU, with API server and models",
-      unit: "% of a core",
-      value: (used.user + used.system) / 1e4 / restSeconds,
-    },
-    {
-      name: "at rest: reconciles per swarm and minute",
-      unit: "",
-      value: (reconcileDurations.length * minute) / swarms,
-    },
-    { name: "at rest: requests per minute, all swarms and the lease", unit: "", value: requests * minute },
-  );
+  record("at rest: CPU, with API server and models", (used.user + used.system) / 1e4 / restSeconds, "% of a core");
+  record("at rest: reconciles per swarm and minute", (reconcileDurations.length * minute) / swarms);
+  record("at rest: requests per minute, all swarms and the lease", requests * minute);
   stop.abort();
   await Promise.allSettled([operator.done, kubelet.done]);
   await server.close();
@@ -259,7 +210,7 @@ function isReconciled({ metadata, status }: StoredObject, replicas: number): boo
   );
 }
 
-const results: (readonly Measured[])[] = [];
+const results: (readonly Measurement[])[] = [];
 const loads: number[] = [];
 for (let i = 0; i < runs; i++) {
   loads.push(loadAverage());
@@ -267,8 +218,8 @@ for (let i = 0; i < runs; i++) {
   results.push(await runBenchmark());
 }
 const rows = (results[0] ?? []).map(({ name, unit }, i) => {
-  const { min, median, max } = spread(results.map((result) => result[i]?.value ?? Number.NaN));
-  return [name, unit, [min, median, max].map(formatNumber).join(" / ")];
+  const figures = results.map((result) => result[i]?.value ?? Number.NaN);
+  return [name, unit, formatSpread(spread(figures))];
 });
 const { cpu, cores, kernel, node } = describeHost(".");
 const report = [
@@ -278,14 +229,5 @@ const report = [
   formatMarkdownTable([["", "unit", "min / median / max"], ...rows]),
 ].join("\n");
 console.log(`\n${report}`);
-if (values.write !== undefined) {
-  const file = join(process.cwd(), values.write);
-  const marks = /(<!-- bench:operator -->\n)[\s\S]*?(<!-- \/bench:operator -->)/;
-  const text = readFileSync(file, "utf8");
-  if (!marks.test(text)) throw new Error(`${values.write} has no bench:operator comments`);
-  writeFileSync(
-    file,
-    text.replace(marks, (_, open: string, close: string) => `${open}${report}\n${close}`),
-  );
-}
+if (values.write !== undefined) writeSection(values.write, "bench:operator", report);
 process.exit(0);

@@ -3,21 +3,22 @@
  * regions' published delay (`latency-matrix.ts`); then the same with one member that leads slowly, withholds payloads,
  * or withholds finalize votes.
  */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { configMaps } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
-import { fullMessagePayments, underLoad } from "../figures/figure.ts";
+import { fullMessagePayments, underLoad, type Measurement } from "../figures/figure.ts";
 import { startBenchFleet } from "../fleet.ts";
 import { describeHost, loadAverage } from "../host-info.ts";
 import type { LoadResult } from "../load/protocol.ts";
 import { benchmarkSwarm } from "../manifest.ts";
 import { type Percentiles, spread } from "../statistics.ts";
-import { formatMarkdownTable, formatNumber } from "../table.ts";
+import { formatMarkdownTable, formatNumber, formatSpread } from "../table.ts";
 import { type Fault, faults, slowMs } from "./faults.ts";
 import { buildLinkConfig, floorOf, meanFloor, regions } from "./latency-matrix.ts";
+import { writeSection } from "../report.ts";
 
 const help = `npm run bench:wan -- [options]
 
@@ -65,13 +66,7 @@ const observers = { regions: regions.filter((region) => region !== faulty), coun
 const floor = meanFloor(observers);
 const { signal } = new AbortController();
 
-interface Measured {
-  readonly name: string;
-  readonly unit: string;
-  readonly value: number;
-}
-
-async function measureVariant(fault: Fault | undefined): Promise<readonly Measured[]> {
+async function measureVariant(fault: Fault | undefined): Promise<readonly Measurement[]> {
   const name = "wan";
   const swarm = benchmarkSwarm(name);
   const env = fault === undefined ? [] : [{ name: "BENCH_FAULT", value: `${name}-${faulty}-0=${fault}` }];
@@ -103,25 +98,18 @@ async function measureVariant(fault: Fault | undefined): Promise<readonly Measur
     const full = await load.run({ kind: "closed", window, warmupMs: warmupMs / 2, measureMs });
     const lost = light.unsettled + alone.unsettled + full.unsettled;
     if (lost > 0) throw new Error(`${lost} messages did not settle`);
+    const saturated = `${window} messages of ${fullMessagePayments} under way`;
     return [
       ...latencies("one payment alone", alone),
       ...latencies(`${lightRate} messages/s`, light),
-      {
-        name: `${window} messages of ${fullMessagePayments} under way: settled`,
-        unit: "payments/s",
-        value: full.paymentsPerSecond,
-      },
-      {
-        name: `${window} messages of ${fullMessagePayments} under way: due to settled, p99`,
-        unit: "ms",
-        value: full.total.p99,
-      },
+    { name: `${saturated}: settled`, unit: "payments/s", value: full.paymentsPerSecond },
+    { name: `${saturated}: due to settled, p99`, unit: "ms", value: full.total.p99 },
     ];
   });
 }
 
-function latencies(load: string, { finality, settlement }: LoadResult): readonly Measured[] {
-  const of = (what: string, { p50, p99 }: Percentiles, floorMs: number): readonly Measured[] => [
+function latencies(load: string, { finality, settlement }: LoadResult): readonly Measurement[] {
+  const of = (what: string, { p50, p99 }: Percentiles, floorMs: number): readonly Measurement[] => [
     { name: `${load}: accepted to ${what}, p50`, unit: "ms", value: p50 },
     { name: `${load}: accepted to ${what}, p50 ÷ floor`, unit: "", value: p50 / floorMs },
     { name: `${load}: accepted to ${what}, p99`, unit: "ms", value: p99 },
@@ -136,7 +124,7 @@ mkdirSync(programs, { recursive: true });
 await bundleInto(programs, ["validator"], { sources: import.meta.dirname, define: { "import.meta.main": "false" } });
 const program = join(programs, "validator.mjs");
 const variants = [undefined, ...(values.honest ? [] : faults)];
-const results = new Map<Fault | undefined, (readonly Measured[])[]>(variants.map((fault) => [fault, []]));
+const results = new Map<Fault | undefined, (readonly Measurement[])[]>(variants.map((fault) => [fault, []]));
 const loads: number[] = [];
 const failures: string[] = [];
 for (let run = 1; run <= runs; run++)
@@ -154,14 +142,10 @@ for (let run = 1; run <= runs; run++)
     }
   }
 const names = [...results.values()].flat()[0] ?? [];
-const rows = names.map(({ name, unit }, i) => [
-  name,
-  unit,
-  ...variants.map((fault) => {
-    const { min, median, max } = spread((results.get(fault) ?? []).map((measured) => measured[i]?.value ?? Number.NaN));
-    return [min, median, max].map(formatNumber).join(" / ");
-  }),
-]);
+const rows = names.map(({ name, unit }, i) => {
+const columns = [...results.values()].map((all) => all.map((measured) => measured[i]?.value ?? Number.NaN));
+return [name, unit, ...columns.map(spread).map(formatSpread)];
+});
 const { cpu, cores, kernel, node, filesystem } = describeHost(values.directory);
 const floors = regions
   .map((leader) => {
@@ -178,13 +162,5 @@ const report = [
   formatMarkdownTable([["", "unit", ...variants.map((fault) => fault ?? "all honest")], ...rows]),
 ].join("\n");
 console.log(`\n${report}`);
-if (values.write !== undefined) {
-  const marks = /(<!-- bench:wan -->\n)[\s\S]*?(<!-- \/bench:wan -->)/;
-  const text = readFileSync(values.write, "utf8");
-  if (!marks.test(text)) throw new Error(`${values.write} has no bench:wan comments`);
-  writeFileSync(
-    values.write,
-    text.replace(marks, (_, open: string, close: string) => `${open}${report}\n${close}`),
-  );
-}
+if (values.write !== undefined) writeSection(values.write, "bench:wan", report);
 process.exit(failures.length === 0 ? 0 : 1);

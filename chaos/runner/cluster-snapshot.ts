@@ -1,18 +1,13 @@
 /** Reads the objects that selectors choose from. */
-import type { ApiClient } from "../../operator/kube/api-client.ts";
 import { nodes as nodeKind, pods as podKind } from "../../operator/kube/kinds.ts";
 import { listPages } from "../../operator/kube/list-pages.ts";
 import type { Kind, StoredObject } from "../../operator/kube/objects.ts";
 import type { ClusterSnapshot } from "./selector.ts";
+import type { TargetSwarm } from "./target-swarm.ts";
 
 /** `namespace` is the experiment's. Rejects when the API server does not respond. */
-export async function listPodsAndNodes({
-  api,
-  namespace,
-}: {
-  readonly api: ApiClient;
-  readonly namespace: string;
-}): Promise<ClusterSnapshot> {
+export async function listPodsAndNodes(target: Pick<TargetSwarm, "api" | "namespace">): Promise<ClusterSnapshot> {
+const { api, namespace } = target;
   const list = async (kind: Kind): Promise<readonly StoredObject[]> => {
     const selection = kind.namespaced ? { kind, namespace } : { kind };
     const { signal } = new AbortController();

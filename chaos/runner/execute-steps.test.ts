@@ -4,11 +4,9 @@ import { executeSteps } from "./execute-steps.ts";
 import { readExperiments } from "./experiment.ts";
 import type { FaultInjector } from "./injector.ts";
 
-const [experiment] = (() => {
-  const read = readExperiments([join(import.meta.dirname, "../rolling-partition.yaml")]);
+const read = readExperiments([join(import.meta.dirname, "../rolling-partition.yaml")]);
   if (read.kind === "invalid") throw new Error(read.problems.join("\n"));
-  return read.experiments;
-})();
+const [experiment] = read.experiments;
 
 /** A fault injector that records which faults are injected and removed. */
 function recordingInjector(injected: (name: string) => void) {

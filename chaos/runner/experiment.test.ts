@@ -6,14 +6,14 @@ import { readExperiments } from "./experiment.ts";
 
 const directory = join(import.meta.dirname, "..");
 const files = readdirSync(directory).filter((name) => name.endsWith(".yaml"));
-const place = mkdtempSync(join(tmpdir(), "experiment-"));
-afterAll(() => rmSync(place, { recursive: true }));
+const scratch = mkdtempSync(join(tmpdir(), "experiment-"));
+afterAll(() => rmSync(scratch, { recursive: true }));
 
 /** Validation errors of the region partition's manifest after replacing `search` with `replacement`. */
 function problemsWith(search: string, replacement: string): readonly string[] {
   const text = readFileSync(join(directory, "region-partition.yaml"), "utf8");
   expect(text).toContain(search);
-  const file = join(place, "changed.yaml");
+  const file = join(scratch, "changed.yaml");
   writeFileSync(file, text.replace(search, replacement));
   const read = readExperiments([file]);
   return read.kind === "invalid" ? read.problems.map((problem) => problem.replace(`${file}: `, "")) : [];

@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { z } from "zod";
-import { issueToProblems, type Problem } from "../../operator/api/validation-errors.ts";
+import { issueToProblems } from "../../operator/api/validation-errors.ts";
 import type { JsonRecord } from "../../operator/kube/objects.ts";
 import { parseDuration } from "./duration.ts";
 
@@ -87,18 +87,13 @@ function readFile(file: string): readonly (Experiment | string)[] {
 }
 
 function readObject(file: string, value: unknown): readonly (Experiment | string)[] {
-  const formatProblems = (problems: readonly Problem[]) =>
-    problems.map(({ field, message }) => `${file}: ${field}: ${message}`);
+  const formatProblems = ({ issues }: z.ZodError, prefix = "") =>
+  issues.flatMap(issueToProblems).map(({ field, message }) => `${file}: ${prefix}${field}: ${message}`);
   const parsedEnvelope = envelope.safeParse(value, { reportInput: true });
-  if (!parsedEnvelope.success) return formatProblems(parsedEnvelope.error.issues.flatMap(issueToProblems));
+  if (!parsedEnvelope.success) return formatProblems(parsedEnvelope.error);
   const { kind, metadata, spec } = parsedEnvelope.data;
   const parsedSpec = specSchema(kind).safeParse(spec, { reportInput: true });
-  if (!parsedSpec.success)
-    return formatProblems(
-      parsedSpec.error.issues
-        .flatMap(issueToProblems)
-        .map(({ field, message }) => ({ field: `spec.${field}`, message })),
-    );
+  if (!parsedSpec.success) return formatProblems(parsedSpec.error, "spec.");
   const annotationValues = metadata.annotations;
   const bounds = {
     commitGap: annotationValues[annotationKey("commit-gap")],

@@ -3,10 +3,10 @@ import { evaluateHypothesis } from "./result.ts";
 
 const bounds = { commitGap: 5_000, settlementGap: 30_000, recovery: 90_000 };
 const safe = { violations: [], acknowledged: 10, votes: 0 };
-const well = { commitGap: 5_000, settlementGap: 30_000, recovery: 0, unhealthyReason: "" };
+const withinBounds = { commitGap: 5_000, settlementGap: 30_000, recovery: 0, unhealthyReason: "" };
 
 test("a hypothesis holds when safety and every bound did", () => {
-  expect(evaluateHypothesis(bounds, safe, well)).toEqual({ held: true, failures: [] });
+  expect(evaluateHypothesis(bounds, safe, withinBounds)).toEqual({ held: true, failures: [] });
 });
 
 test("reports every violated condition", () => {

@@ -43,16 +43,12 @@ export async function runExperiment(
   const gaps = watchGaps(subject);
   const injected: string[] = [];
   const began = performance.now();
-  try {
-    await executeSteps(
-      injector,
-      experiment,
-      (what) => {
-        injected.push(what);
+  const onInjected = (what: string) => {
+  injected.push(what);
         onProgress(what);
-      },
-      signal,
-    );
+  };
+  try {
+  await executeSteps(injector, experiment, onInjected, signal);
   } catch (error) {
     gaps.stop();
     await load.stop();
@@ -68,15 +64,8 @@ export async function runExperiment(
   const safety = await checkSafety(subject, load);
   const recovery = after.kind === "healthy" ? Math.round(after.ms) : undefined;
   const measurements = { ...measured, recovery, unhealthyReason: after.kind === "healthy" ? "" : after.reason };
-  return {
-    kind: "done",
-    experiment,
-    injected,
-    durationMs,
-    safety,
-    measurements,
-    ...evaluateHypothesis(bounds, safety, measurements),
-  };
+  const verdict = evaluateHypothesis(bounds, safety, measurements);
+  return { kind: "done", experiment, injected, durationMs, safety, measurements, ...verdict };
 }
 
 const errorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -39,13 +39,8 @@ export async function checkSafety(subject: TargetSwarm, load: Load): Promise<Saf
 async function readVoteLogLines({ api, namespace }: TargetSwarm, pod: string): Promise<readonly string[]> {
   const { signal } = new AbortController();
   const path = pathOf(pods, namespace, pod, "log");
-  const answer = await api.stream({
-    method: "GET",
-    path,
-    signal,
-    deadlineMs: requestTimeoutMs,
-    idleMs: requestTimeoutMs,
-  });
+  const timeouts = { deadlineMs: requestTimeoutMs, idleMs: requestTimeoutMs };
+  const answer = await api.stream({ method: "GET", path, signal, ...timeouts });
   if (answer.kind === "failed") throw new Error(`the log of ${pod} cannot be read: ${answer.failure.message}`);
   const found: string[] = [];
   for await (const item of answer.items)

@@ -7,12 +7,12 @@ import { awaitSteadyState, unhealthyReason } from "./steady-state.ts";
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-const well = { notReady: "", degradedRegions: [], stateRoot: "", executedHeight: 1 } as unknown as SeatStatus;
+const healthy = { notReady: "", degradedRegions: [], stateRoot: "", executedHeight: 1 } as unknown as SeatStatus;
 
 function swarmOfTwo() {
   const seats = ["ann", "bob"].map((name) => ({ name, identity: name, region: name, power: 1, zones: [] }));
   const state = createSeatTracker(seats);
-  for (const { name } of seats) state.recordStatus(name, well);
+  for (const { name } of seats) state.recordStatus(name, healthy);
   return { swarm: { spec: { replicas: 2 } }, state } as unknown as SwarmView;
 }
 const { signal } = new AbortController();
@@ -20,9 +20,9 @@ const { signal } = new AbortController();
 test("a swarm is healthy when every seat is reachable and ready, and no region is degraded", () => {
   const view = swarmOfTwo();
   expect(unhealthyReason(view)).toBe("");
-  view.state.recordStatus("ann", { ...well, degradedRegions: ["bob"] });
+  view.state.recordStatus("ann", { ...healthy, degradedRegions: ["bob"] });
   expect(unhealthyReason(view)).toBe("bob degraded");
-  view.state.recordStatus("ann", { ...well, notReady: "catching up" });
+  view.state.recordStatus("ann", { ...healthy, notReady: "catching up" });
   expect(unhealthyReason(view)).toBe("ann: catching up");
   view.state.markUnreachable("ann", "reset");
   expect(unhealthyReason(view)).toBe("ann does not answer: reset");
@@ -34,7 +34,7 @@ test("recovery from a delayed effect is measured from the end of the fault", asy
   await vi.advanceTimersByTimeAsync(1_000);
   view.state.markUnreachable("ann", "reset");
   await vi.advanceTimersByTimeAsync(5_000);
-  view.state.recordStatus("ann", well);
+  view.state.recordStatus("ann", healthy);
   await vi.advanceTimersByTimeAsync(3_000);
   expect(await recovery).toEqual({ kind: "healthy", ms: 6_000 });
 });
@@ -52,7 +52,7 @@ test("a swarm that recovers at the deadline still gets its stabilization window"
   view.state.markUnreachable("bob", "refused");
   const recovery = awaitSteadyState(view, 10_000, signal);
   await vi.advanceTimersByTimeAsync(9_000);
-  view.state.recordStatus("bob", well);
+  view.state.recordStatus("bob", healthy);
   await vi.advanceTimersByTimeAsync(3_000);
   expect(await recovery).toEqual({ kind: "healthy", ms: 9_000 });
 });

@@ -64,8 +64,8 @@ function templateStep(workflow: JsonRecord, name: string, ancestors: readonly st
     case "Parallel": {
       const children = Array.isArray(template["children"]) ? template["children"].map(String) : [];
       const steps = children.map((child) => templateStep(workflow, child, [...ancestors, name]));
-      const wrong = steps.find((step) => typeof step === "string");
-      if (wrong !== undefined) return wrong;
+      const problem = steps.find((step) => typeof step === "string");
+      if (problem !== undefined) return problem;
       return {
         kind: type === "Serial" ? "serial" : "parallel",
         steps: steps.filter((step) => typeof step !== "string"),

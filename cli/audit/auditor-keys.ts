@@ -24,7 +24,6 @@ async function reportSigningErrors(output: Output, act: () => Promise<ExitCode>)
   try {
     return await act();
   } catch (error) {
-    output.error(`Nothing was signed: ${error instanceof Error ? error.message : error}.`);
-    return exitCodes.failed;
+    return output.fail(exitCodes.failed, `Nothing was signed: ${error instanceof Error ? error.message : error}.`);
   }
 }

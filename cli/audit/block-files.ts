@@ -1,7 +1,7 @@
 /** Files in which a validator keeps its blocks, read beside its audit trail. The validator may be running. */
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { tryReadFile } from "../cluster/trusted-genesis.ts";
+import { tryReadFile } from "../client/read-file.ts";
 
 /** Maximum clock skew at which files written since a given time are still found. */
 const maxClockSkewMs = 600_000;

@@ -12,7 +12,7 @@ import { canonicalJson } from "../../protocol/ledger/genesis.ts";
 import { createSwarm, type Swarm } from "../../validator/driver/testing/swarm.ts";
 import { type RecordedTrails, readTrailFiles, recordTrails, zoned } from "../../validator/testing/recorded-trails.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { parseDocumentedOutput } from "../testing/cluster.ts";
+import { parseDocumentedLines, parseDocumentedOutput } from "../testing/cluster.ts";
 import { createHome, type Home } from "../testing/run.ts";
 
 let home: Home;
@@ -74,8 +74,8 @@ test("each trail is anchored on chain, and the one that was rolled back is named
 test("a trail that an attacker rewrote and signed with another key is not intact", async () => {
   const { chainId } = recorded.swarm.chain;
   const records = verifyFiles(recorded.trails[0]!).records.slice(1).toSpliced(100, 1);
-  const stranger = ed25519Signer(new Uint8Array(32).fill(9));
-  const { files } = buildTrail(records, [], `validator-swarm/${chainId}/seat-0`, stranger);
+  const attacker = ed25519Signer(new Uint8Array(32).fill(9));
+  const { files } = buildTrail(records, [], `validator-swarm/${chainId}/seat-0`, attacker);
   expect(verifyFiles(files).damage).toBeUndefined();
   write(0, files);
   const all = await verify();
@@ -182,16 +182,7 @@ test("a volume leads from genesis to the present validator set, even if its trai
 test("payments of a residency zone are shown with the members that held them, and what is not proven by name", async () => {
   const show = async (...args: readonly string[]) => {
     const { code, out } = await home.run(["audit", "residency", "--json", ...args]);
-    return {
-      code,
-      shown:
-        out === ""
-          ? []
-          : out
-              .trimEnd()
-              .split("\n")
-              .map((line) => parseDocumentedOutput(outputSchemas["audit residency"], line)),
-    };
+    return { code, shown: out === "" ? [] : parseDocumentedLines(outputSchemas["audit residency"], out) };
   };
   const uetrs = [0, 1].map((i) => Buffer.from(recorded.swarm.uetr(zoned.id, i)).toString("hex"));
   const { code, shown } = await show("--payment", uetrs[0]!);
@@ -211,10 +202,7 @@ test("payments of a residency zone are shown with the members that held them, an
 test("a payment is followed from its batch, in one trail, to the blocks that others have of it", async () => {
   const uetr = Buffer.from(recorded.swarm.uetr(zoned.id, 1)).toString("hex");
   const { out } = await home.run(["audit", "show", "--payment", uetr, "--json"]);
-  const records = out
-    .trimEnd()
-    .split("\n")
-    .map((line) => parseDocumentedOutput(outputSchemas["audit show"], line));
+  const records = parseDocumentedLines(outputSchemas["audit show"], out);
   expect(records.filter(({ what }) => what === "batch").map(({ trail }) => trail.at(-1))).toEqual(["0"]);
   const proposed = records.filter(({ what }) => what === "proposal");
   expect(new Set(proposed.map(({ block }) => block)).size).toBe(1);

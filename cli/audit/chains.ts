@@ -13,10 +13,11 @@ import { parseVerifier } from "../../protocol/audit/checkpoint.ts";
 import type { RecordWithOrigin } from "../../protocol/audit/reader.ts";
 import { type AuditRecord, createActionRecord, parseAction } from "../../protocol/audit/record.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proof.ts";
-import { loadGenesisFile, tryReadFile } from "../cluster/trusted-genesis.ts";
+import { loadGenesisFile } from "../cluster/trusted-genesis.ts";
 import type { Output } from "../output/output.ts";
 import type { TrailsResult } from "./schemas.ts";
 import { listDirectory, openTrailFolder } from "./trail-folders.ts";
+import { tryReadFile } from "../client/read-file.ts";
 
 export interface AuditChains {
   /** The chains whose genesis document is known. */
@@ -60,19 +61,19 @@ export function createAuditChains(
     chains.set(chainId, createChain(genesis.anchor, own, onFinal));
   }
   for (const { folder, chainId } of trails)
-    for (const record of readVolumeHandovers(folder)) chains.get(chainId)?.shown.addRecord(record);
+    for (const record of readVolumeHandovers(folder)) chains.get(chainId)?.reader.addRecord(record);
   /** Trails that their validators deleted for space, which a later trail of the same volume records. */
   const removed = new Set<string>();
 
   return {
     anchors: [...chains.values()].map(({ anchor }) => anchor),
     ingest({ origin, record }) {
-      chains.get(chainOf(origin))?.shown.addRecord(record);
+      chains.get(chainOf(origin))?.reader.addRecord(record);
       const act = record.kind === "action" && record.party === "" ? parseAction(record) : undefined;
       if (act?.act === "trail-removed") removed.add(`${origin} ${Number(act["trail"])}`);
     },
     end() {
-      for (const { shown } of chains.values()) shown.end();
+      for (const { reader } of chains.values()) reader.end();
     },
     anchoringOf(folder) {
       const trail = trails.find((each) => each.folder === folder);
@@ -93,7 +94,7 @@ export function createAuditChains(
 
 interface Chain {
   readonly anchor: TrustAnchor;
-  readonly shown: ChainReader;
+  readonly reader: ChainReader;
   /** Newest heads of trails that are in no folder, by the trails' names. */
   readonly missingHeads: ReadonlyMap<string, AnchoredHead>;
   readonly last: () => FinalBlock | undefined;
@@ -107,7 +108,7 @@ function createChain(
 ): Chain {
   const missingHeads = new Map<string, AnchoredHead>();
   let last: FinalBlock | undefined;
-  const shown = createChainReader(anchor, (blocks) => {
+  const reader = createChainReader(anchor, (blocks) => {
     const newest = blocks.at(-1);
     if (newest && newest.header.time >= (last?.header.time ?? 0)) last = newest;
     for (const head of collectAnchoredHeads(blocks)) {
@@ -118,7 +119,7 @@ function createChain(
     }
     onFinal(blocks, anchor);
   });
-  return { anchor, shown, missingHeads, last: () => last };
+  return { anchor, reader, missingHeads, last: () => last };
 }
 
 const anchorCheckFor = (folder: string) => createAnchorCheck(() => openTrailFolder(folder));

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { openDirectoryStore } from "../../validator/checkpoint/directory-store.ts";
 import { archiveCheckpoint } from "../../validator/checkpoint/testing/recorded-checkpoint.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { parseDocumentedOutput } from "../testing/cluster.ts";
+import { failure, parseDocumentedOutput } from "../testing/cluster.ts";
 import { createHome, type Home } from "../testing/run.ts";
 
 let auditor: Home;
@@ -31,16 +31,10 @@ const trust = ["--auditor", "auditor.pub", "--genesis", "genesis.json"];
 test("a day is signed from a proven checkpoint and verified with only public keys and the genesis; tampering is rejected", async () => {
   expect(await auditor.run(["audit", "keys", "keys"])).toMatchObject({ code: 0, err: "" });
   const sign = ["audit", "sign", "checkpoints", "--keys", "keys", "--genesis", "genesis.json", "-o", "day.json"];
-  expect(await auditor.run([...sign, "--day", "2026-12-24"])).toMatchObject({
-    code: 1,
-    err: expect.stringContaining("has no checkpoint of 2026-12-24"),
-  });
+  expect(await auditor.run([...sign, "--day", "2026-12-24"])).toMatchObject(failure(1, "has no checkpoint of 2026-12-24"));
   expect(await auditor.run(sign)).toMatchObject({ code: 0, err: "" });
   // Nothing is left to sign.
-  expect(await auditor.run(sign)).toMatchObject({
-    code: 1,
-    err: expect.stringContaining("no checkpoint of an unsigned"),
-  });
+  expect(await auditor.run(sign)).toMatchObject(failure(1, "no checkpoint of an unsigned"));
   const archive = openDirectoryStore(join(auditor.path, "checkpoints"));
   const [filed] = await Array.fromAsync(archive.list("days/"));
   const signed = readFileSync(join(auditor.path, "day.json"));

@@ -21,7 +21,7 @@ import { openManifest, verifyStoredCheckpoint } from "../../validator/checkpoint
 import { verifyAuditorSignature } from "../client/auditor-keys.ts";
 import { developmentAuditorDirectory } from "../client/data-directory.ts";
 import { bold, dim, green, red } from "../client/terminal.ts";
-import { loadGenesisFile, tryReadFile } from "../cluster/trusted-genesis.ts";
+import { loadGenesisFile } from "../cluster/trusted-genesis.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { money } from "../output/money.ts";
 import { type Output, writeJson } from "../output/output.ts";
@@ -29,6 +29,7 @@ import { openCheckpointLocation } from "../payments/final-blocks.ts";
 import { withSigners } from "./auditor-keys.ts";
 import { countDayBlocks } from "./day-blocks.ts";
 import type { DayResult } from "./schemas.ts";
+import { tryReadFile } from "../client/read-file.ts";
 
 export interface SignDayOptions {
   /** Folder with the auditor's keys; absent: the development auditor's. */
@@ -44,10 +45,7 @@ export interface SignDayOptions {
 /** Verifies the day's last checkpoint as for a restore, computes its totals, and signs them. */
 export async function signDay(location: string, options: SignDayOptions, output: Output): Promise<ExitCode> {
   const trusted = loadGenesisFile(options.genesis);
-  if (trusted.kind === "failed") {
-    output.error(trusted.reason);
-    return trusted.code;
-  }
+  if (trusted.kind === "failed") return output.fail(trusted.code, trusted.reason);
   return withSigners(options.keys ?? developmentAuditorDirectory(), output, async (signers) => {
     const store = openCheckpointLocation(location);
     const { anchor } = trusted.genesis;

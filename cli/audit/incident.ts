@@ -44,29 +44,24 @@ export async function showIncident(
   );
   if (typeof read === "number") return read;
   const [anchor, ...others] = read.anchors;
-  if (!anchor || others.length > 0) {
-    output.error("The trails belong to several chains. Name the folder of one chain.");
-    return exitCodes.usage;
-  }
+  if (!anchor || others.length > 0) return output.fail(exitCodes.usage, "The trails belong to several chains. Name the folder of one chain.");
   const incident = incidents.report();
-  if (!incident) {
-    output.error(`No payment took longer than ${late} s.`);
-    return exitCodes.notFound;
-  }
+  if (!incident) return output.fail(exitCodes.notFound, `No payment took longer than ${late} s.`);
   if (incident.earlier > 0)
     output.error(
       `This is the last incident; --until ${iso(incident.earlier)} selects the one before. --since takes all together.`,
     );
   const valuation = valueLatePayments(incident, read.folders);
+  const value = describeValuation(valuation);
   const unread = describeUnread(read.verdicts, { since: incident.from, until: incident.until });
   if (options.html !== undefined)
     writeFileSync(
       options.html,
-      renderIncidentDraft(incident, describeValuation(valuation), anchor.config.chainId, unread),
+      renderIncidentDraft(incident, value, anchor.config.chainId, unread),
     );
   const shown = toIncidentOutput(incident, valuation);
   if (output.json) writeJson(output, shown);
-  else for (const line of formatIncident(shown, describeValuation(valuation))) output.line(line);
+  else for (const line of formatIncident(shown, value)) output.line(line);
   return read.isIntact ? exitCodes.ok : exitCodes.failed;
 }
 

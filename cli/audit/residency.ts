@@ -41,8 +41,7 @@ export async function showResidency(
   if (typeof read === "number") return read;
   show(residency.end());
   if (count > 0) return read.isIntact && gaps === 0 ? exitCodes.ok : exitCodes.failed;
-  output.error("These trails prove no such payment of a residency zone.");
-  return exitCodes.notFound;
+  return output.fail(exitCodes.notFound, "These trails prove no such payment of a residency zone.");
 }
 
 function toResidencyOutput({ zone, height, time, payments, count, signed }: ZonedBatch): ResidencyOutput {

@@ -1,10 +1,11 @@
 /** Audit trails in folders of this machine: on a volume that may be in use, or copied from one. */
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseVerifier } from "../../protocol/audit/checkpoint.ts";
 import { decodeHead } from "../../protocol/audit/trail.ts";
 import { bundlePath, tilePath, tileWidth } from "../../protocol/audit/tree.ts";
 import type { TrailFiles } from "../../protocol/audit/verify.ts";
+import { tryReadFile } from "../client/read-file.ts";
 
 /** Maximum folder depth searched for trails. */
 const maxSearchDepth = 8;
@@ -42,20 +43,11 @@ const maxAttempts = 20;
  * A trail's files as of one moment: files that a running validator replaces are read at once, the others never change.
  */
 export function openTrailFolder(folder: string): TrailFiles {
-  const read = (path: string): Buffer | undefined => {
-    try {
-      return readFileSync(join(folder, path));
-    } catch {
-      return undefined;
-    }
-  };
+  const read = (path: string) => tryReadFile(join(folder, path));
   for (let tries = 1; ; tries++) {
     const checkpoint = read("checkpoint");
     const head = read("head");
-    const now = new Map<string, Buffer | undefined>([
-      ["checkpoint", checkpoint],
-      ["head", head],
-    ]);
+    const now = new Map(Object.entries({ checkpoint, head }));
     for (const path of [...openPaths(checkpoint), ...headPath(head)]) now.set(path, read(path));
     const same = String(read("checkpoint")) === String(checkpoint) && String(read("head")) === String(head);
     if (same || tries === maxAttempts) return { read: (path) => (now.has(path) ? now.get(path) : read(path)) };

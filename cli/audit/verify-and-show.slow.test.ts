@@ -10,7 +10,7 @@ import { encodeGossip } from "../../protocol/codec/gossip.ts";
 import { digest, epoch, seatIndex, view } from "../../protocol/consensus/types.ts";
 import { makeAuditorKeys } from "../client/auditor-keys.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { parseDocumentedOutput } from "../testing/cluster.ts";
+import { parseDocumentedLines, parseDocumentedOutput } from "../testing/cluster.ts";
 import { createHome, type Home } from "../testing/run.ts";
 
 let home: Home;
@@ -206,10 +206,7 @@ describe("swarm audit show", () => {
     write(1, recordsOf(1));
     const show = async (...args: string[]) => {
       const { out } = await home.run(["audit", "show", "--json", ...args]);
-      return out
-        .trimEnd()
-        .split("\n")
-        .map((line) => parseDocumentedOutput(outputSchemas["audit show"], line));
+      return parseDocumentedLines(outputSchemas["audit show"], out);
     };
     const inView = await show("--view", "7");
     expect(inView.map(({ trail, direction, signers }) => [trail.at(-1), direction, signers])).toEqual([

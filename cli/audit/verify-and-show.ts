@@ -13,12 +13,12 @@ import { extractSearchFields, type SearchFields } from "../../protocol/audit/sea
 import { type TrailFiles, type TrailVerdict, verifyRecords } from "../../protocol/audit/verify.ts";
 import { developmentAuditorDirectory, swarmDirectory } from "../client/data-directory.ts";
 import { bold, dim, green, red, yellow } from "../client/terminal.ts";
-import { tryReadFile } from "../cluster/trusted-genesis.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { awaitStdoutDrain, type Output, writeJson } from "../output/output.ts";
 import { createAuditChains } from "./chains.ts";
 import type { RecordOutput, TrailsResult } from "./schemas.ts";
 import { findTrailFolders, openTrailFolder, originOf } from "./trail-folders.ts";
+import { tryReadFile } from "../client/read-file.ts";
 
 export interface AuditVerifyOptions {
   /**
@@ -32,10 +32,7 @@ export interface AuditVerifyOptions {
 
 export function verifyTrails(locations: readonly string[], options: AuditVerifyOptions, output: Output): ExitCode {
   const unreadable = options.key?.find((file) => !readKey(file));
-  if (unreadable !== undefined) {
-    output.error(`${unreadable} is not a private key in PEM.`);
-    return exitCodes.usage;
-  }
+  if (unreadable !== undefined) return output.fail(exitCodes.usage, `${unreadable} is not a private key in PEM.`);
   const keys = options.key?.flatMap((file) => readKey(file) ?? []);
   const folders = findTrails(locations, output);
   if (folders.length === 0) return exitCodes.notFound;
@@ -166,8 +163,7 @@ export async function showRecords(
     await readWithBackpressure(readTrails(trails, undefined), show(createRecordFilter(options, tracing.trace)));
   const isIntact = reportUnread(verdicts, options, output);
   if (count > 0) return isIntact ? exitCodes.ok : exitCodes.failed;
-  output.error("No record matches.");
-  return exitCodes.notFound;
+  return output.fail(exitCodes.notFound, "No record matches.");
 }
 
 type TimeRange = Pick<AuditShowOptions, "since" | "until">;

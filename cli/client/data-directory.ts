@@ -17,12 +17,7 @@ export interface SwarmLayout {
 export function swarmLayout(swarm: string, base = swarmDirectory()): SwarmLayout {
   const root = resolve(base, swarm);
   const at = (name: string) => join(root, name);
-  return {
-    root,
-    genesis: at("genesis.json"),
-    logs: at("logs"),
-    volumes: at("volumes"),
-  };
+  return { root, genesis: at("genesis.json"), logs: at("logs"), volumes: at("volumes") };
 }
 
 export function swarmDirectory(): string {

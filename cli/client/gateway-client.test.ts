@@ -4,6 +4,7 @@ import { expect, test, vi } from "vitest";
 import { sampleFiles } from "../../devnet/view/sample-payments.ts";
 import { isFinal, readCreditTransfer, submitFile, withTodaysDate } from "./gateway-client.ts";
 import { groupThousands, paymentTable } from "./terminal.ts";
+import { once } from "node:events";
 
 test("every sample file is read with its parties, and each payment has a UETR", () => {
   for (const file of sampleFiles()) {
@@ -69,9 +70,7 @@ test.each<[number, Record<string, string>, string, object]>([
   const server = createServer((request, response) => {
     request.resume().once("end", () => response.writeHead(status, headers).end(body));
   });
-  const { promise: listening, resolve } = Promise.withResolvers<void>();
-  server.listen(0, "127.0.0.1", resolve);
-  await listening;
+  await once(server.listen(0, "127.0.0.1"), "listening");
   const address = server.address();
   const port = address !== null && typeof address === "object" ? address.port : 0;
   expect(await submitFile(`http://127.0.0.1:${port}`, "QSWADEFFXXX", Buffer.from("<x/>"))).toMatchObject(expected);

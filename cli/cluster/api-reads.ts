@@ -10,17 +10,17 @@ export const requestTimeoutMs = 15_000;
 /** Never aborts: commands end with the process, so only the time limit stops a request. */
 export const noSignal: AbortSignal = new AbortController().signal;
 
+type ApiRequest = Parameters<ClusterAccess["api"]["request"]>[0];
 export type GetResult = { readonly kind: "got"; readonly object: StoredObject } | Failed;
 export type ListResult = { readonly kind: "listed"; readonly objects: readonly StoredObject[] } | Failed;
 
+/** Sends one request with the default time limit. */
+export const sendRequest = ({ api }: ClusterAccess, request: Omit<ApiRequest, "signal" | "deadlineMs">) =>
+  api.request({ ...request, signal: noSignal, deadlineMs: requestTimeoutMs });
+
 /** Gets one object by name; `what` names it in error messages, e.g. `swarm quickstart`. */
 export async function getObject(cluster: ClusterAccess, kind: Kind, name: string, what: string): Promise<GetResult> {
-  const answer = await cluster.api.request({
-    method: "GET",
-    path: pathOf(kind, cluster.namespace, name),
-    signal: noSignal,
-    deadlineMs: requestTimeoutMs,
-  });
+  const answer = await sendRequest(cluster, { method: "GET", path: pathOf(kind, cluster.namespace, name) });
   if (answer.kind === "failed") return failureOf(cluster, answer.failure, what);
   const object = readObject(kind, answer.body);
   return object

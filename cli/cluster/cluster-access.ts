@@ -27,7 +27,7 @@ export interface ClusterAccess {
   /** Address and file, for messages. */
   readonly name: string;
   /** Whether this is a local devnet, whose ports can be reached directly. */
-  readonly embedded: boolean;
+  readonly isDevnet: boolean;
 }
 
 export type FoundAccess =
@@ -73,7 +73,7 @@ export function openAccess(options: AccessOptions, plugin: boolean): FoundAccess
       config,
       namespace,
       name: `${cluster.server} (${found.from})`,
-      embedded: devnets.includes(cluster),
+      isDevnet: devnets.includes(cluster),
     },
   };
 }

@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { type Cluster, createCluster, mapResource, podResource, swarmResource } from "../testing/cluster.ts";
+import { failure, type Cluster, createCluster, mapResource, podResource, swarmResource } from "../testing/cluster.ts";
 import { markAsDevnet, pod, putQuickstart, regions, setPodPorts } from "../testing/quickstart.ts";
 
 /** Port of the discard service, where nothing listens. */
@@ -35,21 +35,14 @@ describe("on a devnet", () => {
     cluster.put(podResource, "quickstart-gateway-0", pod("", 0, unready));
     setPodPorts(cluster, "quickstart-gateway-0", { clients: nowhere + 1 });
     setPodPorts(cluster, "quickstart-gateway-7f9c-x2x", { clients: nowhere });
-    const { code, err } = await submit();
-    expect([code, err]).toEqual([
-      6,
-      expect.stringMatching(/^The gateway at http:\/\/127\.0\.0\.1:9 does not answer \(/),
-    ]);
+    expect(await submit()).toMatchObject(failure(6, /^The gateway at http:\/\/127\.0\.0\.1:9 does not answer \(/));
   });
 
   test("a gateway that has no address, is remote or is terminating is ignored", async () => {
     putQuickstart(cluster);
-    expect(await submit()).toMatchObject({
-      code: 3,
-      err: expect.stringMatching(/^No gateway of swarm quickstart is running/),
-    });
+    expect(await submit()).toMatchObject(failure(3, /^No gateway of swarm quickstart is running/));
     setPodPorts(cluster, "quickstart-gateway-7f9c-x2x", { clients: nowhere }, "192.0.2.1");
-    expect(await submit()).toMatchObject({ code: 3, err: expect.stringContaining(hints.submit) });
+    expect(await submit()).toMatchObject(failure(3, hints.submit));
   });
 
   test("validators are called at their pods' addresses", async () => {
@@ -64,10 +57,7 @@ describe("on a devnet", () => {
   });
 
   test("none, one of several, and one by name", async () => {
-    expect(await proof()).toMatchObject({
-      code: 3,
-      err: expect.stringMatching(/^There is no swarm in namespace default of http:/),
-    });
+    expect(await proof()).toMatchObject(failure(3, /^There is no swarm in namespace default of http:/));
     putQuickstart(cluster);
     setPodPorts(cluster, "quickstart-eu-west-0-g1", { rpc: nowhere });
     cluster.put(swarmResource, "other", { spec: {} });
@@ -75,10 +65,7 @@ describe("on a devnet", () => {
     expect(several.code).toBe(3);
     expect(several.err).toContain(": other, quickstart. Choose one with --swarm NAME. ");
     expect((await proof("--swarm", "quickstart")).code).toBe(6);
-    expect(await proof("--swarm", "none")).toMatchObject({
-      code: 3,
-      err: expect.stringMatching(/^There is no swarm none in namespace default/),
-    });
+    expect(await proof("--swarm", "none")).toMatchObject(failure(3, /^There is no swarm none in namespace default/));
   });
 
   test("the file and its sender are validated before anything is sent", async () => {
@@ -91,10 +78,7 @@ describe("on a devnet", () => {
       2,
       "- names no instructing agent. Say who sends it with --as BIC.\n",
     ]);
-    expect(await cluster.run(["proof", "E2E-1"])).toMatchObject({
-      code: 2,
-      err: expect.stringContaining("E2E-1 is not a UETR"),
-    });
+    expect(await cluster.run(["proof", "E2E-1"])).toMatchObject(failure(2, "E2E-1 is not a UETR"));
   });
 
   test("a stopped devnet is reported as stopped", async () => {
@@ -119,10 +103,10 @@ test("in a cluster the gateway is called with the swarm's certificate, unless it
   putQuickstart(cluster);
   setPodPorts(cluster, "quickstart-gateway-7f9c-x2x", { clients: nowhere });
   setPodPorts(cluster, "quickstart-eu-west-0-g1", { rpc: nowhere });
-  expect(await submit()).toMatchObject({ code: 3, err: expect.stringContaining("There is no Secret quickstart-tls") });
+  expect(await submit()).toMatchObject(failure(3, "There is no Secret quickstart-tls"));
   cluster.put(swarmResource, "quickstart", { spec: { gateway: { tls: { secretName: "server" } } } });
-  expect(await submit()).toMatchObject({ code: 3, err: expect.stringContaining("certificates of your own authority") });
-  expect(await proof()).toMatchObject({ code: 3, err: expect.stringContaining(hints.proof) });
+  expect(await submit()).toMatchObject(failure(3, "certificates of your own authority"));
+  expect(await proof()).toMatchObject(failure(3, hints.proof));
 });
 
 test("the genesis document is the one that the API server has, also after the swarm is gone", async () => {

@@ -43,10 +43,7 @@ export async function withGateway(
   use: (gateway: GatewayAddress) => Promise<ExitCode>,
 ): Promise<ExitCode> {
   const found = await findGateway(open, options);
-  if (found.kind === "failed") {
-    output.error(found.reason);
-    return found.code;
-  }
+  if (found.kind === "failed") return output.fail(found.code, found.reason);
   try {
     return await use(found.gateway);
   } finally {
@@ -58,7 +55,7 @@ export async function withGateway(
 export async function findGateway(open: OpenAccess, options: GatewayOptions): Promise<FoundGateway | Failed> {
   const { gateway: url, swarm, cert, key, ca } = options;
   if (url === undefined)
-    return inCluster(open, "You can name a gateway with --gateway URL.", (w) => discoverGateway(w, swarm));
+    return inCluster(open, "You can name a gateway with --gateway URL.", (cluster) => discoverGateway(cluster, swarm));
   if (cert === undefined && key === undefined && ca === undefined) return { kind: "found", gateway: url };
   try {
     const read = (file: string | undefined) => (file === undefined ? undefined : readFileSync(file));
@@ -81,7 +78,7 @@ async function discoverGateway(cluster: ClusterAccess, named: string | undefined
   if (owned.kind === "failed") return owned;
   // Ready gateways come first. If none is ready, the chosen one answers with the reason.
   const gateways = podsOf(name, owned.objects, "gateway").toSorted((a, b) => Number(isReady(b)) - Number(isReady(a)));
-  if (!cluster.embedded) return forwardGateway(cluster, swarm.object, gateways);
+  if (!cluster.isDevnet) return forwardGateway(cluster, swarm.object, gateways);
   const [gateway] = gateways.flatMap((pod) => localAddressOf(cluster, pod, "clients") ?? []);
   return gateway === undefined
     ? failed(
@@ -135,7 +132,7 @@ export async function findValidators(
   { swarm, validator }: ValidatorOptions,
 ): Promise<FoundValidators | Failed> {
   if (validator !== undefined) return { kind: "found", urls: validator };
-  return inCluster(open, "You can name validators with --validator URL.", (w) => discoverValidators(w, swarm));
+  return inCluster(open, "You can name validators with --validator URL.", (cluster) => discoverValidators(cluster, swarm));
 }
 
 async function discoverValidators(
@@ -145,7 +142,7 @@ async function discoverValidators(
   const swarm = await findSwarm(cluster, named);
   if (swarm.kind === "failed") return swarm;
   const { name } = swarm.object.metadata;
-  if (!cluster.embedded)
+  if (!cluster.isDevnet)
     return failed(
       exitCodes.notFound,
       `The validators of swarm ${name} run in a cluster. Run this command where they can be reached, with --validator URL.`,
@@ -201,7 +198,7 @@ export function localAddressOf(
   port: Parameters<typeof portAddress>[1],
 ): string | undefined {
   const address = pod.metadata.deletionTimestamp === undefined ? portAddress(pod, port) : undefined;
-  return cluster.embedded && address?.startsWith("127.0.0.1:") ? `http://${address}` : undefined;
+  return cluster.isDevnet && address?.startsWith("127.0.0.1:") ? `http://${address}` : undefined;
 }
 
 /** `hint` suggests options, and is appended to every failure. */

@@ -13,7 +13,7 @@ export interface Failed {
 export const failed = (code: ExitCode, reason: string): Failed => ({ kind: "failed", code, reason });
 
 /** `what` names the object, e.g. `swarm quickstart`, in the not-found message. */
-export function failureOf({ name, namespace, embedded }: ClusterAccess, failure: ApiFailure, what: string): Failed {
+export function failureOf({ name, namespace, isDevnet }: ClusterAccess, failure: ApiFailure, what: string): Failed {
   const { kind, status, message, causes } = failure;
   switch (kind) {
     case "unreachable":
@@ -21,7 +21,7 @@ export function failureOf({ name, namespace, embedded }: ClusterAccess, failure:
     case "aborted":
       return failed(
         exitCodes.unreachable,
-        `The API server at ${name} does not answer: ${withFullStop(message)}${embedded ? " Is npm start running? Another server is chosen with --kubeconfig FILE." : ""}`,
+        `The API server at ${name} does not answer: ${withFullStop(message)}${isDevnet ? " Is npm start running? Another server is chosen with --kubeconfig FILE." : ""}`,
       );
     case "timeout":
       return failed(exitCodes.timeout, `The API server at ${name} is too slow: ${withFullStop(message)}`);

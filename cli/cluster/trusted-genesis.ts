@@ -1,9 +1,9 @@
 /** The trusted genesis document from which everything is verified: from a file, or from the API server. */
-import { readFileSync } from "node:fs";
 import { type TrustedGenesis, trustGenesis } from "../../operator/proof-verification.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import { findGenesis, type OpenAccess } from "./discovery.ts";
 import { type Failed, failed } from "./failures.ts";
+import { tryReadFile } from "../client/read-file.ts";
 
 type GenesisResult = { readonly kind: "trusted"; readonly genesis: TrustedGenesis } | Failed;
 
@@ -27,12 +27,4 @@ export function loadGenesisFile(file: string): GenesisResult {
 function parseTrustedGenesis(document: string, name: string): GenesisResult {
   const trusted = trustGenesis(document);
   return trusted.kind === "invalid" ? failed(exitCodes.usage, `${name}: ${trusted.reason}.`) : trusted;
-}
-
-export function tryReadFile(file: string | number): Buffer | undefined {
-  try {
-    return readFileSync(file);
-  } catch {
-    return undefined;
-  }
 }

@@ -8,7 +8,7 @@ import { digest } from "../../protocol/consensus/types.ts";
 import { checkAuthorization } from "../../protocol/ledger/authorization.ts";
 import { actionSchema, parseTransaction } from "../../protocol/ledger/governance-transaction.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { type Cluster, createCluster, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
+import { failure, type Cluster, createCluster, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
 import { healthyStatus, quickstart } from "../testing/quickstart.ts";
 import { readChange } from "./change-document.ts";
 
@@ -51,14 +51,14 @@ beforeEach(async () => {
 afterEach(() => cluster[Symbol.asyncDispose]());
 
 test("one key of one: signed, submitted, answered", async () => {
-  const handed = respondAsOperator("Granted", "");
+  const submitted = respondAsOperator("Granted", "");
   const ended = await govern("--sign", file("1.hex"), "-f", file("fund.yaml"));
   expect(ended).toEqual({
     code: 0,
     out: "validatorswarm/quickstart: granted\n",
     err: 'kind: fund\ninstitution: QSWADEFFXXX\ncurrency: EUR\namount: "1000.50"\n',
   });
-  const parsed = parseTransaction(await handed);
+  const parsed = parseTransaction(await submitted);
   if (parsed.kind !== "ok") throw new Error("no transaction");
   expect(parsed.value).toMatchObject({ chainId, sequence: 5, action: { kind: "fund", amount: 100_050 } });
   const governance = { threshold: 1, keys, sequence: 5 };
@@ -73,9 +73,9 @@ test("an institution rotates its signing key", async () => {
     file("rotate.yaml"),
     `{ kind: rotate-institution, bic: QSWADEFFXXX, key: ${next}, overlapSeconds: 60 }`,
   );
-  const handed = respondAsOperator("Granted", "");
+  const submitted = respondAsOperator("Granted", "");
   expect(await govern("--as-owner", "--sign", file("1.hex"), "-f", file("rotate.yaml"))).toMatchObject({ code: 0 });
-  const parsed = parseTransaction(await handed);
+  const parsed = parseTransaction(await submitted);
   if (parsed.kind !== "ok") throw new Error("no transaction");
   const { authority, action, signatures, signedBytes } = parsed.value;
   expect([authority, action]).toMatchObject(["institution", { currentKey: own, key: next }]);
@@ -89,10 +89,10 @@ test("an institution names a delegate with its limits, and says when it did", as
     "[{ currency: EUR, perPaymentLimit: 10000.00, perDayLimit: 250000 }, { currency: JPY, perPaymentLimit: 5 }]";
   const change = `{ kind: delegate-institution, bic: QSWADEFFXXX, delegate: { key: ${delegate}, limits: ${limits} } }`;
   writeFileSync(file("delegate.yaml"), change);
-  const handed = respondAsOperator("Granted", "");
+  const submitted = respondAsOperator("Granted", "");
   const { code, err } = await govern("--as-owner", "--sign", file("1.hex"), "-f", file("delegate.yaml"));
   expect([code, err]).toEqual([0, expect.stringContaining('perPaymentLimit: "10000.00"')]);
-  const parsed = parseTransaction(await handed);
+  const parsed = parseTransaction(await submitted);
   if (parsed.kind !== "ok") throw new Error("no transaction");
   const state = { bic: "QSWADEFFXXX", key: own, certificateSubject: "", suspended: false };
   const now = {
@@ -125,9 +125,9 @@ test("a bank without a validator signs for its seat, and another submits that wi
 
   setGovernance(2);
   writeFileSync(file("admission.txt"), signed.out);
-  const handed = respondAsOperator("Granted", "");
+  const submitted = respondAsOperator("Granted", "");
   expect(await govern("--transaction", file("admission.txt"))).toMatchObject({ code: 0 });
-  const parsed = parseTransaction(await handed);
+  const parsed = parseTransaction(await submitted);
   if (parsed.kind !== "ok") throw new Error("no transaction");
   expect(parsed.value.action).toMatchObject({ epoch: 7, admit: [{ seat, peerKey }] });
   const now = { governance: { threshold: 2, keys, sequence: 5 }, set: { members: [], owners: { [seat]: { owner } } } };
@@ -153,8 +153,8 @@ test("two of three sign in turn, and only the last submits", async () => {
 });
 
 test("reports a timeout", async () => {
-  const { code, err } = await govern("--sign", file("0.hex"), "-f", file("fund.yaml"), "--timeout", "0.2");
-  expect([code, err]).toEqual([5, expect.stringContaining("No answer within 0.2 s")]);
+  const ended = await govern("--sign", file("0.hex"), "-f", file("fund.yaml"), "--timeout", "0.2");
+  expect(ended).toMatchObject(failure(5, "No answer within 0.2 s"));
 });
 
 test("reports at once that another transaction replaced this one, which is no longer submitted", async () => {
@@ -164,8 +164,8 @@ test("reports at once that another transaction replaced this one, which is no lo
     const annotations = { [annotation]: "QW5vdGhlcg==" };
     setImmediate(() => cluster.put(swarmResource, "quickstart", { metadata: { annotations } }));
   });
-  const { code, err } = await govern("--sign", file("0.hex"), "-f", file("fund.yaml"));
-  expect([code, err]).toEqual([5, expect.stringContaining("Another transaction has taken its place")]);
+  const ended = await govern("--sign", file("0.hex"), "-f", file("fund.yaml"));
+  expect(ended).toMatchObject(failure(5, "Another transaction has taken its place"));
 });
 
 describe("nothing is submitted", () => {

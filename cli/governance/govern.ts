@@ -2,7 +2,6 @@
  * `swarm govern NAME`: signs a governance transaction for the governance set, or for the owner of a seat or
  * institution, and passes it to the operator.
  */
-import { readFileSync } from "node:fs";
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
@@ -31,6 +30,7 @@ import type { GovernResult } from "../output/schemas.ts";
 import { isFailed, sendOrder, swarmReader } from "../swarms/swarm-actions.ts";
 import { waitForSwarm } from "../swarms/wait.ts";
 import { formatChange, readChange } from "./change-document.ts";
+import { readInput } from "../client/read-file.ts";
 
 export interface GovernOptions {
   /** YAML file with the change. */
@@ -71,19 +71,15 @@ export async function governSwarm(
   options: GovernOptions,
   output: Output,
 ): Promise<ExitCode> {
-  const fail = ({ code, reason }: Failed) => {
-    output.error(reason);
-    return code;
-  };
   const found = await swarmReader(cluster, name)();
-  if (isFailed(found)) return fail(found);
+  if (isFailed(found)) return output.fail(found.code, found.reason);
   const chain = chainOf(found, options.asOwner ? unknownGovernance : undefined);
   if (!chain)
-    return fail(failed(exitCodes.refused, `The operator has not found out yet which keys govern swarm ${name}.`));
+    return output.fail(exitCodes.refused, `The operator has not found out yet which keys govern swarm ${name}.`);
   const keyring = createKeyring();
   const made = await makeTransaction(chain, options, keyring, output);
   keyring.close();
-  if (made.kind === "failed") return fail(made);
+  if (made.kind === "failed") return output.fail(made.code, made.reason);
   const text = Buffer.from(made.bytes).toString("base64");
   if (made.missing > 0 || options.print) {
     output.line(text);
@@ -100,7 +96,8 @@ export async function governSwarm(
     subject: id,
     sentence: "the transaction is on its way to the chain",
   }));
-  return sent.kind === "failed" ? fail(sent) : awaitOutcome(cluster, name, text, id, options.timeout, output);
+  if (sent.kind === "failed") return output.fail(sent.code, sent.reason);
+  return awaitOutcome(cluster, name, text, id, options.timeout, output);
 }
 
 /** Sufficient for an owner, whose signature does not depend on the governance set. */
@@ -136,7 +133,7 @@ async function makeTransaction(
   const opened = await openKeys(keyring, options, governance);
   if (opened.kind === "failed") return opened;
   const file = filename ?? transaction ?? "";
-  const text = readInput(file);
+  const text = readInput(file)?.toString("utf8").trim();
   if (text === undefined) return failed(exitCodes.usage, `${file} cannot be read.`);
 
   const chainId = digest(id);
@@ -176,12 +173,8 @@ function validateSignatures(
   if (parsed.kind !== "ok") throw new Error("the signed transaction does not parse");
   const { authority, signatures } = parsed.value;
   if (authority !== "governance") return { kind: "made", bytes, missing: 0 };
-  const fault = checkAuthorization(
-    { governance, set: { members: [], owners: {} } },
-    chainId,
-    parsed.value,
-    verifyEd25519,
-  );
+  const state = { governance, set: { members: [], owners: {} } };
+  const fault = checkAuthorization(state, chainId, parsed.value, verifyEd25519);
   const missing = governance.threshold - signatures.length;
   if (fault !== "" && missing <= 0)
     return failed(exitCodes.refused, `The chain would refuse the transaction: ${fault}.`);
@@ -235,15 +228,6 @@ function buildOwnerTransaction(chainId: Digest, action: ActionDocument, publicKe
       return buildInstitutionTransaction(chainId, { signedAt: Date.now(), ...action }, sign).bytes;
     default:
       return buildSeatTransaction(chainId, action, { key: ownerKey, sign }).bytes;
-  }
-}
-
-/** Reads a file, or standard input for `-`; undefined when that fails. */
-function readInput(file: string): string | undefined {
-  try {
-    return readFileSync(file === "-" ? 0 : file, "utf8").trim();
-  } catch {
-    return undefined;
   }
 }
 

@@ -5,6 +5,7 @@ import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { parseRecovery } from "../../protocol/checkpoint/recovery-statement.ts";
 import { checkRecoveryStatement } from "../../protocol/ledger/recovery.ts";
 import { type Cluster, createCluster } from "../testing/cluster.ts";
+import { condition } from "../testing/quickstart.ts";
 
 const checkpoints = "validatorswarm.io/v1alpha1/swarmcheckpoints";
 const seeds = ["11".repeat(32), "22".repeat(32)];
@@ -14,23 +15,14 @@ let cluster: Cluster;
 const file = (name: string) => join(cluster.home.path, name);
 beforeEach(async () => {
   cluster = await createCluster();
-  for (const [name, status] of Object.entries({ good: "True", bad: "False" }))
+  for (const [name, status] of Object.entries({ good: "True", bad: "False" } as const))
     cluster.put(checkpoints, name, {
       spec: { swarm: "lost" },
       status: {
         chainId: "ab".repeat(32),
         height: 12_000_000,
         stateRoot: "cd".repeat(32),
-        conditions: [
-          {
-            type: "Verified",
-            status,
-            reason: "Restored",
-            message: "It was.",
-            observedGeneration: 1,
-            lastTransitionTime: "2030-01-01T00:00:00Z",
-          },
-        ],
+        conditions: [condition("Verified", status, "Restored", "It was.")],
       },
     });
   for (const [index, seed] of seeds.entries()) writeFileSync(file(`${index}.hex`), `${seed}\n`);
@@ -57,10 +49,10 @@ test("if the swarm exists, a key's position in the governance set is found autom
   const both = await cluster.run(["sign-recovery", "good", "--for", "again", "--sign", file("0.hex"), file("1.hex")]);
   const recovery = parseRecovery(both.out);
   expect(recovery && checkRecoveryStatement(recovery, { keys: order, threshold: 2 }, verifyEd25519)).toBe("");
-  writeFileSync(file("stranger.hex"), "33".repeat(32));
-  const stranger = await cluster.run(["sign-recovery", "good", "--for", "again", "--sign", file("stranger.hex")]);
-  expect(stranger).toMatchObject({ code: 2, out: "" });
-  expect(stranger.err).toContain("is none of the 2 that govern the chain");
+  writeFileSync(file("outsider.hex"), "33".repeat(32));
+  const outsider = await cluster.run(["sign-recovery", "good", "--for", "again", "--sign", file("outsider.hex")]);
+  expect(outsider).toMatchObject({ code: 2, out: "" });
+  expect(outsider.err).toContain("is none of the 2 that govern the chain");
 });
 
 test("refuses an unverified checkpoint, and an invalid key", async () => {

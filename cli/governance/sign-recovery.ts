@@ -29,10 +29,7 @@ export async function signCheckpointRecovery(
   output: Output,
 ): Promise<ExitCode> {
   const got = await getObject(cluster, swarmCheckpoints, name, `checkpoint ${name}`);
-  if (got.kind === "failed") {
-    output.error(got.reason);
-    return got.code;
-  }
+  if (got.kind === "failed") return output.fail(got.code, got.reason);
   const { chainId, height, stateRoot, conditions = [] } = readCheckpointStatus(got.object["status"]) ?? {};
   const verified = conditions.some(({ type, status }) => type === "Verified" && status === "True");
   if (!verified || !chainId || height === undefined || stateRoot === undefined) {
@@ -53,13 +50,11 @@ export async function signCheckpointRecovery(
       return exitCodes.ok;
     }
   } catch (error) {
-    output.error(`Nothing was signed: ${error instanceof Error ? error.message : error}.`);
-    return exitCodes.usage;
+    return output.fail(exitCodes.usage, `Nothing was signed: ${error instanceof Error ? error.message : error}.`);
   } finally {
     keyring.close();
   }
-  output.error("These options do not make up a statement: see --help.");
-  return exitCodes.usage;
+  return output.fail(exitCodes.usage, "These options do not make up a statement: see --help.");
 }
 
 /** The governance keys of the checkpoint's swarm, in the chain's order; none when the swarm no longer exists. */

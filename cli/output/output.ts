@@ -1,6 +1,7 @@
 /** The output channels of commands. */
 import { once } from "node:events";
 import { setImmediate } from "node:timers/promises";
+import type { ExitCode } from "./exit-codes.ts";
 
 export interface Output {
   /** Whether standard output is for programs: one JSON document, or one per line when there are many. */
@@ -11,6 +12,8 @@ export interface Output {
   readonly redraw: (text: string) => void;
   /** Writes a line to standard error: errors and progress. */
   readonly error: (text: string) => void;
+  /** Writes why the command failed to standard error, and returns the exit code. */
+  readonly fail: (code: ExitCode, reason: string) => ExitCode;
 }
 
 /** Resolves once standard output has drained, so that buffered output does not fill memory. */

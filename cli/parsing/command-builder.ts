@@ -32,10 +32,7 @@ export function createCommandBuilder(program: Command, { plugin, outputOf, end }
     const output = outputOf(options);
     const { openAccess } = await import("../cluster/cluster-access.ts");
     const found = openAccess(options, plugin);
-    if (found.kind === "none") {
-      output.error(found.reason);
-      return end(found.code);
-    }
+    if (found.kind === "none") return end(output.fail(found.code, found.reason));
     end(await use(found.cluster, output));
     found.cluster.api.close();
   }

@@ -10,17 +10,10 @@ const completionTimeoutMs = 2_000;
 /** `options` are those of the command line so far. */
 export async function listCompletionNames(
   of: "swarm" | "pod",
-  { kubeconfig, context, namespace }: Readonly<Record<string, string>>,
+  options: Readonly<Record<string, string>>,
   plugin: boolean,
 ): Promise<readonly string[]> {
-  const found = openAccess(
-    {
-      ...(kubeconfig === undefined ? {} : { kubeconfig }),
-      ...(context === undefined ? {} : { context }),
-      ...(namespace === undefined ? {} : { namespace }),
-    },
-    plugin,
-  );
+  const found = openAccess(options, plugin);
   if (found.kind === "none") return [];
   const { cluster } = found;
   const { promise: late, resolve } = Promise.withResolvers<undefined>();

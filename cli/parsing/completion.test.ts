@@ -4,7 +4,7 @@ import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
 import { createProgram } from "../program.ts";
-import { createCluster, podResource, swarmResource } from "../testing/cluster.ts";
+import { failure, createCluster, podResource, swarmResource } from "../testing/cluster.ts";
 import { putQuickstart } from "../testing/quickstart.ts";
 import { createHome, mainFile } from "../testing/run.ts";
 import { completeCommandLine } from "./completion.ts";
@@ -117,8 +117,5 @@ test("zsh and fish get a script too, an unknown shell does not", async () => {
   using home = createHome();
   expect((await home.run(["completion", "zsh"])).out).toMatch(/^#compdef swarm\n/);
   expect((await home.run(["completion", "fish"])).out).toContain("complete -c swarm ");
-  expect(await home.run(["completion", "tcsh"])).toMatchObject({
-    code: 2,
-    err: expect.stringContaining("bash, zsh, fish"),
-  });
+  expect(await home.run(["completion", "tcsh"])).toMatchObject(failure(2, "bash, zsh, fish"));
 });

@@ -95,12 +95,8 @@ export const completeWord = "__complete";
 /** Output line that asks the shell to complete file names. */
 export const filesLine = ":files";
 
-/** The script for `source <(swarm completion SHELL)`. */
-export function completionScript(shell: Shell): string {
-  return scripts[shell];
-}
-
-const scripts: Readonly<Record<Shell, string>> = {
+/** The scripts for `source <(swarm completion SHELL)`. */
+export const completionScripts: Readonly<Record<Shell, string>> = {
   bash: `# swarm completion: source <(swarm completion bash)
 _swarm() {
   local IFS=$'\\n' line

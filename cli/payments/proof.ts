@@ -25,18 +25,13 @@ export async function showProof(
     return exitCodes.usage;
   }
   const found = await findValidators(open, options);
-  if (found.kind === "failed") {
-    output.error(found.reason);
-    return found.code;
-  }
+  if (found.kind === "failed") return output.fail(found.code, found.reason);
   const proof = await fetchProof(found.urls.map(connectSettlement), uetr);
   switch (proof.kind) {
     case "unreachable":
-      output.error("No validator answers. Is the swarm still running?");
-      return exitCodes.unreachable;
+      return output.fail(exitCodes.unreachable, "No validator answers. Is the swarm still running?");
     case "none":
-      output.error(`There is no proof: ${proof.reason}`);
-      return exitCodes.notFound;
+      return output.fail(exitCodes.notFound, `There is no proof: ${proof.reason}`);
     case "proof": {
       const file = options.out ?? `${uetr}.proof`;
       if (file === "-") {

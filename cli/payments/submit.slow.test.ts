@@ -1,70 +1,55 @@
 /** `submit`, `balance`, `proof` and `verify-proof` with the gateway or validator named on the command line. */
-import { createHash } from "node:crypto";
-import { once } from "node:events";
-import { mkdirSync, writeFileSync } from "node:fs";
-import type { AddressInfo } from "node:net";
+import { writeFileSync } from "node:fs";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { join } from "node:path";
-import { pino } from "pino";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { openGateway } from "../../gateway/gateway.ts";
-import { createGatewayServer } from "../../gateway/http/server.ts";
-import { parseConfig } from "../../gateway/runtime/config.ts";
-import { BANKS, startSwarm, type TestSwarm } from "../../gateway/testing/fake-swarm.ts";
+import { afterEach, vi, afterAll, beforeAll, describe, expect, test } from "vitest";
+import { startSwarm, type TestSwarm } from "../../gateway/testing/fake-swarm.ts";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { until } from "../../operator/kube/testing/until.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { parseDocumentedOutput } from "../testing/cluster.ts";
+import { failure, parseDocumentedOutput } from "../testing/cluster.ts";
 import { createHome, type Home } from "../testing/run.ts";
+import { startTlsGateway, type TlsGateway } from "../../gateway/testing/tls-gateway.ts";
 
 const sample = join(import.meta.dirname, "../../manifests/samples/pacs.008.xml");
 
 let home: Home;
 let swarm: TestSwarm;
 let gateway: string;
-let close: () => Promise<void>;
+let served: TlsGateway;
+/** One function for each response of the gateway, which throws if it violates the OpenAPI document. */
+const responseChecks: (() => void)[] = [];
 
-/** A gateway that identifies its callers only by certificates. */
+function recordResponse({ method = "", url = "" }: IncomingMessage, response: ServerResponse): void {
+  // Node keeps the headers of `writeHead` readable only if another one was set before.
+  response.setHeader("x-recorded", "true");
+  const [write, end] = [vi.spyOn(response, "write"), vi.spyOn(response, "end")];
+  const check = () => {
+    const type = String(response.getHeader("content-type"));
+    const body = [...write.mock.calls, ...end.mock.calls].map(([chunk]) => chunk).join("");
+    served.contract(method, url.split("?")[0]!, response.statusCode, type)(body);
+  };
+  response.once("finish", () => responseChecks.push(check));
+}
+
 beforeAll(async () => {
   home = createHome();
   swarm = await startSwarm();
   const root = await makeAuthority();
-  const write = (name: string, content: string) => writeFileSync(join(home.path, name), content);
-  for (const [name, subject] of [
-    ["gateway", "CN=gateway"],
-    ["bank", "CN=QSWADEFFXXX"],
-  ] as const) {
-    const { cert, key } = await issueCertificate(root, subject);
-    write(`${name}.pem`, cert);
-    write(`${name}.key`, key);
-  }
-  write("ca.pem", root.cert);
-  write("seed", createHash("sha256").update("seed").digest("hex"));
-  mkdirSync(join(home.path, "data"));
-  const at = (name: string) => join(home.path, name);
-  const config = parseConfig({
-    listen: { port: 0, tls: { cert: at("gateway.pem"), key: at("gateway.key"), ca: at("ca.pem") } },
-    validators: swarm.validators,
-    institutions: BANKS.map((bic) => ({ bic, keyFile: at("seed") })),
-    dataDir: at("data"),
-  });
-  if (config.kind === "invalid") throw new Error(config.message);
-  const opened = await openGateway(config.config, pino({ level: "silent" }));
-  if (opened.kind === "invalid") throw new Error(opened.message);
-  const { server } = await createGatewayServer(opened.gateway, pino({ level: "silent" }));
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  await until(() => opened.gateway.notReady() === undefined);
-  gateway = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  close = async () => {
-    server.close();
-    server.closeAllConnections();
-    await opened.gateway.close();
-    await swarm.close();
-  };
+  const { cert, key } = await issueCertificate(root, "CN=QSWADEFFXXX");
+  writeFileSync(join(home.path, "bank.pem"), cert);
+  writeFileSync(join(home.path, "bank.key"), key);
+  served = await startTlsGateway(home.path, swarm, root);
+  served.server.prependListener("request", recordResponse);
+  gateway = served.url;
 });
 afterAll(async () => {
-  await close();
+  await served.close();
+  await swarm.close();
   home[Symbol.dispose]();
+});
+afterEach(() => {
+  for (const check of responseChecks.splice(0)) check();
 });
 
 const tls = ["--cert", "bank.pem", "--key", "bank.key", "--ca", "ca.pem"];
@@ -106,10 +91,7 @@ describe("check", () => {
     expect([code, err]).toEqual([0, "Participants, limits and balances were not checked.\n"]);
     expect(out).toMatch(/ACTC would be accepted; \d+ of \d+ payments are fine$/m);
     const bad = await runCheck(sample, wrong, "none.xml");
-    expect(bad).toMatchObject({
-      code: 1,
-      err: expect.stringMatching(/^There is no swarm.*none\.xml cannot be read/s),
-    });
+    expect(bad).toMatchObject(failure(1, /^There is no swarm.*none\.xml cannot be read/s));
     expect(bad.out).toMatch(
       /CdtTrfTxInf\[1\]\/ChrgBr +CH16 +the code is none of .* write the element as the message.s schema/,
     );
@@ -127,36 +109,25 @@ describe("submit --gateway", () => {
     expect([code, err]).toEqual([0, ""]);
     const result = parseDocumentedOutput(outputSchemas.submit, out);
     expect(result.status).toBe("ACSC");
+    expect(responseChecks).not.toEqual([]);
     expect(result.payments.length).toBeGreaterThan(0);
     expect(result.payments.every(({ status, reason }) => status === "ACSC" && reason === null)).toBe(true);
   });
 
   test("reports a timeout, and does not wait with --no-wait", async () => {
     const other = join(import.meta.dirname, "../../manifests/samples/pacs.008.001.02.xml");
-    const late = await home.run(["submit", "--today", other, "--gateway", gateway, ...tls, "--timeout", "0.2"]);
+    const args = ["submit", "--today", other, "--gateway", gateway, ...tls];
+    const late = await home.run([...args, "--timeout", "0.2"]);
     expect(late).toMatchObject({ code: 5, err: "Not settled within 0.2 s; it is accepted and will settle.\n" });
-    const { code, out } = await home.run([
-      "submit",
-      "--today",
-      other,
-      "--no-wait",
-      "--output",
-      "json",
-      "--gateway",
-      gateway,
-      ...tls,
-    ]);
+    const { code, out } = await home.run([...args, "--no-wait", "--output", "json"]);
     expect(code).toBe(0);
     expect(parseDocumentedOutput(outputSchemas.submit, out).milliseconds).toBeNull();
   });
 
   test("needs the right certificates", async () => {
-    expect(await submit()).toMatchObject({ code: 6, err: expect.stringMatching(/does not answer \(.*certificate/) });
+    expect(await submit()).toMatchObject(failure(6, /does not answer \(.*certificate/));
     expect((await submit("--ca", "ca.pem")).code).toBe(6);
-    expect(await submit("--cert", "none.pem", "--key", "bank.key")).toMatchObject({
-      code: 2,
-      err: expect.stringContaining("The certificate cannot be used: "),
-    });
+    expect(await submit("--cert", "none.pem", "--key", "bank.key")).toMatchObject(failure(2, "The certificate cannot be used: "));
     expect(await submit("--as", "QSWBUS33XXX", ...tls)).toMatchObject({
       code: 4,
       err: "The gateway refuses: this gateway does not serve this institution.\n",
@@ -164,18 +135,9 @@ describe("submit --gateway", () => {
   });
 
   test("names a gateway or a devnet, by URL", async () => {
-    expect(await submit("--swarm", "one")).toMatchObject({
-      code: 2,
-      err: expect.stringContaining("cannot be used with"),
-    });
-    expect(await home.run(["submit", sample, "--gateway", "127.0.0.1:8443"])).toMatchObject({
-      code: 2,
-      err: expect.stringContaining("Use a URL such as"),
-    });
-    expect(await home.run(["submit", sample])).toMatchObject({
-      code: 6,
-      err: expect.stringMatching(/^There is no swarm on this machine .*You can name a gateway with --gateway URL\.\n$/),
-    });
+    expect(await submit("--swarm", "one")).toMatchObject(failure(2, "cannot be used with"));
+    expect(await home.run(["submit", sample, "--gateway", "127.0.0.1:8443"])).toMatchObject(failure(2, "Use a URL such as"));
+    expect(await home.run(["submit", sample])).toMatchObject(failure(6, /^There is no swarm on this machine .*You can name a gateway with --gateway URL\.\n$/));
   });
 });
 
@@ -199,7 +161,7 @@ describe("proof --validator", () => {
 
   test("asks for the payments of every institution that the chain has", async () => {
     const found = await home.run(["proof", uetr, "--validator", swarm.validators[0]?.url ?? ""]);
-    expect(found).toMatchObject({ code: 3, err: expect.stringContaining("unless it settled more than 24 h ago") });
+    expect(found).toMatchObject(failure(3, "unless it settled more than 24 h ago"));
   });
 
   test("verify-proof says what it cannot read", async () => {

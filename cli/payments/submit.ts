@@ -52,10 +52,7 @@ async function sendFile(
   if (content === undefined) return exitCodes.usage;
   const read = readCreditTransfer(content);
   const institution = options.as ?? read.institution;
-  if (institution === undefined) {
-    output.error(`${file} names no instructing agent. Say who sends it with --as BIC.`);
-    return exitCodes.usage;
-  }
+  if (institution === undefined) return output.fail(exitCodes.usage, `${file} names no instructing agent. Say who sends it with --as BIC.`);
   const started = performance.now();
   const submission = await submitFile(gateway, institution, content);
   const show = (status: FileStatus, settledMs: number | undefined) => printStatus(read, status, settledMs, output);
@@ -64,11 +61,9 @@ async function sendFile(
       output.error(`The swarm is busy: ${submission.reason}. Try again in ${submission.retryAfterSeconds} s.`);
       return exitCodes.unreachable;
     case "unreachable":
-      output.error(submission.reason);
-      return exitCodes.unreachable;
+      return output.fail(exitCodes.unreachable, submission.reason);
     case "failed":
-      output.error(submission.reason);
-      return exitCodes.refused;
+      return output.fail(exitCodes.refused, submission.reason);
     case "rejected":
       show(submission.status, undefined);
       return exitCodes.failed;

@@ -25,10 +25,7 @@ export async function verifyChain(
   output: Output,
 ): Promise<ExitCode> {
   const trusted = await loadTrustedGenesis(open, named, genesis);
-  if (trusted.kind === "failed") {
-    output.error(trusted.reason);
-    return trusted.code;
-  }
+  if (trusted.kind === "failed") return output.fail(trusted.code, trusted.reason);
   const { anchor } = trusted.genesis;
   const checkpoints = await Promise.all(checkpoint.map((location) => readCheckpoints(location, anchor)));
   const compare = async (members: readonly Member[]) => {
@@ -43,10 +40,7 @@ export async function verifyChain(
         const found = await findMembers(cluster, named);
         return found.kind === "failed" ? found : compare(found.members);
       });
-  if (compared.kind === "failed") {
-    output.error(compared.reason);
-    return compared.code;
-  }
+  if (compared.kind === "failed") return output.fail(compared.code, compared.reason);
   const { verdict } = compared;
   const result = resultOf({
     verdict,
@@ -78,7 +72,7 @@ function sideOf({ block: { header, hash, proof }, holders }: Side): NonNullable<
   return { ...facts, holders, signers, proof: finalityDocument(proof) };
 }
 
-const toDoubleSigners = ({ members, ...guilt }: DoubleSigners) => ({ seats: members.map(({ id }) => id), ...guilt });
+const toDoubleSigners = ({ members, ...evidence }: DoubleSigners) => ({ seats: members.map(({ id }) => id), ...evidence });
 
 function formatChainResult({ verdict, height, holders, uncounted, fork }: ChainResult): readonly string[] {
   const all = holders.length + uncounted.length;

@@ -6,10 +6,11 @@ import { type TrustedGenesis, verifyOffline } from "../../operator/proof-verific
 import { currencyByNumber } from "../../protocol/ledger/currencies.ts";
 import { bold, dim, green, groupThousands, red } from "../client/terminal.ts";
 import type { OpenAccess } from "../cluster/discovery.ts";
-import { loadTrustedGenesis, tryReadFile } from "../cluster/trusted-genesis.ts";
+import { loadTrustedGenesis } from "../cluster/trusted-genesis.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import type { VerifyResult } from "./schemas.ts";
+import { readInput } from "../client/read-file.ts";
 
 export interface VerifyOptions {
   readonly swarm?: string;
@@ -23,14 +24,10 @@ export async function verifyProofFile(
   options: VerifyOptions,
   output: Output,
 ): Promise<ExitCode> {
-  const fail = (code: ExitCode, reason: string): ExitCode => {
-    output.error(reason);
-    return code;
-  };
-  const proof = tryReadFile(file === "-" ? 0 : file);
-  if (proof === undefined) return fail(exitCodes.usage, `${file} cannot be read.`);
+  const proof = readInput(file);
+  if (proof === undefined) return output.fail(exitCodes.usage, `${file} cannot be read.`);
   const trusted = await loadTrustedGenesis(open, options.swarm, options.genesis);
-  if (trusted.kind === "failed") return fail(trusted.code, trusted.reason);
+  if (trusted.kind === "failed") return output.fail(trusted.code, trusted.reason);
   return printVerdict(proof, trusted.genesis, output);
 }
 

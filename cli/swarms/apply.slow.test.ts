@@ -5,7 +5,7 @@ import { parse, stringify } from "yaml";
 import { invalidSpecs, withEdits } from "../../operator/api/testing/invalid-specs.ts";
 import { statusReply } from "../../operator/kube/testing/object-storage.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { type Cluster, createCluster, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
+import { failure, type Cluster, createCluster, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
 import { quickstart, quickstartFile, scalableQuickstart } from "../testing/quickstart.ts";
 
 let cluster: Cluster;
@@ -132,9 +132,7 @@ describe("invalid input", () => {
       "The file's YAML aliases expand to too much data.",
     ],
   ])("%s", async (_, input, message) => {
-    const { code, err } = await apply(input);
-    expect(code).toBe(2);
-    expect(err).toContain(message);
+    expect(await apply(input)).toMatchObject(failure(2, message));
     expect(cluster.server.requests).toEqual([]);
   });
 
@@ -176,9 +174,7 @@ describe("conflicts", () => {
   test("a swarm that is being deleted", async () => {
     cluster.put(swarmResource, "quickstart", { ...quickstart(), metadata: { finalizers: ["x/y"] } });
     await cluster.run(["delete", "quickstart"]);
-    const { code, err } = await apply(quickstart());
-    expect(code).toBe(4);
-    expect(err).toContain("quickstart is being deleted.");
+    expect(await apply(quickstart())).toMatchObject(failure(4, "quickstart is being deleted."));
   });
 });
 
@@ -205,8 +201,6 @@ test.each<[string, number, ReturnType<typeof statusReply>, string]>([
 
 test("a lost response is not reported as success", async () => {
   cluster.server.inject("patch", { kind: "lost-answer" });
-  const { code, err } = await apply(quickstart());
-  expect(code).toBe(6);
-  expect(err).toContain("It may have been applied nevertheless: apply it again.");
+  expect(await apply(quickstart())).toMatchObject(failure(6, "It may have been applied nevertheless: apply it again."));
   expect(parse(stringify(spec()))).toMatchObject({ replicas: 4 });
 });

@@ -7,7 +7,7 @@ import { isRecord, type JsonRecord, pathOf, readObject } from "../../operator/ku
 import { classifyFailure, type FieldConflict } from "../../operator/kube/writer.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
 import { bold, dim, green, red, yellow } from "../client/terminal.ts";
-import { noSignal, requestTimeoutMs } from "../cluster/api-reads.ts";
+import { sendRequest } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { failureOf } from "../cluster/failures.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
@@ -28,17 +28,10 @@ export async function applyManifests(cluster: ClusterAccess, options: ApplyOptio
     invalid.length > 0
       ? invalid.map(({ file, name, problems }) => {
           const [kind = "", objectName = ""] = name.split("/");
-          const result = {
-            file,
-            kind,
-            namespace: cluster.namespace,
-            name: objectName,
-            result: "invalid",
-            problems,
-          } as const;
-          return { code: exitCodes.usage, result: { ...result, changes: [], conflicts: [], message: "" } };
+          const subject = { file, kind, namespace: cluster.namespace, name: objectName };
+          return { code: exitCodes.usage, result: { ...subject, result: "invalid", ...noDetails, problems } };
         })
-      : await mapSequentially(manifests, (manifest) => applyOne(cluster, manifest, options));
+      : await Array.fromAsync(manifests, (manifest) => applyOne(cluster, manifest, options));
   if (output.json) writeJson(output, { dryRun: options.dryRun, results: outcomes.map(({ result }) => result) });
   else for (const { result } of outcomes) printResult(result, options.dryRun, output);
   return outcomes.find(({ code }) => code !== exitCodes.ok)?.code ?? exitCodes.ok;
@@ -49,11 +42,7 @@ interface Outcome {
   readonly result: ApplyResult;
 }
 
-async function mapSequentially<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<readonly R[]> {
-  const results: R[] = [];
-  for (const item of items) results.push(await work(item));
-  return results;
-}
+const noDetails = { changes: [], problems: [], conflicts: [], message: "" };
 
 async function applyOne(
   cluster: ClusterAccess,
@@ -63,25 +52,9 @@ async function applyOne(
   const { name, namespace = cluster.namespace } = object.metadata;
   const outcome = (code: ExitCode, result: ApplyResult["result"], rest: Partial<ApplyResult> = {}): Outcome => ({
     code,
-    result: {
-      file,
-      kind: kind.kind,
-      namespace,
-      name,
-      result,
-      changes: [],
-      problems: [],
-      conflicts: [],
-      message: "",
-      ...rest,
-    },
+    result: { file, kind: kind.kind, namespace, name, result, ...noDetails, ...rest },
   });
-  const answer = await cluster.api.request({
-    method: "GET",
-    path: pathOf(kind, namespace, name),
-    signal: noSignal,
-    deadlineMs: requestTimeoutMs,
-  });
+  const answer = await sendRequest(cluster, { method: "GET", path: pathOf(kind, namespace, name) });
   const before = answer.kind === "ok" ? readObject(kind, answer.body) : undefined;
   if (answer.kind === "failed" && answer.failure.status !== 404) {
     const { code, reason } = failureOf(cluster, answer.failure, name);
@@ -92,18 +65,11 @@ async function applyOne(
       message: `${name} is being deleted. Apply it again once swarm status no longer shows it.`,
     });
 
-  const sent = await cluster.api.request({
+  const sent = await sendRequest(cluster, {
     method: "PATCH",
     path: pathOf(kind, namespace, name),
-    query: {
-      fieldManager,
-      fieldValidation: "Strict",
-      force: force ? true : undefined,
-      dryRun: dryRun ? "All" : undefined,
-    },
+    query: { fieldManager, fieldValidation: "Strict", force: force || undefined, dryRun: dryRun ? "All" : undefined },
     body: { type: "application/apply-patch+yaml", value: object },
-    signal: noSignal,
-    deadlineMs: requestTimeoutMs,
   });
   if (sent.kind === "ok") {
     if (!before) return outcome(exitCodes.ok, "created");

@@ -28,10 +28,7 @@ export async function deleteSwarm(
   output: Output,
 ): Promise<ExitCode> {
   const got = await getObject(cluster, validatorSwarms, name, `swarm ${name}`);
-  if (got.kind === "failed") {
-    output.error(got.reason);
-    return got.code;
-  }
+  if (got.kind === "failed") return output.fail(got.code, got.reason);
   const { uid } = got.object.metadata;
   const spec = isRecord(got.object["spec"]) ? got.object["spec"] : {};
   const volumes = textAt(spec["storage"], "retainPolicy") === "Delete" ? "deleted" : "retained";

@@ -1,9 +1,10 @@
 /** `explain`, `logs` and `delete`. */
+import type { ServerResponse } from "node:http";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { explanationData } from "../../operator/api/explanation.ts";
 import { statusReply } from "../../operator/kube/testing/object-storage.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import {
+import { failure, parseDocumentedLines,
   type Cluster,
   createCluster,
   mapResource,
@@ -18,6 +19,8 @@ beforeEach(async () => {
   cluster = await createCluster();
 });
 afterEach(() => cluster[Symbol.asyncDispose]());
+
+const explain = () => cluster.run(["explain", "quickstart"]);
 
 describe("explain", () => {
   const explanation = {
@@ -35,7 +38,7 @@ describe("explain", () => {
   test("shows what comes next, why, and what blocks the rest", async () => {
     putQuickstart(cluster);
     cluster.put(mapResource, "quickstart-explain", { data: explanationData(explanation) });
-    const { code, out } = await cluster.run(["explain", "quickstart"]);
+    const { code, out } = await explain();
     expect(code).toBe(0);
     expect(out).toBe(`quickstart  namespace default
 Power: 3 of 4 votes available, F = 1, spare votes: 0. Epoch 3.
@@ -48,7 +51,7 @@ Waits:
     A restart is under way.
 `);
     cluster.put(swarmResource, "quickstart", { spec: { paused: true } });
-    expect((await cluster.run(["explain", "quickstart"])).out).toContain("This is about an older spec");
+    expect((await explain()).out).toContain("This is about an older spec");
     const json = await cluster.run(["explain", "quickstart", "--output", "json"]);
     expect(parseDocumentedOutput(outputSchemas.explain, json.out)).toMatchObject({ observed: false, ...explanation });
   });
@@ -62,47 +65,34 @@ Waits:
     ];
     putQuickstart(cluster, healthyStatus({ conditions }));
     cluster.put(mapResource, "quickstart-explain", { data: explanationData(idle) });
-    const { out } = await cluster.run(["explain", "quickstart"]);
+    const { out } = await explain();
     expect(out).toContain("Not ready. SeatsMissing: Not voting yet: quickstart-eu-west-0.");
     expect(out).toContain(`Next: nothing. Paused: ${paused}`);
   });
 
   test("says when there is nothing to show", async () => {
-    expect(await cluster.run(["explain", "quickstart"])).toMatchObject({
-      code: 3,
-      err: expect.stringContaining("There is no swarm quickstart"),
-    });
+    expect(await explain()).toMatchObject(failure(3, "There is no swarm quickstart"));
     putQuickstart(cluster);
-    expect(await cluster.run(["explain", "quickstart"])).toMatchObject({
-      code: 3,
-      err: expect.stringContaining("The operator has not planned for quickstart yet."),
-    });
+    expect(await explain()).toMatchObject(failure(3, "The operator has not planned for quickstart yet."));
     const missing = condition("Ready", "False", "KeyMissing", "Secret a does not exist: create it.");
     cluster.put(swarmResource, "quickstart", { status: healthyStatus({ conditions: [missing] }) });
-    expect(await cluster.run(["explain", "quickstart"])).toMatchObject({
-      code: 3,
-      err: expect.stringContaining("KeyMissing: Secret a does not exist: create it."),
-    });
+    expect(await explain()).toMatchObject(failure(3, "KeyMissing: Secret a does not exist: create it."));
     cluster.put(mapResource, "quickstart-explain", { data: { "plan.json": '{"epoch":-1}' } });
-    expect(await cluster.run(["explain", "quickstart"])).toMatchObject({
-      code: 1,
-      err: expect.stringContaining("holds no explanation"),
-    });
+    expect(await explain()).toMatchObject(failure(1, "holds no explanation"));
   });
 });
 
-describe("logs", () => {
-  /** Serves a log for each pod that names the pod. */
-  function serveLogs(): void {
-    cluster.server.serveBelow((path, below, query) => {
-      if (path.resource !== podResource || below !== "log") return undefined;
-      return (response) => {
-        response.writeHead(200, { "content-type": "text/plain" });
-        response.end(`{"msg":"${path.name}"}\n${query.toString()}\n`);
-      };
-    });
-  }
+const echoPodName = (response: ServerResponse, name: string, query: URLSearchParams): unknown =>
+  response.writeHead(200, { "content-type": "text/plain" }).end(`{"msg":"${name}"}\n${query.toString()}\n`);
 
+/** Serves the log of every pod. */
+function serveLogs(respond = echoPodName): void {
+  cluster.server.serveBelow(({ resource, name }, below, query) =>
+    resource === podResource && below === "log" ? (response) => void respond(response, name, query) : undefined,
+  );
+}
+
+describe("logs", () => {
   test("of the validator that votes, while a newer one proves its release beside it", async () => {
     putQuickstart(cluster);
     cluster.put(podResource, "quickstart-eu-west-0-g2", pod("quickstart-eu-west-0", 2));
@@ -126,10 +116,7 @@ describe("logs", () => {
     const seat = await cluster.run(["logs", "quickstart-eu-west-0", "--tail", "5", "--follow"]);
     expect(seat).toMatchObject({ code: 0, out: '{"msg":"quickstart-eu-west-0-g2"}\nfollow=true&tailLines=5\n' });
     const gateway = await cluster.run(["logs", "quickstart-gateway-7f9c-x2x", "--previous", "--output", "json"]);
-    const lines = gateway.out
-      .trimEnd()
-      .split("\n")
-      .map((line) => parseDocumentedOutput(outputSchemas.logs, line));
+    const lines = parseDocumentedLines(outputSchemas.logs, gateway.out);
     expect(lines).toEqual([
       { pod: "quickstart-gateway-7f9c-x2x", line: '{"msg":"quickstart-gateway-7f9c-x2x"}' },
       { pod: "quickstart-gateway-7f9c-x2x", line: "previous=true" },
@@ -139,21 +126,17 @@ describe("logs", () => {
   test("--follow prints each line as it arrives", async () => {
     putQuickstart(cluster);
     const { promise, resolve } = Promise.withResolvers<(text: string | undefined) => void>();
-    cluster.server.serveBelow((_, below) =>
-      below === "log"
-        ? (response) => {
+    serveLogs((response) => {
             response.writeHead(200).flushHeaders();
             resolve((text) => (text === undefined ? response.end() : response.write(`${text}\n`)));
-          }
-        : undefined,
-    );
+          });
     const running = cluster.start(["logs", "quickstart-us-east-0", "--follow"]);
-    const say = await promise;
-    say("one");
+    const writeLine = await promise;
+    writeLine("one");
     const seen: string[] = [];
     for await (const line of running.lines) {
       seen.push(line);
-      say(line === "one" ? "two" : undefined);
+      writeLine(line === "one" ? "two" : undefined);
     }
     expect(seen).toEqual(["one", "two"]);
     expect((await running.ended).code).toBe(0);
@@ -161,17 +144,13 @@ describe("logs", () => {
 
   test("exits quietly when the reader closes the pipe", async () => {
     putQuickstart(cluster);
-    cluster.server.serveBelow((_, below) =>
-      below === "log"
-        ? (response) => {
+    serveLogs((response) => {
             const more = () => {
               while (!response.destroyed && response.write(`${"x".repeat(1_000)}\n`));
             };
             response.on("drain", more);
             more();
-          }
-        : undefined,
-    );
+          });
     const running = cluster.start(["logs", "quickstart-us-east-0", "--follow"]);
     for await (const _ of running.lines) break;
     running.lines.close();
@@ -189,14 +168,8 @@ describe("logs", () => {
 
   test("a container that has not started says so", async () => {
     putQuickstart(cluster);
-    cluster.server.serveBelow((_, below) =>
-      below === "log"
-        ? (response) =>
-            void response
-              .writeHead(400)
-              .end(JSON.stringify(statusReply(400, "BadRequest", "container is waiting to start").body))
-        : undefined,
-    );
+    const { body } = statusReply(400, "BadRequest", "container is waiting to start");
+    serveLogs((response) => response.writeHead(400).end(JSON.stringify(body)));
     const ended = await cluster.run(["logs", "quickstart-us-east-0"]);
     expect(ended).toEqual({ code: 1, out: "", err: "container is waiting to start.\n" });
   });
@@ -233,7 +206,7 @@ describe("delete", () => {
   test("--wait ends when it is gone, or when the time is over", async () => {
     cluster.put(swarmResource, "quickstart", { ...quickstart(), metadata: { finalizers: ["x/y"] } });
     const late = await cluster.run(["delete", "quickstart", "--wait", "--timeout", "1"]);
-    expect(late).toMatchObject({ code: 5, err: expect.stringContaining("Not deleted within 1 s.") });
+    expect(late).toMatchObject(failure(5, "Not deleted within 1 s."));
     const running = cluster.start(["delete", "quickstart", "--wait"]);
     for await (const line of running.lines)
       if (line.includes("being deleted")) cluster.put(swarmResource, "quickstart", { metadata: { finalizers: [] } });

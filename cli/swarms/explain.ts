@@ -18,10 +18,7 @@ export async function explainSwarm(cluster: ClusterAccess, name: string, output:
     getObject(cluster, validatorSwarms, name, `swarm ${name}`),
     getObject(cluster, configMaps, explanationName(name), `explanation of swarm ${name}`),
   ]);
-  if (swarm.kind === "failed") {
-    output.error(swarm.reason);
-    return swarm.code;
-  }
+  if (swarm.kind === "failed") return output.fail(swarm.code, swarm.reason);
   const conditions = arrayAt(swarm.object["status"], "conditions");
   const falseConditionText = (type: string) => {
     const found = conditions.find((each) => textAt(each, "type") === type && textAt(each, "status") === "False");

@@ -27,21 +27,13 @@ export async function showLogs(
   options: LogsOptions,
   output: Output,
 ): Promise<ExitCode> {
-  const report = ({ code, reason }: Failed): ExitCode => {
-    output.error(reason);
-    return code;
-  };
   const found = await findPod(cluster, target, output);
-  if (found.kind === "failed") return report(found);
+  if (found.kind === "failed") return output.fail(found.code, found.reason);
   const pod = found.object.metadata.name;
   const answer = await cluster.api.stream({
     method: "GET",
     path: pathOf(pods, cluster.namespace, pod, "log"),
-    query: {
-      follow: options.follow ? true : undefined,
-      previous: options.previous ? true : undefined,
-      tailLines: options.tail,
-    },
+    query: { follow: options.follow || undefined, previous: options.previous || undefined, tailLines: options.tail },
     signal: noSignal,
     deadlineMs: requestTimeoutMs,
     idleMs: options.follow ? followIdleMs : requestTimeoutMs,
@@ -49,7 +41,7 @@ export async function showLogs(
   const refused = (failure: Parameters<typeof failureOf>[1]) => {
     const why = failureOf(cluster, failure, `log of pod ${pod}`);
     // 400 means that the container has not started, or that there was none before it.
-    return report(failure.status === 400 ? failed(exitCodes.failed, why.reason) : why);
+    return output.fail(failure.status === 400 ? exitCodes.failed : why.code, why.reason);
   };
   if (answer.kind === "failed") return refused(answer.failure);
   for await (const item of answer.items) {

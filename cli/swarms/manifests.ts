@@ -1,5 +1,4 @@
 /** Turns files into objects to send. Every mistake is found before anything is sent. */
-import { readFileSync } from "node:fs";
 import { parseAllDocuments } from "yaml";
 import { checkSwarmCheckpoint } from "../../operator/api/swarm-checkpoint.ts";
 import type { Problem } from "../../operator/api/validation-errors.ts";
@@ -7,6 +6,7 @@ import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, type Kind, type KubeObject, textAt } from "../../operator/kube/objects.ts";
 import { isName, nameRule } from "../cluster/names.ts";
+import { readInput } from "../client/read-file.ts";
 
 /** One object of a file. */
 export interface Manifest {
@@ -32,27 +32,11 @@ export interface ReadManifests {
 /** Largest file, bytes. */
 const maxBytes = 4 << 20;
 
-interface Checked {
-  readonly problems: readonly Problem[];
-}
+type Check = typeof checkValidatorSwarm | typeof checkSwarmCheckpoint;
 
-const kinds: Readonly<
-  Record<string, { readonly kind: Kind; readonly check: (document: unknown) => Checked } | undefined>
-> = {
-  ValidatorSwarm: {
-    kind: validatorSwarms,
-    check: (document) => {
-      const checked = checkValidatorSwarm(document);
-      return { problems: checked.kind === "invalid" ? checked.problems : [] };
-    },
-  },
-  SwarmCheckpoint: {
-    kind: swarmCheckpoints,
-    check: (document) => {
-      const checked = checkSwarmCheckpoint(document);
-      return { problems: checked.kind === "invalid" ? checked.problems : [] };
-    },
-  },
+const kinds: Readonly<Record<string, { readonly kind: Kind; readonly check: Check }>> = {
+  ValidatorSwarm: { kind: validatorSwarms, check: checkValidatorSwarm },
+  SwarmCheckpoint: { kind: swarmCheckpoints, check: checkSwarmCheckpoint },
 };
 
 /** Reads files, `-` for standard input; objects without a namespace get the given one. */
@@ -71,12 +55,8 @@ function readFile(file: string, namespace: string): ReadManifests {
     manifests: [],
     invalid: [{ file, name: "", problems: [fileProblem(message)] }],
   });
-  let content: Buffer;
-  try {
-    content = readFileSync(file === "-" ? 0 : file);
-  } catch {
-    return refuse("The file cannot be read.");
-  }
+  const content = readInput(file);
+  if (content === undefined) return refuse("The file cannot be read.");
   if (content.length > maxBytes) return refuse(`The file is larger than ${maxBytes} bytes.`);
   const documents = [...parseAllDocuments(content.toString("utf8"), { strict: true, uniqueKeys: true })];
   const manifests: Manifest[] = [];
@@ -108,24 +88,18 @@ function checkDocument(file: string, value: unknown, namespace: string): Manifes
   const type = textAt(value, "kind");
   const name = `${type}/${textAt(metadata, "name")}`;
   const known = kinds[type];
-  if (!known || !isRecord(value))
-    return {
-      file,
-      name: type === "" ? "" : name,
-      problems: [
-        {
-          field: "kind",
-          message: `Must be ${Object.keys(kinds).join(" or ")}. Other objects are applied with kubectl apply.`,
-        },
-      ],
-    };
+  if (!known || !isRecord(value)) {
+    const message = `Must be ${Object.keys(kinds).join(" or ")}. Other objects are applied with kubectl apply.`;
+    return { file, name: type === "" ? "" : name, problems: [{ field: "kind", message }] };
+  }
+  const checked = known.check(value);
   const misnamed = ["name", "namespace"].filter((field) => {
     const given = metadata[field];
     return typeof given === "string" && given !== "" && !isName(given);
   });
   const problems = [
     ...misnamed.map((field) => ({ field: `metadata.${field}`, message: nameRule })),
-    ...known.check(value).problems,
+    ...(checked.kind === "invalid" ? checked.problems : []),
   ];
   if (problems.length > 0) return { file, name, problems };
   return { file, kind: known.kind, object: stripServerFields(known.kind, value, metadata, namespace) };

@@ -36,14 +36,14 @@ const swarmWith = (rollout: JsonObject, annotations: Readonly<Record<string, str
 test("a command names its revision, and repeating it writes a new order", async () => {
   requireManualPromotion();
   setRollout(rolloutStatus("AwaitingPromotion"));
-  const spoken = new Set<string>();
-  for (const word of ["pause", "resume", "pause", "rollback"]) {
-    const { code, out } = await cluster.run([word, "quickstart"]);
+  const orders = new Set<string>();
+  for (const command of ["pause", "resume", "pause", "rollback"]) {
+    const { code, out } = await cluster.run([command, "quickstart"]);
     expect([code, out]).toEqual([0, expect.stringContaining(`validatorswarm/quickstart: revision ${revision} `)]);
-    expect(lastOrder()).toMatch(new RegExp(`^${word} ${revision} \\d{4}-\\S+Z$`));
-    spoken.add(lastOrder());
+    expect(lastOrder()).toMatch(new RegExp(`^${command} ${revision} \\d{4}-\\S+Z$`));
+    orders.add(lastOrder());
   }
-  expect(spoken.size).toBe(4);
+  expect(orders.size).toBe(4);
 });
 
 describe("a command that would change nothing is refused", () => {
@@ -54,7 +54,7 @@ describe("a command that would change nothing is refused", () => {
     ["rollback", "what has gone back", { ...idle, ...back }, "was rolled back: It computed another state."],
     [
       "promote",
-      "what needs no word",
+      "an automatic rollout",
       rolloutStatus("Shadowing"),
       "is promoted automatically once it has proven itself",
     ],
@@ -71,10 +71,10 @@ describe("a command that would change nothing is refused", () => {
       "is already being rolled back: It computed another",
     ],
     ["rollback", "what is promoted", rolloutStatus("Promoted", 4), undefined],
-  ])("%s %s", (word, _, status, reason, last) => {
+  ])("%s %s", (command, _, status, reason, last) => {
     const swarm = swarmWith(status, last ? { "validatorswarm.io/rollout": `${last} ${revision} 1` } : {});
     const { rollout } = buildSwarmReport(swarm, [], new Map());
-    const found = refusalReason(word as Parameters<typeof refusalReason>[0], swarm, rollout);
+    const found = refusalReason(command as Parameters<typeof refusalReason>[0], swarm, rollout);
     if (reason === undefined) expect(found).toBeUndefined();
     else expect(found).toContain(reason);
   });
@@ -145,10 +145,10 @@ describe("--wait", () => {
     ["pause", rolloutStatus("Promoting", 1, { paused: true }), "paused"],
     ["resume", rolloutStatus("Starting", 0, { revision: "next", previous: revision }), "promoted"],
     ["resume", rolloutStatus("Starting", 0, { revision: "next" }), "rolled-back"],
-  ])("%s in %o: %s", (word, status, outcome) => {
+  ])("%s in %o: %s", (command, status, outcome) => {
     const { rollout } = buildSwarmReport(swarmWith(status), [], new Map());
     if (!rollout) throw new Error("the status was not read");
-    expect(outcomeOf(word as Parameters<typeof outcomeOf>[0], revision, rollout)).toBe(outcome);
+    expect(outcomeOf(command as Parameters<typeof outcomeOf>[0], revision, rollout)).toBe(outcome);
   });
 
   test("times out, with what the rollout waits for", async () => {

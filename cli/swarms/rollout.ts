@@ -58,10 +58,7 @@ export async function controlRollout(
       sentence: `revision ${revision} ${confirmations[verb]}`,
     };
   });
-  if (sent.kind === "failed") {
-    output.error(sent.reason);
-    return sent.code;
-  }
+  if (sent.kind === "failed") return output.fail(sent.code, sent.reason);
   if (!output.json) output.line(formatSentOrder(sent));
   const request = { ...sent.about, order: verb };
   if (options.wait) return waitForOutcome(cluster, request, options.timeout, output);
@@ -82,7 +79,7 @@ export function refusalReason(
   const { name } = swarm.metadata;
   if (!rollout || !isInProgress(rollout)) {
     const last = rollout?.message ? ` The last rollout was rolled back: ${rollout.message}` : "";
-    return `Swarm ${name} has no green fleet, so there is nothing to ${verbs[verb]}.${last}`;
+    return `Swarm ${name} has no green fleet, so there is nothing to ${verb === "rollback" ? "roll back" : verb}.${last}`;
   }
   const { revision, stage, paused, message } = rollout;
   if (isRollingBack(rollout)) return `Revision ${revision} is already being rolled back: ${message}`;
@@ -106,12 +103,6 @@ export function refusalReason(
       return undefined;
   }
 }
-const verbs: Readonly<Record<RolloutVerb, string>> = {
-  promote: "promote",
-  pause: "pause",
-  resume: "resume",
-  rollback: "roll back",
-};
 
 function isAutoPromoted({ spec }: StoredObject & { readonly spec?: unknown }): boolean {
   const rollout = isRecord(spec) ? spec["rollout"] : undefined;
@@ -145,13 +136,8 @@ async function waitForOutcome(
   const { outcome, message } =
     followed.kind === "timeout" ? { outcome: "timeout" as const, message: lastLine } : followed.value;
   const isExpected = outcome === expectedOutcomes[order];
-  if (output.json)
-    writeJson(output, {
-      ...request,
-      outcome,
-      seconds: Number(elapsed().toFixed(1)),
-      message,
-    } satisfies RolloutControlResult);
+  const result: RolloutControlResult = { ...request, outcome, seconds: Number(elapsed().toFixed(1)), message };
+  if (output.json) writeJson(output, result);
   else if (outcome !== "gone" && outcome !== "timeout")
     output.line(
       `${(isExpected ? green : red)(outcome)} after ${elapsed().toFixed(1)} s${message === "" ? "" : `: ${message}`}`,

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { JsonObject } from "../../operator/kube/testing/field-ownership.ts";
 import { outputSchemas } from "../output/schemas.ts";
-import { type Cluster, createCluster, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
+import { failure, type Cluster, createCluster, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
 import { condition, healthyStatus, scalableQuickstart } from "../testing/quickstart.ts";
 
 let cluster: Cluster;
@@ -127,9 +127,7 @@ describe("nothing is sent", () => {
   });
 
   test.each(["..", "a/b", "A", "", "x..y"])("a name that could be a path: %j", async (name) => {
-    const { code, err } = await cluster.run(["scale", name, "--replicas", "4"]);
-    expect(code).toBe(2);
-    expect(err).toContain("A name has lower-case letters");
+    expect(await cluster.run(["scale", name, "--replicas", "4"])).toMatchObject(failure(2, "A name has lower-case letters"));
     expect(cluster.server.requests).toEqual([]);
   });
 });

@@ -5,7 +5,7 @@ import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, numberAt, pathOf, type StoredObject } from "../../operator/kube/objects.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
 import { bold, dim, green } from "../client/terminal.ts";
-import { getObject, noSignal, requestTimeoutMs } from "../cluster/api-reads.ts";
+import { sendRequest, getObject } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { failureOf } from "../cluster/failures.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
@@ -33,32 +33,23 @@ export async function scaleSwarm(
 ): Promise<ExitCode> {
   const { replicas } = options;
   const got = await getObject(cluster, validatorSwarms, name, `swarm ${name}`);
-  if (got.kind === "failed") {
-    output.error(got.reason);
-    return got.code;
-  }
-  if (got.object.metadata.deletionTimestamp !== undefined) {
-    output.error(`Swarm ${name} is being deleted.`);
-    return exitCodes.refused;
-  }
+  if (got.kind === "failed") return output.fail(got.code, got.reason);
+  if (got.object.metadata.deletionTimestamp !== undefined) return output.fail(exitCodes.refused, `Swarm ${name} is being deleted.`);
   const problems = validateReplicas(got.object, replicas);
   if (problems.length > 0) {
     output.error(`Swarm ${name} cannot have ${replicas} seats:`);
     for (const problem of problems) output.error(`  ${problem}`);
     return exitCodes.usage;
   }
-  const answer = await cluster.api.request({
+  const answer = await sendRequest(cluster, {
     method: "PATCH",
     path: pathOf(validatorSwarms, cluster.namespace, name),
     query: { fieldManager },
     body: { type: "application/merge-patch+json", value: { spec: { replicas } } },
-    signal: noSignal,
-    deadlineMs: requestTimeoutMs,
   });
   if (answer.kind === "failed") {
     const { code, reason } = failureOf(cluster, answer.failure, `swarm ${name}`);
-    output.error(reason);
-    return code;
+    return output.fail(code, reason);
   }
   const from = numberAt(got.object["spec"], "replicas") ?? 0;
   const result = { name, namespace: cluster.namespace, from, to: replicas };
@@ -122,12 +113,10 @@ async function waitUntilReady(
       return printResult(request, "ready", elapsed(), output);
     case "gone":
       printResult(request, "gone", elapsed(), output);
-      output.error(`Swarm ${name} was deleted meanwhile.`);
-      return exitCodes.notFound;
+      return output.fail(exitCodes.notFound, `Swarm ${name} was deleted meanwhile.`);
     case "changed":
       printResult(request, "changed", elapsed(), output);
-      output.error(`Another client changed the number of seats of ${name} in the meantime.`);
-      return exitCodes.refused;
+      return output.fail(exitCodes.refused, `Another client changed the number of seats of ${name} in the meantime.`);
   }
 }
 

@@ -45,13 +45,8 @@ function describeTolerance({ regions, power }: Pick<SwarmReport, "regions" | "po
 
 const restarts = (count: number) => (count === 0 ? "" : `  ${count} restarts`);
 
-function activityLines({
-  rollout,
-  canary,
-  disruptionLock: lock,
-  membershipChange,
-  lastCheckpoint,
-}: SwarmReport): readonly string[] {
+function activityLines(swarm: SwarmReport): readonly string[] {
+  const { rollout, canary, disruptionLock: lock, membershipChange, lastCheckpoint } = swarm;
   return [
     ...(rollout ? rolloutLines(rollout) : []),
     ...(canary ? canaryLines(canary) : []),

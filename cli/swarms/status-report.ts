@@ -88,15 +88,10 @@ export function buildSwarmReport(
       power: here.reduce((sum, { power }) => sum + power, 0),
       required: required ? (required[region] ?? 0) : 1,
       degraded: degraded.has(region),
-      seats: here.map((seat) =>
-        seatReport(
-          seat,
-          pods.find((pod) => pod.metadata.name === seat.identity),
-          live.get(seat.identity),
-          newest,
-          !foreign.has(seat.name),
-        ),
-      ),
+      seats: here.map((seat) => {
+        const pod = pods.find(({ metadata }) => metadata.name === seat.identity);
+        return seatReport(seat, pod, live.get(seat.identity), newest, !foreign.has(seat.name));
+      }),
     };
   });
   return {

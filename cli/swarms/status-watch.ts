@@ -90,6 +90,5 @@ export async function watchStatus(
   cancel();
   stop.abort();
   await Promise.all([swarms.done, owned?.done, polling]);
-  output.error(`Swarm ${name} was deleted.`);
-  return exitCodes.notFound;
+  return output.fail(exitCodes.notFound, `Swarm ${name} was deleted.`);
 }

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { outputSchemas } from "../output/schemas.ts";
-import { type Cluster, createCluster, parseDocumentedOutput, podResource, swarmResource } from "../testing/cluster.ts";
+import { failure, type Cluster, createCluster, parseDocumentedOutput, podResource, swarmResource } from "../testing/cluster.ts";
 import {
   condition,
   healthyStatus,
@@ -202,8 +202,7 @@ test("devnet validators are scraped directly", async () => {
   const validator = createServer((request, response) => {
     response.writeHead(request.url === "/metrics" ? 200 : 404).end('consensus_height{state="final"} 77\n');
   });
-  validator.listen(0, "127.0.0.1");
-  await once(validator, "listening");
+  await once(validator.listen(0, "127.0.0.1"), "listening");
   const address = validator.address();
   const port = address !== null && typeof address === "object" ? address.port : 0;
   markAsDevnet(cluster);
@@ -220,8 +219,7 @@ test("devnet validators are scraped directly", async () => {
 
 describe("API server errors", () => {
   test("no such swarm", async () => {
-    const { code, err } = await cluster.run(["status", "none"]);
-    expect([code, err]).toEqual([3, expect.stringMatching(/^There is no swarm none in namespace default of http:/)]);
+    expect(await cluster.run(["status", "none"])).toMatchObject(failure(3, /^There is no swarm none in namespace default of http:/));
   });
 
   test.each<[number, string, number, string]>([
@@ -251,8 +249,7 @@ describe("API server errors", () => {
   test("no answer", async () => {
     cluster.server.inject("list", { kind: "reset" });
     cluster.server.inject("list", { kind: "reset" });
-    const { code, err } = await cluster.run(["status"]);
-    expect([code, err]).toEqual([6, expect.stringContaining("does not answer")]);
+    expect(await cluster.run(["status"])).toMatchObject(failure(6, "does not answer"));
   });
 });
 

@@ -31,20 +31,14 @@ export async function showStatus(
       : getObject(cluster, validatorSwarms, name, `swarm ${name}`),
     listObjects(cluster, pods, label),
   ]);
-  if (found.kind === "failed") {
-    output.error(found.reason);
-    return found.code;
-  }
+  if (found.kind === "failed") return output.fail(found.code, found.reason);
   // A user who may not list pods still sees the swarm.
   const all = owned.kind === "listed" ? owned.objects : [];
   if (owned.kind === "failed") output.error(`Pods are not shown: ${owned.reason}`);
   if (watch) return watchStatus(cluster, name, owned.kind === "listed", output);
   const swarms = found.kind === "listed" ? found.objects : [found.object];
-  const reports = buildSwarmReports(
-    swarms,
-    all,
-    name === undefined ? new Map() : await scrapeValidators(cluster, name, all),
-  );
+  const live = name === undefined ? new Map() : await scrapeValidators(cluster, name, all);
+  const reports = buildSwarmReports(swarms, all, live);
   if (output.json) writeJson(output, { swarms: reports });
   else for (const line of statusLines(reports, name, cluster)) output.line(line);
   return reports.every(({ ready, observed }) => ready && observed) ? exitCodes.ok : exitCodes.failed;

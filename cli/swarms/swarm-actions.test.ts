@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { outputSchemas } from "../output/schemas.ts";
-import { type Cluster, createCluster, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
+import { failure, type Cluster, createCluster, parseDocumentedOutput, swarmResource } from "../testing/cluster.ts";
 import { healthyStatus, quickstart, seat } from "../testing/quickstart.ts";
 
 let cluster: Cluster;
@@ -37,7 +37,7 @@ test("a new validator that never gets its seat can be replaced too, by its own n
     cluster.put(swarmResource, "quickstart", { status: healthyStatus({ seats, operatorState }) });
   };
   holds("");
-  expect(await cluster.run(["replace", name])).toMatchObject({ code: 4, err: expect.stringContaining(next) });
+  expect(await cluster.run(["replace", name])).toMatchObject(failure(4, next));
   expect(await cluster.run(["replace", next])).toMatchObject({ code: 0 });
   expect(annotations()).toMatchObject({ annotations: { "validatorswarm.io/replace": next } });
   // The machine of the seat's holder is gone, and its volume still listed.

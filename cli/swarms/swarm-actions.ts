@@ -13,7 +13,7 @@ import {
 import { replaceAnnotation, replacedOf, restartAnnotation } from "../../operator/objects/names.ts";
 import { fieldManager } from "../client/apply-manifest.ts";
 import { bold } from "../client/terminal.ts";
-import { getObject, listObjects, noSignal, requestTimeoutMs } from "../cluster/api-reads.ts";
+import { sendRequest, getObject, listObjects } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/cluster-access.ts";
 import { type Failed, failed, failureOf } from "../cluster/failures.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
@@ -139,7 +139,7 @@ export async function sendOrder(
     if (decided.kind === "failed") return decided;
     const { value, subject, sentence } = decided;
     const { metadata } = value;
-    const answer = await cluster.api.request({
+    const answer = await sendRequest(cluster, {
       method: "PATCH",
       path: pathOf(validatorSwarms, cluster.namespace, name),
       query: { fieldManager },
@@ -147,8 +147,6 @@ export async function sendOrder(
         type: "application/merge-patch+json",
         value: { ...value, metadata: { ...(isRecord(metadata) ? metadata : {}), resourceVersion } },
       },
-      signal: noSignal,
-      deadlineMs: requestTimeoutMs,
     });
     if (answer.kind !== "failed")
       return { kind: "sent", about: { name, namespace: cluster.namespace, subject }, sentence };
@@ -158,10 +156,7 @@ export async function sendOrder(
 }
 
 function printResult(order: OrderResult["order"], sent: SentOrder | Failed, output: Output): ExitCode {
-  if (sent.kind === "failed") {
-    output.error(sent.reason);
-    return sent.code;
-  }
+  if (sent.kind === "failed") return output.fail(sent.code, sent.reason);
   if (output.json) writeJson(output, { ...sent.about, order } satisfies OrderResult);
   else output.line(formatSentOrder(sent));
   return exitCodes.ok;

@@ -6,13 +6,11 @@ import type { z } from "zod";
 import { type FaultyServer, startFaultyServer } from "../../operator/kube/testing/faulty-server.ts";
 import { isObject, type Json, type JsonObject } from "../../operator/kube/testing/field-ownership.ts";
 import type { ObjectPath } from "../../operator/kube/testing/object-storage.ts";
-import { createHome, type Home, type ProcessResult, type RunningProcess, type RunOptions } from "./run.ts";
+import { createHome, type Home } from "./run.ts";
 
-export interface Cluster {
+export interface Cluster extends Pick<Home, "run" | "start"> {
   readonly server: FaultyServer;
   readonly home: Home;
-  readonly run: (args: readonly string[], options?: RunOptions) => Promise<ProcessResult>;
-  readonly start: (args: readonly string[], options?: RunOptions) => RunningProcess;
   /** Creates an object, or merges fields into it, as another manager. */
   readonly put: (resource: string, name: string, fields: JsonObject, namespace?: string) => void;
   readonly get: (resource: string, name: string) => JsonObject | undefined;
@@ -61,4 +59,15 @@ export function parseDocumentedOutput<T extends z.ZodType>(schema: T, text: stri
   const parsed = schema.parse(value);
   expect(value).toEqual(parsed);
   return parsed;
+}
+
+/** Like `parseDocumentedOutput`, for one JSON value per line. */
+export function parseDocumentedLines<T extends z.ZodType>(schema: T, text: string): z.infer<T>[] {
+  const lines = text.trimEnd().split("\n");
+  return lines.map((line) => parseDocumentedOutput(schema, line));
+}
+
+/** For `toMatchObject`: a result with this exit code, whose standard error contains the text or pattern. */
+export function failure(code: number, message: string | RegExp): object {
+  return { code, err: typeof message === "string" ? expect.stringContaining(message) : expect.stringMatching(message) };
 }

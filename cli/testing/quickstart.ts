@@ -23,22 +23,9 @@ export function condition(type: string, status: "True" | "False", reason: string
   return { type, status, reason, message, observedGeneration: 1, lastTransitionTime: since };
 }
 
-export interface SeatFields {
-  readonly [field: string]: JsonObject[string];
-}
-
-export function seat(region: string, fields: SeatFields = {}, n = 0): JsonObject {
+export function seat(region: string, fields: JsonObject = {}, n = 0): JsonObject {
   const name = `quickstart-${region}-${n}`;
-  return {
-    name,
-    region,
-    power: 1,
-    role: "validator",
-    voting: "yes",
-    identity: `${name}-g1`,
-    generation: 1,
-    ...fields,
-  };
+  return { name, region, power: 1, role: "validator", voting: "yes", identity: `${name}-g1`, generation: 1, ...fields };
 }
 
 /** A status in which every seat votes. */

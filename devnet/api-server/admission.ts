@@ -71,13 +71,13 @@ function createAdmission<Spec>(rules: Rules<Spec>): Admission {
 
     const parsed = rules.spec.safeParse(object["spec"], { reportInput: true });
     if (!parsed.success) {
-      const wrong = parsed.error.issues.flatMap(issueToProblems).map((problem) => prefixField("spec", problem));
-      return toAdmissionResult(object, [...wrong, ...statusProblems], {});
+      const problems = parsed.error.issues.flatMap(issueToProblems).map((problem) => prefixField("spec", problem));
+      return toAdmissionResult(object, [...problems, ...statusProblems], {});
     }
     const spec = parsed.data;
     const named = { metadata: { name: stringAt(objectAt(object, "metadata"), "name") }, spec };
     const before = old ? rules.spec.safeParse(old["spec"]) : undefined;
-    const wrong = [
+    const problems = [
       ...evaluateRules(rules.object, named, ""),
       ...evaluateRules(rules.specRules, spec, "spec"),
       ...statusProblems,
@@ -89,7 +89,7 @@ function createAdmission<Spec>(rules: Rules<Spec>): Admission {
           ...evaluateChangeRules(rules.changes, spec, oldSpec, "spec"),
         ]
       : [];
-    return toAdmissionResult(object, wrong, { spec: applyDefaults("spec", object["spec"]), status }, forbidden);
+    return toAdmissionResult(object, problems, { spec: applyDefaults("spec", object["spec"]), status }, forbidden);
   };
 }
 
@@ -190,9 +190,7 @@ function pruneValue(schema: StructuralSchema, value: Json, path: string, unknown
   );
 }
 
-function propertyOf(
-  { properties, additionalProperties }: StructuralSchema,
-  name: string,
-): StructuralSchema | undefined {
+function propertyOf(schema: StructuralSchema, name: string): StructuralSchema | undefined {
+const { properties, additionalProperties } = schema;
   return properties && Object.hasOwn(properties, name) ? properties[name] : additionalProperties;
 }

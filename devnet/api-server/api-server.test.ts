@@ -15,11 +15,7 @@ afterAll(() => rmSync(root, { recursive: true }));
 let directories = 0;
 
 async function open(directory: string, compactBytes?: number): Promise<ApiServer> {
-  const opened = await createApiServer({
-    directory,
-    clock: systemClock,
-    ...(compactBytes === undefined ? {} : { compactBytes }),
-  });
+  const opened = await createApiServer({ directory, clock: systemClock, compactBytes });
   if (opened.kind === "failed") throw new Error(opened.message);
   return opened.server;
 }

@@ -11,29 +11,21 @@ import { createInProcessClient } from "./in-process-client.ts";
 import type { KubeletHooks } from "./kubelet-hooks.ts";
 import { createHandler } from "./request-handler.ts";
 import { type Resource, resourceOf } from "./resources.ts";
-import { type ServedKind, servedKinds } from "./served-kinds.ts";
+import { servedKinds } from "./served-kinds.ts";
 import { type Entry, openStore } from "./store.ts";
-import { decideDelete, decidePatch, type Target } from "./write-decisions.ts";
+import { decideDelete, decidePatch } from "./write-decisions.ts";
 
 export interface ApiServerOptions {
   /** Directory of the objects, created if needed; absent: they are kept in memory only. One process at a time. */
   readonly directory?: string;
   readonly clock: Clock;
-  readonly kinds?: readonly ServedKind[];
   /** The existing namespaces; no others can be created. */
   readonly namespaces?: readonly string[];
   /** Called once when storage fails; from then on every request is rejected. */
   readonly onFailure?: (message: string) => void;
-  /** Maximum number of changes, and bytes of their JSON, kept for watches and pagination. */
-  readonly historyChanges?: number;
-  readonly historyBytes?: number;
   /** Size above which the journal is compacted. */
-  readonly compactBytes?: number;
-  readonly maxObjectBytes?: number;
-  readonly maxBytes?: number;
+  readonly compactBytes?: number | undefined;
   readonly maxWatches?: number;
-  /** Time between two bookmarks of a watch, ms. */
-  readonly bookmarkMs?: number;
 }
 
 export type OpenedApiServer =
@@ -71,18 +63,15 @@ export interface ApiServerStats {
 }
 
 const sweepIntervalMs = 60_000;
+/** Maximum number of changes, and bytes of their JSON, kept for watches and pagination. */
+const historyLimits = { historyChanges: 10_000, historyBytes: 32 << 20 };
+const requestLimits = { bookmarkMs: 30_000, maxObjectBytes: 1_536 << 10, maxBytes: 512 << 20 };
 
 export async function createApiServer(options: ApiServerOptions): Promise<OpenedApiServer> {
-  const { clock, kinds = servedKinds, namespaces = ["default"], onFailure = () => {} } = options;
-  const resources = new Map<string, Resource>(kinds.map(resourceOf).map((resource) => [resource.id, resource]));
-  const opened = await openStore({
-    directory: options.directory,
-    resources: [...resources.values()],
-    historyChanges: options.historyChanges ?? 10_000,
-    historyBytes: options.historyBytes ?? 32 << 20,
-    compactBytes: options.compactBytes,
-    onFailure,
-  });
+  const { clock, directory, compactBytes, maxWatches = 1_024, namespaces = ["default"], onFailure = () => {} } = options;
+  const all = servedKinds.map(resourceOf);
+  const resources = new Map<string, Resource>(all.map((resource) => [resource.id, resource]));
+  const opened = await openStore({ ...historyLimits, directory, resources: all, compactBytes, onFailure });
   if (opened.kind === "failed") return opened;
   const { store, tornBytes } = opened;
   let hooks: KubeletHooks = {};
@@ -97,31 +86,19 @@ export async function createApiServer(options: ApiServerOptions): Promise<Opened
       evict: (...args) =>
         hooks.evict?.(...args) ?? Promise.resolve({ kind: "unavailable", message: "there is no kubelet" }),
     },
-    bookmarkMs: options.bookmarkMs ?? 30_000,
-    maxWatches: options.maxWatches ?? 1_024,
-    maxObjectBytes: options.maxObjectBytes ?? 1_536 << 10,
-    maxBytes: options.maxBytes ?? 512 << 20,
-  });
+    maxWatches,
+    ...requestLimits,
+    });
 
-  const collectorContext = () => ({
-    manager: "garbage-collector",
-    subresource: "",
-    strict: false,
-    nowMs: clock.wall(),
-  });
-  const drop = (entry: Entry) =>
-    handler.commit(
-      decideDelete(targetOf(entry), entry, {
-        preconditions: { uid: entry.uid },
-        propagation: "Background",
-        grace: undefined,
-        nowMs: clock.wall(),
-      }),
-    );
-  const everything = [...resources.values()].flatMap((resource) => store.list(resource, undefined));
+    const collectorContext = () => ({ manager: "garbage-collector", subresource: "", strict: false, nowMs: clock.wall() });
+    const drop = (entry: Entry) => {
+    const deletion = { preconditions: { uid: entry.uid }, propagation: "Background", grace: undefined } as const;
+    handler.commit(decideDelete(entry, entry, { ...deletion, nowMs: clock.wall() }));
+    };
+    const everything = all.flatMap((resource) => store.list(resource, undefined));
   const collector = createCollector(store, everything, {
     remove: drop,
-    patch: (entry, body) => handler.commit(decidePatch(targetOf(entry), entry, body, "merge", collectorContext())),
+    patch: (entry, body) => handler.commit(decidePatch(entry, entry, body, "merge", collectorContext())),
   });
 
   let cancelSweep = clock.after(sweepIntervalMs, sweep);
@@ -171,10 +148,6 @@ export async function createApiServer(options: ApiServerOptions): Promise<Opened
       },
     },
   };
-}
-
-function targetOf({ resource, namespace, name }: Entry): Target {
-  return { resource, namespace, name };
 }
 
 function lastWrite({ owners }: Entry): number {

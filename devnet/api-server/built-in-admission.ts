@@ -1,6 +1,6 @@
 /** Admission of Kubernetes' own kinds: checks only what the operator could get wrong, with the real messages. */
 import { isObject, type Json, type JsonObject, listAt, objectAt, sameJson, stringAt, without } from "./json.ts";
-import type { Cause } from "./responses.ts";
+import { type Cause, invalidValue } from "./responses.ts";
 
 /** `object` is stored instead of the given one, if it differs. */
 export type BuiltInAdmission = (
@@ -35,11 +35,7 @@ export const admitConfig: BuiltInAdmission = (given, old) => {
         causes.push(forbidden(field, "field is immutable when `immutable` is set"));
   }
   if (object["kind"] === "Secret" && old && stringAt(old, "type") !== stringAt(object, "type"))
-    causes.push({
-      reason: "FieldValueInvalid",
-      field: "type",
-      message: `Invalid value: ${JSON.stringify(stringAt(object, "type"))}: field is immutable`,
-    });
+    causes.push(invalidValue("type", stringAt(object, "type"), "field is immutable"));
   return { object, causes };
 };
 

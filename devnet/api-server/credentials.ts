@@ -39,26 +39,16 @@ export async function createCredentials(nowMs: number): Promise<Credentials> {
 /** Returns a kubeconfig with one context, in JSON, which is valid YAML. */
 export function kubeconfigText(port: number, namespace: string, { certificate, token }: Credentials): string {
   const name = "validator-swarm";
-  return `${JSON.stringify(
-    {
-      apiVersion: "v1",
-      kind: "Config",
-      "current-context": name,
-      clusters: [
-        {
-          name,
-          cluster: {
-            server: `https://127.0.0.1:${port}`,
-            "certificate-authority-data": Buffer.from(certificate).toString("base64"),
-          },
-        },
-      ],
-      users: [{ name, user: { token } }],
-      contexts: [{ name, context: { cluster: name, user: name, namespace } }],
-    },
-    null,
-    2,
-  )}\n`;
+  const authority = Buffer.from(certificate).toString("base64");
+  const config = {
+  apiVersion: "v1",
+  kind: "Config",
+  "current-context": name,
+  clusters: [{ name, cluster: { server: `https://127.0.0.1:${port}`, "certificate-authority-data": authority } }],
+  users: [{ name, user: { token } }],
+  contexts: [{ name, context: { cluster: name, user: name, namespace } }],
+  };
+  return `${JSON.stringify(config, null, 2)}\n`;
 }
 
 /** Writes the file atomically, readable by its owner only. */

@@ -2,10 +2,17 @@
 import type { JsonObject } from "./json.ts";
 import { serveOpenApi } from "./openapi.ts";
 import type { Resource } from "./resources.ts";
-import { notFound, type Reply, statusError, unknownPath } from "./responses.ts";
+import { notFound, type Reply, statusError, unknownPath, ok } from "./responses.ts";
 
-const ok = (body: JsonObject): Reply => ({ status: 200, body });
 const verbs = ["create", "delete", "get", "list", "patch", "update", "watch"];
+const namespaceResource = {
+name: "namespaces",
+            singularName: "namespace",
+            namespaced: false,
+            kind: "Namespace",
+            verbs: ["get", "list"],
+            shortNames: ["ns"],
+};
 
 /** Returns a discovery document; undefined for paths that are answered with the text `ok`. */
 export function serveDiscovery(resources: readonly Resource[], path: string): Reply | undefined {
@@ -25,21 +32,7 @@ export function serveDiscovery(resources: readonly Resource[], path: string): Re
   const found = resources.filter(({ apiVersion }) => apiVersion === groupVersion);
   const isGroupVersionPath = parts[0] === "api" ? parts.length === 2 : parts[0] === "apis" && parts.length === 3;
   if (!isGroupVersionPath || found.length === 0) return unknownPath();
-  const listed = [
-    ...(groupVersion === "v1"
-      ? [
-          {
-            name: "namespaces",
-            singularName: "namespace",
-            namespaced: false,
-            kind: "Namespace",
-            verbs: ["get", "list"],
-            shortNames: ["ns"],
-          },
-        ]
-      : []),
-    ...found.flatMap(resourcesOf),
-  ];
+  const listed = [...(groupVersion === "v1" ? [namespaceResource] : []), ...found.flatMap(resourcesOf)];
   return ok({ kind: "APIResourceList", apiVersion: "v1", groupVersion: groupVersion ?? "", resources: listed });
 }
 
@@ -82,13 +75,8 @@ export function namespaceReply(namespaces: readonly string[], name: string): Rep
     metadata: { name: each, uid: `namespace-${each}`, resourceVersion: "1", creationTimestamp: null },
     status: { phase: "Active" },
   });
-  if (name === "")
-    return ok({
-      kind: "NamespaceList",
-      apiVersion: "v1",
-      metadata: { resourceVersion: "1" },
-      items: namespaces.map(object),
-    });
+  const items = namespaces.map(object);
+  if (name === "") return ok({ kind: "NamespaceList", apiVersion: "v1", metadata: { resourceVersion: "1" }, items });
   return namespaces.includes(name) ? ok(object(name)) : namespaceNotFound(name);
 }
 

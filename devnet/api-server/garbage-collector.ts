@@ -30,8 +30,6 @@ export function createCollector(store: Store, all: Iterable<Entry>, actions: Col
   let idle = Promise.withResolvers<void>();
   idle.resolve();
 
-  const ownersOf = (object: JsonObject) => listAt(objectAt(object, "metadata"), "ownerReferences").filter(isObject);
-
   function indexOwners({ uid, object }: Entry, previous: Entry | undefined): void {
     for (const owner of previous ? ownersOf(previous.object) : []) {
       const set = dependants.get(stringAt(owner, "uid"));
@@ -67,7 +65,7 @@ export function createCollector(store: Store, all: Iterable<Entry>, actions: Col
 
   function processEntry(entry: Entry): void {
     const { uid, object } = entry;
-    const terminating = objectAt(object, "metadata")["deletionTimestamp"] !== undefined;
+    const terminating = isTerminating(entry);
     const finalizers = finalizersOf(object);
     const owned = [...(dependants.get(uid) ?? [])].flatMap((each) => store.getByUid(each) ?? []);
     if (terminating && finalizers.includes(collectorFinalizers.Orphan)) {
@@ -127,6 +125,8 @@ export function createCollector(store: Store, all: Iterable<Entry>, actions: Col
     },
   };
 }
+
+const ownersOf = (object: JsonObject) => listAt(objectAt(object, "metadata"), "ownerReferences").filter(isObject);
 
 function isTerminating({ object }: Entry): boolean {
   return objectAt(object, "metadata")["deletionTimestamp"] !== undefined;

@@ -14,7 +14,7 @@ let server: ApiServer;
 let base: { readonly port: number; readonly ca: string; readonly token: string };
 
 beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), "http-face-"));
+  directory = await mkdtemp(join(tmpdir(), "http-server-"));
   const opened = await createApiServer({ clock: systemClock });
   if (opened.kind === "failed") throw new Error(opened.message);
   ({ server } = opened);
@@ -33,43 +33,37 @@ afterAll(async () => {
   await rm(directory, { recursive: true });
 });
 
-interface Asked {
+interface TestRequest {
   readonly method?: string;
   readonly path?: string;
   readonly body?: string;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
+const collection = "/api/v1/namespaces/default/configmaps";
+
 /** Returns status and body; undefined when the connection was cut. */
-function sendRequest({ method = "GET", path = "/api/v1/namespaces/default/configmaps", body, headers = {} }: Asked) {
+function sendRequest({ method = "GET", path = collection, body, headers = {} }: TestRequest) {
   const { promise, resolve } = Promise.withResolvers<{ readonly status: number; readonly text: string } | undefined>();
   const authorization = `Bearer ${base.token}`;
   // Node does not send the length of a GET's body by itself.
   const framed = body === undefined ? {} : { "content-length": String(Buffer.byteLength(body)) };
-  const sent = request(
-    {
-      host: "127.0.0.1",
-      port: base.port,
-      ca: base.ca,
-      method,
-      path,
-      headers: { authorization, ...framed, ...headers },
-    },
-    (response) => {
-      const pieces: Buffer[] = [];
+  const options = { host: "127.0.0.1", port: base.port, ca: base.ca, method, path };
+  const sent = request({ ...options, headers: { authorization, ...framed, ...headers } }, (response) => {
+  const pieces: Buffer[] = [];
       response.on("data", (piece: Buffer) => pieces.push(piece));
       response.on("error", () => resolve(undefined));
-      response.on("end", () =>
-        resolve({ status: response.statusCode ?? 0, text: Buffer.concat(pieces).toString("utf8") }),
-      );
-    },
-  );
+  response.on("end", () => resolve({ status: response.statusCode ?? 0, text: Buffer.concat(pieces).toString() }));
+  });
   sent.on("error", () => resolve(undefined));
   sent.end(body);
   return promise;
 }
 
 const json = { "content-type": "application/json" };
+const protobuf = { "content-type": "application/vnd.kubernetes.protobuf" };
+const jsonPatch = { "content-type": "application/json-patch+json" };
+const post = (body: string, headers = json) => ({ method: "POST", body, headers });
 const configMap = (fields: object) => JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", ...fields });
 
 test("the kubeconfig is readable only by its owner", () => {
@@ -80,77 +74,31 @@ describe("rejected with a message", () => {
   test.each([
     ["no token", { headers: { authorization: "" } }, 401, "Unauthorized"],
     ["another token", { headers: { authorization: "Bearer x" } }, 401, "Unauthorized"],
-    ["no JSON", { method: "POST", body: "{", headers: json }, 400, "cannot be read"],
-    ["a list", { method: "POST", body: "[]", headers: json }, 400, "no JSON object"],
-    [
-      "protobuf",
-      { method: "POST", body: "k8s", headers: { "content-type": "application/vnd.kubernetes.protobuf" } },
-      415,
-      "application/json",
-    ],
-    [
-      "kubectl create namespace",
-      {
-        method: "POST",
-        path: "/api/v1/namespaces",
-        body: "k8s\0\n\x0f\n\x02v1\x12\tNamespace",
-        headers: { "content-type": "application/vnd.kubernetes.protobuf" },
-      },
-      405,
+    ["no JSON", post("{"), 400, "cannot be read"],
+    ["a list", post("[]"), 400, "no JSON object"],
+    ["protobuf", post("k8s", protobuf), 415, "application/json"],
+    ["kubectl create namespace", { ...post("k8s\0\n\x0f\n\x02v1\x12\tNamespace", protobuf), path: "/api/v1/namespaces" },
+    405,
       "the devnet's namespaces are fixed",
     ],
-    [
-      "JSON patch",
-      {
-        method: "PATCH",
-        path: "/api/v1/namespaces/default/configmaps/a",
-        body: "[]",
-        headers: { "content-type": "application/json-patch+json" },
-      },
-      415,
-      "merge-patch",
-    ],
-    [
-      "deep nesting",
-      { method: "POST", body: `{"a":${"[".repeat(50_000)}${"]".repeat(50_000)}}`, headers: json },
-      400,
-      "128 levels",
-    ],
-    [
-      "an object too large",
-      {
-        method: "POST",
-        body: configMap({ metadata: { name: "large" }, data: { a: "x".repeat(2 << 20) } }),
-        headers: json,
-      },
-      413,
-      "1572864",
-    ],
+    ["JSON patch", { method: "PATCH", path: `${collection}/a`, body: "[]", headers: jsonPatch }, 415, "merge-patch"],
+    ["deep nesting", post(`{"a":${"[".repeat(50_000)}${"]".repeat(50_000)}}`), 400, "128 levels"],
+    ["an object too large", post(configMap({ metadata: { name: "large" }, data: { a: "x".repeat(2 << 20) } })), 413, "1572864"],
     ["no such kind", { path: "/api/v1/namespaces/default/pants" }, 404, "could not find"],
     [
       "no such namespace",
-      {
-        method: "POST",
-        path: "/api/v1/namespaces/other/configmaps",
-        body: configMap({ metadata: { name: "a" } }),
-        headers: json,
-      },
+      { ...post(configMap({ metadata: { name: "a" } })), path: "/api/v1/namespaces/other/configmaps" },
       404,
       "other",
     ],
     ["a broken path", { path: "/api/v1/namespaces/%zz/configmaps" }, 404, "could not find"],
     ["an unsupported method", { method: "TRACE" }, 405, "method"],
-    ["a broken selector", { path: "/api/v1/namespaces/default/configmaps?labelSelector=((" }, 400, "unable to parse"],
-    [
-      "a broken version",
-      { path: "/api/v1/namespaces/default/configmaps?watch=true&resourceVersion=x" },
-      400,
-      "resourceVersion",
-    ],
-  ] as const)("%s", async (_, asked, status, words) => {
-    const answer = await sendRequest(asked);
+    ["a broken selector", { path: `${collection}?labelSelector=((` }, 400, "unable to parse"],
+    ["a broken version", { path: `${collection}?watch=true&resourceVersion=x` }, 400, "resourceVersion"],
+  ] as const)("%s", async (_, testRequest, status, message) => {
+    const answer = await sendRequest(testRequest);
     expect(answer?.status).toBe(status);
-    expect(answer?.text).toContain(words);
+    expect(answer?.text).toContain(message);
   });
 
   test("a body that never ends is cut off", async () => {
@@ -176,23 +124,9 @@ test("arbitrary requests never cause an internal error", async () => {
     ...["status", "scale", "log", "eviction", "configmaps", "x", "", "..", "%2e%2e", "%00", "openapi", "v3", "\u007f"],
   );
   const query = fc.constantFrom(
-    ...[
-      "watch=true&timeoutSeconds=1",
-      "limit=1",
-      "limit=-1",
-      "continue=x",
-      "resourceVersion=-1",
-      "dryRun=x",
-      "force=true",
-    ],
-    ...[
-      "fieldSelector=a=b",
-      "fieldSelector=",
-      "labelSelector=a in (b)",
-      "fieldManager=x",
-      "tailLines=-1",
-      "follow=true",
-    ],
+    ...["watch=true&timeoutSeconds=1", "limit=1", "limit=-1", "continue=x", "resourceVersion=-1"],
+    ...["dryRun=x", "force=true", "fieldManager=x", "tailLines=-1", "follow=true"],
+    ...["fieldSelector=a=b", "fieldSelector=", "labelSelector=a in (b)"],
   );
   const value = fc.oneof(
     fc.json({ maxDepth: 4 }),
@@ -215,8 +149,8 @@ test("arbitrary requests never cause an internal error", async () => {
       .map((type) => ({ "content-type": `application/${type}` })),
   });
   await fc.assert(
-    fc.asyncProperty(anything, async (asked) => {
-      const answer = await sendRequest(asked);
+    fc.asyncProperty(anything, async (testRequest) => {
+      const answer = await sendRequest(testRequest);
       expect(answer?.status).toBeLessThan(500);
     }),
     { numRuns: 400 },

@@ -11,21 +11,17 @@ import { protobufType, readProtobuf } from "./protobuf.ts";
 import type { Handler } from "./request-handler.ts";
 import { badRequest, type Reply, statusError, tooLarge } from "./responses.ts";
 import type { HandlerResult } from "./server-request.ts";
+import type { Credentials } from "./credentials.ts";
 
 export interface HttpServer {
   readonly port: number;
   readonly close: () => Promise<void>;
 }
 
-export interface HttpServerOptions {
-  readonly handler: Handler;
+export interface HttpServerOptions extends Credentials {
+readonly handler: Handler;
   /** 0 takes any free port. */
   readonly port: number;
-  readonly token: string;
-  /** PEM. */
-  readonly certificate: string;
-  readonly key: string;
-  readonly maxConnections?: number;
 }
 
 export type HttpListenResult =
@@ -37,11 +33,11 @@ const maxBodyBytes = 3 << 20;
 const maxDrainMs = 30_000;
 
 export async function startHttpServer(options: HttpServerOptions): Promise<HttpListenResult> {
-  const { handler, port, token, certificate, key, maxConnections = 256 } = options;
+  const { handler, port, token, certificate, key } = options;
   const expected = digest(`Bearer ${token}`);
   const open = new Set<AbortController>();
   const server = createServer({ cert: certificate, key, requestTimeout: 60_000, headersTimeout: 20_000 });
-  server.maxConnections = maxConnections;
+  server.maxConnections = 256;
 
   async function serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     if (!timingSafeEqual(digest(request.headers.authorization ?? ""), expected))

@@ -9,7 +9,7 @@ import { openJournal } from "./journal.ts";
 const root = mkdtempSync(join(tmpdir(), "journal-"));
 afterAll(() => rmSync(root, { recursive: true }));
 let directories = 0;
-const fresh = () => {
+const createDirectory = () => {
   const directory = join(root, String(directories++));
   mkdirSync(directory);
   return directory;
@@ -31,7 +31,7 @@ async function open(directory: string, compactBytes?: number) {
     },
     snapshot: () => [JSON.stringify({ all: [...state] })],
     onFailure: (message) => void failures.push(message),
-    ...(compactBytes === undefined ? {} : { compactBytes }),
+    compactBytes,
   });
   const append = (one: string) => {
     state.push(one);
@@ -40,8 +40,8 @@ async function open(directory: string, compactBytes?: number) {
   return { opened, state, failures, append };
 }
 
-async function written(words: readonly string[]): Promise<{ readonly bytes: Buffer; readonly head: number }> {
-  const directory = fresh();
+async function writeJournal(words: readonly string[]): Promise<{ readonly bytes: Buffer; readonly head: number }> {
+  const directory = createDirectory();
   const { opened, append } = await open(directory);
   if (opened.kind === "failed") throw new Error(opened.message);
   const head = readFileSync(fileOf(directory)).length;
@@ -50,8 +50,8 @@ async function written(words: readonly string[]): Promise<{ readonly bytes: Buff
   return { bytes: readFileSync(fileOf(directory)), head };
 }
 
-async function reopened(bytes: Buffer) {
-  const directory = fresh();
+async function reopenJournal(bytes: Buffer) {
+  const directory = createDirectory();
   writeFileSync(fileOf(directory), bytes);
   const found = await open(directory);
   if (found.opened.kind === "open") await found.opened.journal.close();
@@ -63,9 +63,9 @@ const words = ["one", "two", "dreißig", "four\nlines", "", "six"];
 
 describe("a crash", () => {
   test("at any byte keeps the earlier records in order and reports the torn bytes", async () => {
-    const { bytes, head } = await written(words);
+    const { bytes, head } = await writeJournal(words);
     for (let length = head; length <= bytes.length; length++) {
-      const { opened, state } = await reopened(bytes.subarray(0, length));
+      const { opened, state } = await reopenJournal(bytes.subarray(0, length));
       const lines = bytes.subarray(head, length).toString("latin1").split("\n").length - 1;
       expect(state).toEqual(words.slice(0, lines));
       expect(opened).toMatchObject({
@@ -76,15 +76,15 @@ describe("a crash", () => {
   });
 
   test("leaves zeros at the end where data never arrived", async () => {
-    const { bytes } = await written(words);
-    const { opened, state } = await reopened(Buffer.concat([bytes, Buffer.alloc(4_096)]));
+    const { bytes } = await writeJournal(words);
+    const { opened, state } = await reopenJournal(Buffer.concat([bytes, Buffer.alloc(4_096)]));
     expect(state).toEqual(words);
     expect(opened).toMatchObject({ kind: "open", tornBytes: 4_096 });
   });
 
   test("during compaction keeps the old file", async () => {
-    const { bytes } = await written(words);
-    const directory = fresh();
+    const { bytes } = await writeJournal(words);
+    const directory = createDirectory();
     writeFileSync(fileOf(directory), bytes);
     writeFileSync(`${fileOf(directory)}.new`, bytes.subarray(0, 20));
     const { opened, state } = await open(directory);
@@ -94,12 +94,12 @@ describe("a crash", () => {
 });
 
 test("a changed byte in any complete record fails startup and reports the position", async () => {
-  const { bytes } = await written(words);
+  const { bytes } = await writeJournal(words);
   await fc.assert(
     fc.asyncProperty(fc.nat({ max: bytes.length - 2 }), fc.integer({ min: 1, max: 255 }), async (at, change) => {
       const damaged = Buffer.from(bytes);
       damaged[at] = damaged[at]! ^ change;
-      const { opened } = await reopened(damaged);
+      const { opened } = await reopenJournal(damaged);
       expect(opened).toMatchObject({ kind: "failed", message: expect.stringMatching(/: line \d+, byte \d+: /) });
     }),
     { numRuns: 200 },
@@ -107,7 +107,7 @@ test("a changed byte in any complete record fails startup and reports the positi
 });
 
 test("records appended during compaction are not lost", async () => {
-  const directory = fresh();
+  const directory = createDirectory();
   const { opened, append, state } = await open(directory, 256);
   if (opened.kind === "failed") throw new Error(opened.message);
   const all = Array.from({ length: 400 }, (_, i) => `${i} ${"x".repeat(i % 40)}`);
@@ -120,7 +120,7 @@ test("records appended during compaction are not lost", async () => {
 });
 
 test("records of one event-loop turn are synced together, and nothing is durable after a failure", async () => {
-  const directory = fresh();
+  const directory = createDirectory();
   const { opened, append } = await open(directory);
   if (opened.kind === "failed") throw new Error(opened.message);
   const [a, b] = [append("a"), append("b")];
@@ -131,7 +131,7 @@ test("records of one event-loop turn are synced together, and nothing is durable
 });
 
 test("closes after a failed compaction", async () => {
-  const directory = fresh();
+  const directory = createDirectory();
   const { opened, append, failures } = await open(directory, 1);
   if (opened.kind === "failed") throw new Error(opened.message);
   // The new file cannot take the place of a folder.
@@ -143,7 +143,7 @@ test("closes after a failed compaction", async () => {
 });
 
 test("a foreign file is not overwritten", async () => {
-  const directory = fresh();
+  const directory = createDirectory();
   const path = fileOf(directory);
   writeFileSync(path, "hello\n");
   appendFileSync(path, "world\n");

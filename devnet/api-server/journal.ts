@@ -35,7 +35,7 @@ export interface JournalOptions {
   /** Called once when nothing can be written any more. */
   readonly onFailure: (message: string) => void;
   /** The file is rewritten when it is larger than this, and twice as large as after the last rewrite. */
-  readonly compactBytes?: number;
+  readonly compactBytes?: number | undefined;
 }
 
 const fileName = "journal.ndjson";
@@ -43,10 +43,7 @@ const newline = 0x0a;
 const sliceBytes = 1 << 20;
 const mode = 0o600;
 
-const encodeLine = (record: string) => {
-  const bytes = Buffer.from(record);
-  return `${checksum(bytes)} ${record}\n`;
-};
+const encodeLine = (record: string) => `${checksum(Buffer.from(record))} ${record}\n`;
 const checksum = (bytes: Buffer) => crc32(bytes).toString(16).padStart(8, "0");
 
 /** Reads the file if there is one, and rewrites it. */

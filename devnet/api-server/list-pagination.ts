@@ -2,7 +2,7 @@
 import type { Clock } from "../../operator/kube/clock.ts";
 import { isObject, type JsonObject, parseJson, stringAt } from "./json.ts";
 import type { Resource } from "./resources.ts";
-import { badRequest, expired, type Reply } from "./responses.ts";
+import { badRequest, expired, type Reply, ok } from "./responses.ts";
 import { parseSelectors } from "./selectors.ts";
 import type { Entry, Store } from "./store.ts";
 import { tableOf, wantsTable } from "./table.ts";
@@ -52,12 +52,8 @@ export function listReply(
     ...(rest > 0 && chosen.empty ? { remainingItemCount: rest } : {}),
   };
   const items = page.map(({ object }) => object);
-  if (wantsTable(accept))
-    return { status: 200, body: tableOf(resource, items, metadata, query("includeObject"), clock.wall()) };
-  return {
-    status: 200,
-    body: { kind: `${resource.kind.kind}List`, apiVersion: resource.apiVersion, metadata, items },
-  };
+  if (wantsTable(accept)) return ok(tableOf(resource, items, metadata, query("includeObject"), clock.wall()));
+  return ok({ kind: `${resource.kind.kind}List`, apiVersion: resource.apiVersion, metadata, items });
 }
 
 /** Finds the first entry after a key by binary search, since entries are sorted. */

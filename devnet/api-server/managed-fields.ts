@@ -2,6 +2,7 @@
 
 import { type Json, type JsonObject, sameJson } from "./json.ts";
 import { type Fields, formatPath, type Path } from "./structured-merge.ts";
+import { systemFields } from "./metadata.ts";
 
 /** An entry of an object's managed fields. A manager has one per operation and subresource. */
 export interface FieldOwner {
@@ -23,19 +24,7 @@ export type FieldManager = Omit<FieldOwner, "paths">;
 const unmanagedPaths = new Set([
   "apiVersion",
   "kind",
-  ...[
-    "name",
-    "namespace",
-    "uid",
-    "resourceVersion",
-    "generation",
-    "creationTimestamp",
-    "deletionTimestamp",
-    "deletionGracePeriodSeconds",
-    "managedFields",
-    "generateName",
-    "selfLink",
-  ].map((name) => `metadata\u007f${name}`),
+  ...[...systemFields, "managedFields", "selfLink"].map((name) => `metadata\u007f${name}`),
 ]);
 
 /** True for fields that managers can own: all but the identity and the fields that the server sets. */
@@ -108,12 +97,7 @@ export function ownersAfterUpdate(
 ): FieldOwners {
   const touched = new Set<Path>();
   for (const [path, value] of after) if (isOwnable(path) && !sameJson(before.get(path), value)) touched.add(path);
-  let hasRemovals = false;
-  for (const path of before.keys())
-    if (!after.has(path)) {
-      hasRemovals = true;
-      break;
-    }
+  const hasRemovals = before.keys().some((path) => !after.has(path));
   if (touched.size === 0 && !hasRemovals) return owners;
   const mine = owners.find((owner) => isSameManager(owner, writer));
   const others = owners

@@ -63,18 +63,13 @@ export const builtInMergeSchemas: Readonly<Record<string, MergeSchema>> = {
 export function toMergeSchema(schema: StructuralSchema): MergeSchema {
   const keys = schema["x-kubernetes-list-map-keys"];
   const type = schema["x-kubernetes-list-type"];
+  const fields = Object.entries(schema.properties ?? {}).map(([name, each]) => [name, toMergeSchema(each)] as const);
   return {
     ...(type === "set" ? { list: "set" } : {}),
     ...(type === "map" && keys ? { list: keys } : {}),
     ...(schema.items ? { items: toMergeSchema(schema.items) } : {}),
     ...(schema.additionalProperties ? { values: toMergeSchema(schema.additionalProperties) } : {}),
-    ...(schema.properties
-      ? {
-          fields: Object.fromEntries(
-            Object.entries(schema.properties).map(([name, each]) => [name, toMergeSchema(each)]),
-          ),
-        }
-      : {}),
+  ...(schema.properties ? { fields: Object.fromEntries(fields) } : {}),
   };
 }
 

@@ -1,7 +1,7 @@
 /** Rules for metadata: what writers may set, and what only the server sets. */
 import { isObject, type Json, type JsonObject, listAt, objectAt, sameJson, stringAt } from "./json.ts";
 import type { Resource } from "./resources.ts";
-import type { Cause } from "./responses.ts";
+import { type Cause, invalidValue } from "./responses.ts";
 
 const subdomain = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/;
 const label = /^[a-z]([-a-z0-9]*[a-z0-9])?$/;
@@ -10,11 +10,27 @@ const qualifiedName =
   /^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/;
 const maxAnnotationBytes = 256 * 1_024;
 
-const invalidValue = (field: string, value: Json, message: string): Cause => ({
-  reason: "FieldValueInvalid",
-  field,
-  message: `Invalid value: ${JSON.stringify(value)}: ${message}`,
-});
+const labelMessage =
+"a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an alphabetic character, and end with an alphanumeric character (at most 63)";
+const subdomainMessage =
+"a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (at most 253)";
+const qualifiedNameMessage =
+"name part must consist of alphanumeric characters, '-', '_' or '.', with an optional DNS subdomain prefix and '/'";
+const labelValueMessage =
+"a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (at most 63)";
+
+/** Fields of the metadata that a writer cannot change. */
+export const systemFields = [
+"name",
+    "namespace",
+    "uid",
+    "resourceVersion",
+    "generation",
+    "creationTimestamp",
+    "deletionTimestamp",
+    "deletionGracePeriodSeconds",
+    "generateName",
+];
 
 /** Returns everything wrong with an object's metadata; `old` is the stored object. */
 export function validateMetadata(
@@ -36,25 +52,8 @@ function validateName({ names }: Resource, name: string): readonly Cause[] {
   const field = "metadata.name";
   if (name === "")
     return [{ reason: "FieldValueRequired", field, message: "Required value: name or generateName is required" }];
-  if (names === "label")
-    return label.test(name) && name.length <= 63
-      ? []
-      : [
-          invalidValue(
-            field,
-            name,
-            "a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an alphabetic character, and end with an alphanumeric character (at most 63)",
-          ),
-        ];
-  return subdomain.test(name) && name.length <= 253
-    ? []
-    : [
-        invalidValue(
-          field,
-          name,
-          "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (at most 253)",
-        ),
-      ];
+  if (names === "label") return label.test(name) && name.length <= 63 ? [] : [invalidValue(field, name, labelMessage)];
+  return subdomain.test(name) && name.length <= 253 ? [] : [invalidValue(field, name, subdomainMessage)];
 }
 
 function validateStringMap(field: string, map: Json | undefined, labels: boolean): readonly Cause[] {
@@ -64,22 +63,10 @@ function validateStringMap(field: string, map: Json | undefined, labels: boolean
   let bytes = 0;
   for (const [name, value] of Object.entries(map)) {
     if (!qualifiedName.test(name) || name.length > 317)
-      causes.push(
-        invalidValue(
-          field,
-          name,
-          "name part must consist of alphanumeric characters, '-', '_' or '.', with an optional DNS subdomain prefix and '/'",
-        ),
-      );
+      causes.push(invalidValue(field, name, qualifiedNameMessage));
     if (typeof value !== "string") causes.push(invalidValue(`${field}.${name}`, value, "must be text"));
     else if (labels && (value.length > 63 || !labelValue.test(value)))
-      causes.push(
-        invalidValue(
-          field,
-          value,
-          "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (at most 63)",
-        ),
-      );
+      causes.push(invalidValue(field, value, labelValueMessage));
     else bytes += name.length + value.length;
   }
   if (!labels && bytes > maxAnnotationBytes)
@@ -126,17 +113,7 @@ function validateOwnerReferences(owners: Json | undefined): readonly Cause[] {
 /** Restores the fields that only the server sets, whatever the writer gave. */
 export function keepSystemFields(metadata: JsonObject, old: JsonObject): JsonObject {
   const next = new Map(Object.entries(metadata));
-  for (const field of [
-    "name",
-    "namespace",
-    "uid",
-    "resourceVersion",
-    "generation",
-    "creationTimestamp",
-    "deletionTimestamp",
-    "deletionGracePeriodSeconds",
-    "generateName",
-  ]) {
+  for (const field of systemFields) {
     const value = old[field];
     if (value === undefined) next.delete(field);
     else next.set(field, value);

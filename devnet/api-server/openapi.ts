@@ -5,10 +5,9 @@
 import { kinds } from "../../operator/api/crd/definitions.ts";
 import { type JsonObject, toJson } from "./json.ts";
 import type { Resource } from "./resources.ts";
-import { type Reply, unknownPath } from "./responses.ts";
+import { type Reply, unknownPath, ok } from "./responses.ts";
 
 const root = "/openapi/v3";
-const ok = (body: JsonObject): Reply => ({ status: 200, body });
 const pathOf = (apiVersion: string) => (apiVersion.includes("/") ? `apis/${apiVersion}` : `api/${apiVersion}`);
 
 /** Returns an OpenAPI document; undefined for other paths. */
@@ -45,20 +44,11 @@ function collectionOf({ apiVersion, kind }: Resource): string {
 }
 
 function buildOperations(resource: Resource): JsonObject {
-  const query = (name: string, type: string): JsonObject => ({
-    name,
-    in: "query",
-    schema: { type, uniqueItems: true },
-  });
+  const query = (name: string, type = "string") => ({ name, in: "query", schema: { type, uniqueItems: true } });
   const reference = { $ref: `#/components/schemas/${nameOf(resource)}` };
   return {
     patch: {
-      parameters: [
-        query("dryRun", "string"),
-        query("fieldManager", "string"),
-        query("fieldValidation", "string"),
-        query("force", "boolean"),
-      ],
+      parameters: [query("dryRun"), query("fieldManager"), query("fieldValidation"), query("force", "boolean")],
       responses: { "200": { description: "OK", content: { "application/json": { schema: reference } } } },
       "x-kubernetes-action": "patch",
       "x-kubernetes-group-version-kind": typeOf(resource),

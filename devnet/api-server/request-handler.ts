@@ -5,9 +5,9 @@ import { namespaceNotFound, namespaceReply, namespacesFixed, serveDiscovery } fr
 import type { KubeletHooks } from "./kubelet-hooks.ts";
 import { evict, openLog } from "./kubelet-hooks.ts";
 import { listReply } from "./list-pagination.ts";
-import { parseRequestPath } from "./request-path.ts";
+import { parseRequestPath, type PathTarget } from "./request-path.ts";
 import { objectRefOf, type Resource } from "./resources.ts";
-import { internalError, methodNotAllowed, notFound, type Reply, statusError, unknownPath } from "./responses.ts";
+import { internalError, methodNotAllowed, notFound, type Reply, statusError, unknownPath, ok } from "./responses.ts";
 import { scaleOf } from "./scale.ts";
 import type { HandlerResult, ServerRequest } from "./server-request.ts";
 import type { Store } from "./store.ts";
@@ -22,6 +22,8 @@ export interface Handler {
   readonly commit: (outcome: WriteDecision) => void;
 }
 
+type ObjectsPath = Extract<PathTarget, { kind: "objects" }>;
+
 export interface HandlerOptions extends WriteOptions {
   readonly resources: ReadonlyMap<string, Resource>;
   readonly namespaces: readonly string[];
@@ -29,6 +31,8 @@ export interface HandlerOptions extends WriteOptions {
   readonly bookmarkMs: number;
   readonly maxWatches: number;
 }
+
+const reply = (given: Reply): HandlerResult => ({ kind: "reply", reply: given });
 
 export function createHandler(options: HandlerOptions): Handler {
   const { store, resources, namespaces, clock, hooks, bookmarkMs, maxWatches } = options;
@@ -45,43 +49,27 @@ export function createHandler(options: HandlerOptions): Handler {
     const { resource, namespace, name } = target;
     const entry = storeOf(resource).get(resource, namespace, name);
     if (!entry) return notFound(objectRefOf(resource, name));
-    if (subresource === "scale") return { status: 200, body: scaleOf(entry) };
-    if (!wantsTable(request.accept)) return { status: 200, body: entry.object };
+    if (subresource === "scale") return ok(scaleOf(entry));
+    if (!wantsTable(request.accept)) return ok(entry.object);
     const meta = { resourceVersion: String(entry.version) };
-    return {
-      status: 200,
-      body: tableOf(resource, [entry.object], meta, request.query("includeObject"), clock.wall()),
-    };
+    return ok(tableOf(resource, [entry.object], meta, request.query("includeObject"), clock.wall()));
   }
 
-  function handleWatch(
-    resource: Resource,
-    namespace: string | undefined,
-    request: ServerRequest,
-    only: string,
-  ): HandlerResult {
-    const parsed = parseWatchRequest(resource, namespace, only, request.query, store.published());
-    if (parsed.kind === "refused") return { kind: "reply", reply: parsed.reply };
-    if (watches >= maxWatches) {
-      const reply = statusError(429, "TooManyRequests", `there are ${maxWatches} watches already`, {
-        retryAfterSeconds: 5,
-      });
-      return { kind: "reply", reply };
-    }
+  function handleWatch({ resource, namespace, name }: ObjectsPath, request: ServerRequest): HandlerResult {
+  const parsed = parseWatchRequest(resource, namespace, name, request.query, store.published());
+  if (parsed.kind === "refused") return reply(parsed.reply);
+  if (watches >= maxWatches) {
+  const message = `there are ${maxWatches} watches already`;
+  return reply(statusError(429, "TooManyRequests", message, { retryAfterSeconds: 5 }));
+  }
     const lines = watchLines({ store: storeOf(resource), clock, bookmarkMs }, parsed.watch, request.signal);
     watches++;
     return { kind: "lines", lines: withCleanup(lines, () => void watches--) };
   }
 
-  async function handleResource(
-    resource: Resource,
-    namespace: string | undefined,
-    name: string,
-    subresource: string,
-    request: ServerRequest,
-  ): Promise<HandlerResult> {
-    const { method, query } = request;
-    const reply = (given: Reply): HandlerResult => ({ kind: "reply", reply: given });
+  async function handleResource(path: ObjectsPath, request: ServerRequest): Promise<HandlerResult> {
+  const { resource, namespace, name, subresource } = path;
+  const { method, query } = request;
     if (namespace !== undefined && !namespaces.includes(namespace))
       return reply(
         method === "GET" && name === "" ? emptyOrMissing(resource, namespace) : namespaceNotFound(namespace),
@@ -99,7 +87,7 @@ export function createHandler(options: HandlerOptions): Handler {
       (subresource === "scale" && resource.scale);
     if (!allowed) return reply(unknownPath());
     if (method === "GET" && (query("watch") === "true" || query("watch") === "1"))
-      return handleWatch(resource, namespace, request, name);
+      return handleWatch(path, request);
     if (method === "GET" && name === "")
       return reply(listReply({ store: storeOf(resource), clock }, resource, namespace, query, request.accept));
     const target: Target = { resource, namespace: namespace ?? "", name };
@@ -115,19 +103,16 @@ export function createHandler(options: HandlerOptions): Handler {
     const target = parseRequestPath(resources, request.path);
     switch (target.kind) {
       case "unknown":
-        return { kind: "reply", reply: unknownPath() };
-      case "namespaces":
-        return {
-          kind: "reply",
-          reply: request.method === "GET" ? namespaceReply(namespaces, target.name) : namespacesFixed(namespaces),
-        };
-      case "other": {
-        if (request.method !== "GET") return { kind: "reply", reply: methodNotAllowed() };
-        const reply = serveDiscovery(all, target.path);
-        return reply ? { kind: "reply", reply } : { kind: "text", text: "ok" };
-      }
-      case "objects":
-        return handleResource(target.resource, target.namespace, target.name, target.subresource, request);
+        return reply(unknownPath());
+        case "namespaces":
+        return reply(request.method === "GET" ? namespaceReply(namespaces, target.name) : namespacesFixed(namespaces));
+        case "other": {
+        if (request.method !== "GET") return reply(methodNotAllowed());
+        const document = serveDiscovery(all, target.path);
+        return document ? reply(document) : { kind: "text", text: "ok" };
+        }
+        case "objects":
+        return handleResource(target, request);
     }
   }
 
@@ -146,14 +131,9 @@ export function createHandler(options: HandlerOptions): Handler {
 }
 
 /** Answers for a missing namespace like a real server: with an empty list. */
-function emptyOrMissing(resource: Resource, namespace: string): Reply {
-  const body = {
-    kind: `${resource.kind.kind}List`,
-    apiVersion: resource.apiVersion,
-    metadata: { resourceVersion: "1" },
-    items: [],
-  };
-  return namespace === "" ? unknownPath() : { status: 200, body };
+function emptyOrMissing({ kind, apiVersion }: Resource, namespace: string): Reply {
+if (namespace === "") return unknownPath();
+return ok({ kind: `${kind.kind}List`, apiVersion, metadata: { resourceVersion: "1" }, items: [] });
 }
 
 /** Runs `cleanup` when the lines end or are closed, even if none was read. */

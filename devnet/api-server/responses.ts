@@ -1,5 +1,5 @@
 /** Responses of the API server: a status code and a body. Errors use kube-apiserver's wording. */
-import type { JsonObject } from "./json.ts";
+import type { JsonObject, Json } from "./json.ts";
 
 export interface Reply {
   readonly status: number;
@@ -21,6 +21,14 @@ export interface ObjectRef {
   readonly kind: string;
   readonly name: string;
 }
+
+export const ok = (body: JsonObject): Reply => ({ status: 200, body });
+
+export const invalidValue = (field: string, value: Json, message: string): Cause => ({
+  reason: "FieldValueInvalid",
+  field,
+  message: `Invalid value: ${JSON.stringify(value)}: ${message}`,
+});
 
 /** Returns an error response with a `Status` body. */
 export function statusError(code: number, reason: string, message: string, details: JsonObject = {}): Reply {
@@ -72,13 +80,5 @@ export function invalid({ group, kind, name }: ObjectRef, causes: readonly Cause
   });
 }
 
-export const success = (ref: ObjectRef, uid: string): Reply => ({
-  status: 200,
-  body: {
-    kind: "Status",
-    apiVersion: "v1",
-    metadata: {},
-    status: "Success",
-    details: { name: ref.name, group: ref.group, kind: ref.plural, uid },
-  },
-});
+export const success = (ref: ObjectRef, uid: string) =>
+ok({ kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", details: { ...detailsOf(ref), uid } });

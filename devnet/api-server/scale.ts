@@ -1,18 +1,13 @@
 /** The scale subresource (`autoscaling/v1`): wanted and observed replicas, and the selector of their pods. */
 import { isObject, type Json, type JsonObject, objectAt, stringAt } from "./json.ts";
 import { objectRefOf } from "./resources.ts";
-import { invalid, type Reply } from "./responses.ts";
+import { invalid, type Reply, invalidValue } from "./responses.ts";
 import type { Entry } from "./store.ts";
 
 export function scaleOf({ object, resource }: Entry): JsonObject {
   const [spec, status] = [objectAt(object, "spec"), objectAt(object, "status")];
-  const {
-    name = "",
-    namespace = "",
-    uid = "",
-    resourceVersion = "",
-    creationTimestamp = null,
-  } = objectAt(object, "metadata");
+  const metadata = objectAt(object, "metadata");
+  const { name = "", namespace = "", uid = "", resourceVersion = "", creationTimestamp = null } = metadata;
   // Kinds of Kubernetes have a selector object in the spec; swarms report theirs as text.
   const selector =
     resource.kind.group === "apps" ? formatSelector(objectAt(spec, "selector")) : stringAt(status, "selector");
@@ -40,16 +35,10 @@ export function scaleToPatch(entry: Entry, scale: Json): ScalePatch {
   const about = objectRefOf(entry.resource, entry.name);
   const replicas = objectAt(scale, "spec")["replicas"] ?? 0;
   if (typeof replicas !== "number" || !Number.isInteger(replicas) || replicas < 0)
-    return {
-      kind: "refused",
-      reply: invalid(about, [
-        {
-          reason: "FieldValueInvalid",
-          field: "spec.replicas",
-          message: `Invalid value: ${JSON.stringify(replicas)}: should be a non-negative integer`,
-        },
-      ]),
-    };
+    {
+    const cause = invalidValue("spec.replicas", replicas, "should be a non-negative integer");
+    return { kind: "refused", reply: invalid(about, [cause]) };
+    }
   const metadata = objectAt(scale, "metadata");
   const preconditions = Object.fromEntries(
     ["uid", "resourceVersion"].flatMap((field) =>

@@ -7,6 +7,7 @@ import { type AppendResult, type Journal, openJournal } from "./journal.ts";
 import { isObject, type JsonObject, objectAt, parseJson, stringAt } from "./json.ts";
 import { type FieldOwners, ownersFromJson, ownersToJson } from "./managed-fields.ts";
 import type { Resource } from "./resources.ts";
+import { createEmitter } from "../../lib/emitter.ts";
 
 export interface Entry {
   readonly resource: Resource;
@@ -31,13 +32,7 @@ export interface Change {
 }
 
 /** A state to be stored, which has no resourceVersion yet. */
-export interface Draft {
-  readonly resource: Resource;
-  readonly namespace: string;
-  readonly name: string;
-  readonly object: JsonObject;
-  readonly owners: FieldOwners;
-}
+export type Draft = Omit<Entry, "uid" | "version" | "bytes">;
 
 export interface Store {
   /** Returns the newest version, published or not. */
@@ -113,8 +108,8 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
     resources.map((resource) => [resource, { entries: new Map(), sorted: undefined }]),
   );
   const byUid = new Map<string, Entry>();
-  const publishListeners = new Set<() => void>();
-  const changeListeners = new Set<(change: Change) => void>();
+  const publications = createEmitter();
+  const changes = createEmitter<[Change]>();
   let history: Change[] = [];
   let version = firstVersion;
   let published = firstVersion;
@@ -125,6 +120,7 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
   let failure: string | undefined;
 
   const collectionOf = (resource: Resource) => collections.get(resource)!;
+  const get: Store["get"] = (resource, namespace, name) => collectionOf(resource).entries.get(keyOf(namespace, name));
 
   function indexEntry(entry: Entry): void {
     const collection = collectionOf(entry.resource);
@@ -170,7 +166,7 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
     if (!resource) return `objects of ${stringAt(record, "r")} are none that this release knows`;
     const [namespace, name] = [stringAt(record, "ns"), stringAt(record, "n")];
     const object = objectAt(record, "o");
-    const before = collectionOf(resource).entries.get(keyOf(namespace, name));
+    const before = get(resource, namespace, name);
     const owners = "w" in record ? ownersFromJson(record["w"]) : (before?.owners ?? []);
     const uid = stringAt(objectAt(object, "metadata"), "uid");
     const recordVersion = Number(record["v"]);
@@ -181,26 +177,19 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
     return undefined;
   }
 
-  const opened =
-    directory === undefined
-      ? undefined
-      : await openJournal({
-          directory,
-          onRecord: replay,
-          snapshot,
-          onFailure: (message) => {
-            failure = message;
+  const fail = (message: string) => {
+  failure = message;
             onFailure(message);
-          },
-          ...(compactBytes === undefined ? {} : { compactBytes }),
-        });
+  };
+  const journalOptions = { onRecord: replay, snapshot, onFailure: fail, compactBytes };
+  const opened = directory === undefined ? undefined : await openJournal({ ...journalOptions, directory });
   if (opened?.kind === "failed") return opened;
   const journal: Journal = opened?.journal ?? createMemoryJournal();
   published = version;
   oldest = version;
 
   function record(type: Change["type"], draft: Draft): Entry {
-    const before = collectionOf(draft.resource).entries.get(keyOf(draft.namespace, draft.name));
+    const before = get(draft.resource, draft.namespace, draft.name);
     version++;
     const metadata = { ...objectAt(draft.object, "metadata"), resourceVersion: String(version) };
     const object = { ...draft.object, metadata };
@@ -218,7 +207,7 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
       batch = begun;
       void done.then((durable) => publishBatch(begun, durable));
     }
-    for (const listener of changeListeners) listener(change);
+    changes.emit(change);
     return entry;
   }
 
@@ -231,7 +220,7 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
     published = synced.version;
     // Trimmed only when an eighth too long, since shortening a long list at each change would be slow.
     if (history.length > historyChanges * 1.125 || heldBytes > historyBytes * 1.125) trim();
-    for (const listener of publishListeners) listener();
+    publications.emit();
   }
 
   /** Drops old changes beyond the limits, if they are published. */
@@ -259,7 +248,7 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
     version: () => version,
     published: () => published,
     oldest: () => oldest,
-    get: (resource, namespace, name) => collectionOf(resource).entries.get(keyOf(namespace, name)),
+    get,
     getByUid: (uid) => byUid.get(uid),
     list,
     listAt(resource, namespace, at) {
@@ -276,29 +265,19 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
       return inNamespace([...then.values()].sort(compareEntries), namespace);
     },
     change: (at) => history[at - oldest - 1]!,
-    put: (draft) =>
-      record(
-        collectionOf(draft.resource).entries.has(keyOf(draft.namespace, draft.name)) ? "MODIFIED" : "ADDED",
-        draft,
-      ),
+    put: (draft) => record(get(draft.resource, draft.namespace, draft.name) ? "MODIFIED" : "ADDED", draft),
     remove: (draft) => record("DELETED", draft),
     whenDurable: () => batch?.done,
     failure: () => failure,
     stats: () => ({ objects: byUid.size, bytes, historyBytes: heldBytes }),
-    onPublished(listener) {
-      publishListeners.add(listener);
-      return () => void publishListeners.delete(listener);
-    },
-    onChange(listener) {
-      changeListeners.add(listener);
-      return () => void changeListeners.delete(listener);
-    },
+    onPublished: publications.subscribe,
+    onChange: changes.subscribe,
     compact() {
       const kept = history.findIndex((change) => change.version > published);
       history = kept < 0 ? [] : history.slice(kept);
       heldBytes = history.reduce((sum, change) => sum + change.text.length, 0);
       oldest = published;
-      for (const listener of publishListeners) listener();
+      publications.emit();
     },
     close: () => journal.close(),
   };
@@ -310,12 +289,8 @@ function inNamespace(entries: readonly Entry[], namespace: string | undefined): 
 }
 
 /** Writes a record as one line, without owners if they are the same as in the record before. */
-function encodeRecord(
-  { resource, namespace, name, version, owners }: Entry,
-  object: string,
-  withOwners: boolean,
-  deleted = false,
-) {
+function encodeRecord(entry: Entry, object: string, withOwners: boolean, deleted = false) {
+const { resource, namespace, name, version, owners } = entry;
   const head = `{"v":${version},"r":"${resource.id}","ns":${JSON.stringify(namespace)},"n":${JSON.stringify(name)}`;
   // The state of a deleted object is never read again.
   if (deleted) return `${head},"d":true}`;

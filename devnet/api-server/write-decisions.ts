@@ -17,7 +17,7 @@ import {
 } from "./managed-fields.ts";
 import { finalizersOf, formatTimestamp, keepSystemFields, sameSpec, validateMetadata } from "./metadata.ts";
 import { objectRefOf, type Resource } from "./resources.ts";
-import { alreadyExists, badRequest, conflict, invalid, notFound, type Reply } from "./responses.ts";
+import { alreadyExists, badRequest, conflict, invalid, notFound, type Reply, invalidValue, type Cause } from "./responses.ts";
 import type { Draft, Entry } from "./store.ts";
 import {
   fieldsOf,
@@ -101,10 +101,7 @@ export function checkPreconditions(entry: Entry, expected: JsonObject): Reply | 
 function checkPatchPreconditions(entry: Entry, expected: JsonObject): Reply | undefined {
   const uid = stringAt(expected, "uid");
   if (uid === "" || uid === entry.uid) return checkPreconditions(entry, expected);
-  const message = `Invalid value: ${JSON.stringify(uid)}: field is immutable`;
-  return invalid(objectRefOf(entry.resource, entry.name), [
-    { reason: "FieldValueInvalid", field: "metadata.uid", message },
-  ]);
+  return invalid(objectRefOf(entry.resource, entry.name), [invalidValue("metadata.uid", uid, "field is immutable")]);
 }
 
 /** Refuses or drops unknown fields. */
@@ -125,20 +122,11 @@ export function decideCreate(
   body: JsonObject,
   context: WriteContext,
   existing: (name: string) => Entry | undefined,
-): WriteDecision {
-  return decideNewObject(target, body, context, existing, "Update");
-}
-
-function decideNewObject(
-  target: Target,
-  body: JsonObject,
-  context: WriteContext,
-  existing: (name: string) => Entry | undefined,
-  operation: FieldManager["operation"],
+  operation: FieldManager["operation"] = "Update",
 ): WriteDecision {
   const { resource, namespace } = target;
-  const wrong = checkMatchesPath(target, body);
-  if (wrong) return refused(wrong);
+  const refusal = checkMatchesPath(target, body);
+  if (refusal) return refused(refusal);
   const given = objectAt(body, "metadata");
   const prefix = stringAt(given, "generateName");
   const name =
@@ -159,13 +147,10 @@ function decideNewObject(
   const { status: _, ...bare } = body;
   const kept = resource.status && !resource.statusAtCreation ? bare : body;
   const first = resource.initialStatus ? { ...kept, status: resource.initialStatus } : kept;
-  const object = checkUnknownFields(
-    target,
-    { ...first, apiVersion: resource.apiVersion, kind: resource.kind.kind, metadata },
-    context,
-  );
+  const complete = { ...first, apiVersion: resource.apiVersion, kind: resource.kind.kind, metadata };
+  const object = checkUnknownFields(target, complete, context);
   if (object.kind === "refused") return object;
-  const admitted = admitObject(resource, name, object.object, undefined);
+  const admitted = admitObject(resource, name, object.object);
   if (admitted.kind === "refused") return admitted;
   // Defaults and server-set fields have no owner.
   const paths = [...fieldsOf(kept, resource.mergeSchema).keys()].filter(isOwnable);
@@ -177,19 +162,14 @@ type AdmittedObject =
   | { readonly kind: "admitted"; readonly object: JsonObject }
   | (WriteDecision & { readonly kind: "refused" });
 
-function admitObject(
-  resource: Resource,
-  name: string,
-  object: JsonObject,
-  old: JsonObject | undefined,
-): AdmittedObject {
-  const duplicate = findDuplicateEntry(object, resource.mergeSchema);
-  const causes = [
-    ...validateMetadata(resource, object, old),
-    ...(duplicate === undefined
-      ? []
-      : [{ reason: "FieldValueDuplicate", field: formatPath(duplicate).slice(1), message: "Duplicate value" }]),
-  ];
+function validateUniqueEntries({ mergeSchema }: Resource, object: JsonObject): readonly Cause[] {
+const duplicate = findDuplicateEntry(object, mergeSchema);
+if (duplicate === undefined) return [];
+return [{ reason: "FieldValueDuplicate", field: formatPath(duplicate).slice(1), message: "Duplicate value" }];
+}
+
+function admitObject(resource: Resource, name: string, object: JsonObject, old?: JsonObject): AdmittedObject {
+const causes = [...validateMetadata(resource, object, old), ...validateUniqueEntries(resource, object)];
   const admitted = resource.admission(object, old);
   if (admitted.kind === "invalid") causes.push(...admitted.causes);
   if (causes.length > 0) return { kind: "refused", reply: invalid(objectRefOf(resource, name), causes) };
@@ -204,20 +184,15 @@ export function decideReplace(
   context: WriteContext,
 ): WriteDecision {
   const { resource, name } = target;
-  const wrong = checkMatchesPath(target, body);
-  if (wrong) return refused(wrong);
+  const refusal = checkMatchesPath(target, body);
+  if (refusal) return refused(refusal);
   if (!entry) return refused(notFound(objectRefOf(resource, name)));
   const metadata = objectAt(body, "metadata");
   if (resource.versionedUpdates && stringAt(metadata, "resourceVersion") === "")
-    return refused(
-      invalid(objectRefOf(resource, name), [
-        {
-          reason: "FieldValueInvalid",
-          field: "metadata.resourceVersion",
-          message: "Invalid value: 0: must be specified for an update",
-        },
-      ]),
-    );
+    {
+    const cause = invalidValue("metadata.resourceVersion", 0, "must be specified for an update");
+    return refused(invalid(objectRefOf(resource, name), [cause]));
+    }
   const outdated = checkPreconditions(entry, metadata);
   return outdated ? refused(outdated) : decideUpdate(target, entry, body, context);
 }
@@ -233,8 +208,8 @@ export function decidePatch(
 ): WriteDecision {
   const { resource, name } = target;
   if (!entry) return refused(notFound(objectRefOf(resource, name)));
-  const wrong = checkMatchesPath(target, body) ?? checkPatchPreconditions(entry, objectAt(body, "metadata"));
-  if (wrong) return refused(wrong);
+  const refusal = checkMatchesPath(target, body) ?? checkPatchPreconditions(entry, objectAt(body, "metadata"));
+  if (refusal) return refused(refusal);
   const next =
     kind === "merge" ? mergePatch(entry.object, body) : strategicPatch(entry.object, body, resource.mergeSchema);
   return isObject(next)
@@ -247,14 +222,9 @@ function decideUpdate(target: Target, entry: Entry, next: JsonObject, context: W
   const given = checkUnknownFields(target, next, context);
   if (given.kind === "refused") return given;
   const object = restrictToSubresource(entry, given.object, context);
-  return decideChange(entry, object, (stored) =>
-    ownersAfterUpdate(
-      entry.owners,
-      fieldManagerOf(target, context, "Update"),
-      fieldsOf(entry.object, target.resource.mergeSchema),
-      fieldsOf(stored, target.resource.mergeSchema),
-    ),
-  );
+  const { mergeSchema } = target.resource;
+  const writer = fieldManagerOf(target, context, "Update");
+  return decideChange(entry, object, (stored) => ownersAfterUpdate(entry.owners, writer, fieldsOf(entry.object, mergeSchema), fieldsOf(stored, mergeSchema)));
 }
 
 /** Keeps the part that the path does not address: the status, or everything else. */
@@ -285,17 +255,12 @@ export function decideApply(
   const metadata = objectAt(body, "metadata");
   if (body["apiVersion"] === undefined || body["kind"] === undefined)
     return refused(badRequest("apiVersion and kind must be set in an applied object"));
-  const wrong = checkMatchesPath(target, body);
-  if (wrong) return refused(wrong);
+  const refusal = checkMatchesPath(target, body);
+  if (refusal) return refused(refusal);
   if (metadata["managedFields"] !== undefined && metadata["managedFields"] !== null)
     return refused(badRequest("metadata.managedFields must be nil"));
-  const duplicate = findDuplicateEntry(body, mergeSchema);
-  if (duplicate !== undefined)
-    return refused(
-      invalid(ref, [
-        { reason: "FieldValueDuplicate", field: formatPath(duplicate).slice(1), message: "Duplicate value" },
-      ]),
-    );
+  const duplicates = validateUniqueEntries(resource, body);
+  if (duplicates.length > 0) return refused(invalid(ref, duplicates));
   if (!entry) {
     const uid = stringAt(metadata, "uid");
     if (context.subresource !== "") return refused(notFound(ref));
@@ -304,7 +269,7 @@ export function decideApply(
         conflict(ref, `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`),
       );
     if (stringAt(metadata, "resourceVersion") !== "") return refused(conflict(ref, modifiedMessage));
-    return decideNewObject(target, body, context, () => undefined, "Apply");
+    return decideCreate(target, body, context, () => undefined, "Apply");
   }
   const outdated = checkPatchPreconditions(entry, metadata);
   if (outdated) return refused(outdated);
@@ -355,12 +320,8 @@ function sameOwners(a: FieldOwners, b: FieldOwners): boolean {
 function decideChange(entry: Entry, next: JsonObject, ownersOf: (stored: JsonObject) => FieldOwners): WriteDecision {
   const { resource, namespace, name, object: old } = entry;
   const metadata = keepSystemFields(objectAt(next, "metadata"), objectAt(old, "metadata"));
-  const admitted = admitObject(
-    resource,
-    name,
-    { ...next, apiVersion: resource.apiVersion, kind: resource.kind.kind, metadata },
-    old,
-  );
+  const complete = { ...next, apiVersion: resource.apiVersion, kind: resource.kind.kind, metadata };
+  const admitted = admitObject(resource, name, complete, old);
   if (admitted.kind === "refused") return admitted;
   let { object } = admitted;
   const owners = ownersOf(object);
@@ -419,11 +380,8 @@ export function decideDelete(target: Target, entry: Entry | undefined, options: 
     deletionGracePeriodSeconds: left,
     ...(typeof generation === "number" && !terminating ? { generation: generation + 1 } : {}),
   };
-  return {
-    kind: "put",
-    created: false,
-    draft: { resource, namespace, name, object: { ...old, metadata: next }, owners },
-  };
+  const object = { ...old, metadata: next };
+  return { kind: "put", created: false, draft: { resource, namespace, name, object, owners } };
 }
 
 /** Returns the grace period in seconds. Only pods with a node that have not ended need one. */

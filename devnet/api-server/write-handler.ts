@@ -98,11 +98,8 @@ export function handleWrite(options: WriteOptions, target: Target, subresource: 
     if (subresource !== "") return methodNotAllowed();
     const deleteOptions = parseDeleteOptions(request);
     if (deleteOptions.kind === "refused") return deleteOptions.reply;
-    return commitWrite(
-      store,
-      decideDelete(target, entry, { ...deleteOptions, nowMs: context.nowMs }),
-      dryRun === "All" || deleteOptions.dryRun,
-    );
+    const deletion = decideDelete(target, entry, { ...deleteOptions, nowMs: context.nowMs });
+    return commitWrite(store, deletion, dryRun === "All" || deleteOptions.dryRun);
   }
   const { body } = request;
   // `kubectl patch --type json` sends lists of operations.
@@ -130,10 +127,8 @@ function decideWrite(
   const refused = (reply: Reply): WriteDecision => ({ kind: "refused", reply });
   if (context.subresource === "scale") {
     if (!entry) return refused(notFound(objectRefOf(resource, name)));
-    const scalePatch = scaleToPatch(
-      entry,
-      method === "PUT" ? body : mergePatch(without(scaleOf(entry), "metadata"), body),
-    );
+    const scale = method === "PUT" ? body : mergePatch(without(scaleOf(entry), "metadata"), body);
+    const scalePatch = scaleToPatch(entry, scale);
     return scalePatch.kind === "patch" ? decidePatch(target, entry, scalePatch.patch, "merge", context) : scalePatch;
   }
   if (method === "POST")

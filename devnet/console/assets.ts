@@ -14,16 +14,13 @@ const pageDirectory = join(import.meta.dirname, "page");
 /** Returns the assets by path. They come only from this package and its dependencies; the page loads nothing else. */
 export function buildAssets(): ReadonlyMap<string, Asset> {
   const plotStyle = fileURLToPath(import.meta.resolve("uplot/dist/uPlot.min.css"));
-  const style = Buffer.concat([
-    readFileSync(plotStyle),
-    Buffer.from("\n"),
-    readFileSync(join(pageDirectory, "style.css")),
-  ]);
+  const read = (name: string) => readFileSync(join(pageDirectory, name));
+  const style = Buffer.concat([readFileSync(plotStyle), Buffer.from("\n"), read("style.css")]);
   return new Map<string, Asset>([
-    ["/", { type: "text/html; charset=utf-8", content: readFileSync(join(pageDirectory, "index.html")) }],
+    ["/", { type: "text/html; charset=utf-8", content: read("index.html") }],
     ["/style.css", { type: "text/css; charset=utf-8", content: style }],
     ["/main.js", { type: "text/javascript; charset=utf-8", content: bundleScript() }],
-    ["/icon.svg", { type: "image/svg+xml", content: readFileSync(join(pageDirectory, "icon.svg")) }],
+    ["/icon.svg", { type: "image/svg+xml", content: read("icon.svg") }],
   ]);
 }
 

@@ -2,8 +2,9 @@
 
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { checkHostAndOrigin } from "../../lib/net/host-check.ts";
-import { type Asset, buildAssets } from "./assets.ts";
+import { buildAssets } from "./assets.ts";
 import type { ConsoleEvent, ConsoleSource } from "./data-source.ts";
+import { once } from "node:events";
 
 export interface ConsoleServer {
   readonly url: string;
@@ -34,12 +35,7 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
     handleRequest(request, response).catch(() => {
       if (response.headersSent) response.destroy();
       else
-        sendResponse(
-          response,
-          502,
-          "application/json",
-          JSON.stringify({ reason: "No validator answered. Try again." }),
-        );
+        sendJson(response, 502, { reason: "No validator answered. Try again." });
     });
   });
 
@@ -50,21 +46,16 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
       return sendResponse(response, 405, "text/plain", "Only GET and HEAD.\n");
     const { pathname, searchParams } = new URL(request.url ?? "/", "http://localhost");
     const asset = assets.get(pathname);
-    if (asset) return serveAsset(response, asset);
+    if (asset) return sendResponse(response, 200, asset.type, asset.content);
     if (pathname === "/events") return subscribe(request, response);
     const uetr = (searchParams.get("uetr") ?? "").trim().toLowerCase();
     if (pathname !== "/proof" && pathname !== "/proof.bin")
       return sendResponse(response, 404, "text/plain", "Not found.\n");
     if (!uetrPattern.test(uetr))
-      return sendResponse(
-        response,
-        400,
-        "application/json",
-        JSON.stringify({ reason: "A UETR has 36 characters, such as 8a562c67-ca16-48ba-b074-65581be6f001." }),
-      );
+      return sendJson(response, 400, { reason: "A UETR has 36 characters, such as 8a562c67-ca16-48ba-b074-65581be6f001." });
     // A missing proof is answered with 200 too, since the request was valid.
     if (pathname === "/proof")
-      return sendResponse(response, 200, "application/json", JSON.stringify(await source.proof(uetr)));
+      return sendJson(response, 200, await source.proof(uetr));
     const bytes = await source.proofBytes(uetr);
     if (bytes === undefined) return sendResponse(response, 404, "text/plain", "No proof.\n");
     response.setHeader("content-disposition", `attachment; filename="${uetr}.proof"`);
@@ -88,10 +79,7 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
     });
   };
 
-  const { promise: listening, resolve, reject } = Promise.withResolvers<void>();
-  server.once("error", reject);
-  server.listen({ port, host: "127.0.0.1", exclusive: true }, resolve);
-  await listening;
+  await once(server.listen({ port, host: "127.0.0.1", exclusive: true }), "listening");
   const address = server.address();
   const bound = address !== null && typeof address === "object" ? address.port : port;
 
@@ -107,8 +95,8 @@ export async function startConsole(source: ConsoleSource, port: number): Promise
   };
 }
 
-function serveAsset(response: ServerResponse, { type, content }: Asset): void {
-  sendResponse(response, 200, type, content);
+function sendJson(response: ServerResponse, status: number, value: unknown): void {
+sendResponse(response, status, "application/json", JSON.stringify(value));
 }
 
 function sendResponse(response: ServerResponse, status: number, type: string, content: string | Uint8Array): void {

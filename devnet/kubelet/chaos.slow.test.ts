@@ -17,7 +17,7 @@ const events = [
   "kill",
   "delete pod",
   "delete pod",
-  "force and make anew",
+  "force-delete and recreate",
   "lose volume",
   "restart kubelet",
   "reset writes",
@@ -30,82 +30,74 @@ test("no fault puts two processes on one volume, and everything recovers", async
   const seed = Number(process.env["SEED"] ?? Date.now() % 2 ** 31);
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 12 }), async (steps) => {
-      const world = await createKubeletFixture();
-      try {
-        await runFaults(world, steps);
-      } finally {
-        await world[Symbol.asyncDispose]();
-      }
+      await using env = await createKubeletFixture();
+      await runFaults(env, steps);
     }),
     { numRuns: 4, seed, endOnFailure: true },
   );
 });
 
 async function runFaults(
-  world: KubeletFixture,
-  steps: readonly {
-    readonly name: string;
-    readonly event: (typeof events)[number];
-    readonly pauseMs: number;
-  }[],
+  env: KubeletFixture,
+  steps: readonly { readonly name: string; readonly event: (typeof events)[number]; readonly pauseMs: number }[],
 ): Promise<void> {
-  const folder = join(world.directory, "quick", "volumes");
+  const folder = join(env.directory, "quick", "volumes");
   const lost = new Map<string, number>();
-  let kubelet: Kubelet = await world.start();
+  let kubelet: Kubelet = await env.start();
   for (const name of names)
-    await world.createMember(name, { config: { stubborn: true }, spec: { terminationGracePeriodSeconds: 1 } });
+    await env.createMember(name, { config: { stubborn: true }, spec: { terminationGracePeriodSeconds: 1 } });
 
   for (const { name, event, pauseMs } of steps) {
     const volume = join(folder, name);
     switch (event) {
       case "kill":
-        killMember(world.get(pods, name));
+        killMember(env.get(pods, name));
         break;
       case "delete pod":
-        world.remove(pods, name);
+        env.remove(pods, name);
         break;
-      case "force and make anew":
-        world.remove(pods, name);
-        await world.createMember(name);
+      case "force-delete and recreate":
+        env.remove(pods, name);
+        await env.createMember(name);
         break;
       case "lose volume":
         // The volume is moved instead of deleted, so that later starts on it can be counted.
         if (existsSync(join(volume, "starts")) && !lost.has(name)) {
-          renameSync(volume, join(world.directory, `lost-${name}`));
+          renameSync(volume, join(env.directory, `lost-${name}`));
           lost.set(name, 0);
         }
         break;
       case "restart kubelet":
         await kubelet.close(200);
-        kubelet = await world.start();
+        kubelet = await env.start();
         break;
       case "reset writes":
-        for (const fault of ["reset", "lost-answer"] as const) world.fixture.server.inject("patch", { kind: fault });
+        for (const fault of ["reset", "lost-answer"] as const) env.fixture.server.inject("patch", { kind: fault });
         break;
       case "drop watches":
-        world.fixture.server.dropWatches();
+        env.fixture.server.dropWatches();
         break;
       case "wait":
         break;
     }
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
-  world.fixture.server.clearFaults();
+  env.fixture.server.clearFaults();
 
   for (const name of names) {
-    if (!world.get(pods, name)) await world.createMember(name);
-    if (!lost.has(name)) await world.waitFor(pods, name, (pod) => isReady(pod?.["status"]));
+    if (!env.get(pods, name)) await env.createMember(name);
+    if (!lost.has(name)) await env.waitFor(pods, name, (pod) => isReady(pod?.["status"]));
     else {
-      await world.waitFor(persistentVolumeClaims, name, (claim) => statusOf(claim)["phase"] === "Lost");
-      await world.waitFor(pods, name, (pod) => JSON.stringify(statusOf(pod)).includes("ContainerCreating"));
+      await env.waitFor(persistentVolumeClaims, name, (claim) => statusOf(claim)["phase"] === "Lost");
+      await env.waitFor(pods, name, (pod) => JSON.stringify(statusOf(pod)).includes("ContainerCreating"));
       expect(existsSync(join(folder, name))).toBe(false);
     }
   }
-  const everywhere = [
+  const volumes = [
     ...readdirSync(folder).map((name) => join(folder, name)),
-    ...[...lost.keys()].map((name) => join(world.directory, `lost-${name}`)),
+    ...[...lost.keys()].map((name) => join(env.directory, `lost-${name}`)),
   ];
-  for (const place of everywhere) expect(existsSync(join(place, "two")), place).toBe(false);
+  for (const volume of volumes) expect(existsSync(join(volume, "two")), volume).toBe(false);
 }
 
 /** Kills the process that the pod's status names, if it is still one of this test's. */

@@ -42,7 +42,7 @@ import type { Claims } from "./volume-claims.ts";
 
 export interface Controllers {
   readonly reconcileClaim: (key: ObjectKey) => Promise<RunResult>;
-  /** Key of a Deployment, a StatefulSet, or both. */
+  /** Key of a Deployment or StatefulSet. */
   readonly reconcileDeployment: (key: ObjectKey) => Promise<RunResult>;
   /** Key: `namespace/swarm`. */
   readonly reconcileBudgets: (key: string) => Promise<RunResult>;
@@ -77,6 +77,11 @@ const linkRetryMs = 5_000;
 
 const done: RunResult = { kind: "done" };
 
+/** Asks for a retry if a write may succeed later. Writes that never will have been reported. */
+  function toRunResult(...results: readonly KubeletWriteResult[]): RunResult {
+    return results.some(({ kind }) => kind === "unavailable") ? { kind: "retry" } : done;
+  }
+
 export function createControllers(options: ControllersOptions): Controllers {
   const { objects, writes, clock, claims, images, addresses, links, onProblem, isHeld, onLost } = options;
   const writer = createWriter({ api: options.api, fieldManager: kubeletManager, signal: options.signal });
@@ -84,11 +89,6 @@ export function createControllers(options: ControllersOptions): Controllers {
   const announced = new Set<string>();
   const inNamespace = (kind: Kind, namespace: string | undefined) =>
     objects.list(kind).filter(({ metadata }) => metadata.namespace === namespace);
-
-  /** Asks for a retry if a write may succeed later. Writes that never will have been reported. */
-  function toRunResult(...results: readonly KubeletWriteResult[]): RunResult {
-    return results.some(({ kind }) => kind === "unavailable") ? { kind: "retry" } : done;
-  }
 
   /** Writes a status unless the object already has it. */
   async function updateStatus(kind: Kind, object: StoredObject, status: JsonRecord): Promise<KubeletWriteResult> {
@@ -131,16 +131,10 @@ export function createControllers(options: ControllersOptions): Controllers {
     return toRunResult(await updateStatus(persistentVolumeClaims, found, status));
   }
 
-  /**
-   * A Deployment scales to zero when a StatefulSet has its name, because their pods would have the same names and
-   * ports.
-   */
   async function reconcileDeployment(key: ObjectKey): Promise<RunResult> {
     const [set, found] = [objects.get(statefulSets, key), objects.get(deploymentKind, key)];
-    const ending =
-      found && set && isRecord(found["spec"]) ? { ...found, spec: { ...found["spec"], replicas: 0 } } : found;
     const results = [
-      ...(ending ? await reconcileReplicas(deploymentKind, ending) : []),
+      ...(found ? await reconcileReplicas(deploymentKind, found) : []),
       ...(set ? await reconcileReplicas(statefulSets, set) : []),
     ];
     return toRunResult(...results);
@@ -195,21 +189,18 @@ export function createControllers(options: ControllersOptions): Controllers {
       .filter((pod) => swarmOf(pod) === swarm && pod.metadata.labels?.[label.component] === "validator")
       .flatMap((pod) => memberOf(pod) ?? []);
     const pairs = members.flatMap((from) => members.filter((to) => to !== from).map((to) => ({ from, to })));
-    const linkRules = parseLinkRules(
-      objects.get(configMaps, `${namespace}/${swarm}${linkRulesSuffix}`)?.["data"] ?? {},
-    );
+    const configMap = objects.get(configMaps, `${namespace}/${swarm}${linkRulesSuffix}`);
+    const linkRules = parseLinkRules(configMap?.["data"] ?? {});
     for (const problem of linkRules.problems) onProblem(`configmap ${swarm}${linkRulesSuffix}: ${problem}`);
     // Conditions are set before the link opens, so that a cut link never carries a byte.
     for (const { from, to } of pairs) links.set(from.pod, to.pod, linkRules.conditionsFor(from, to));
-    const problems = await links.sync(
-      key,
-      pairs.map(({ from, to }) => ({
-        from: from.pod,
+    const specs = pairs.map(({ from, to }) => ({
+    from: from.pod,
         to: to.pod,
         port: addresses.link(from.pod, to.pod),
         target: to.port,
-      })),
-    );
+    }));
+    const problems = await links.sync(key, specs);
     for (const { message } of problems) onProblem(message);
     return problems.length > 0 ? { kind: "again", afterMs: linkRetryMs } : done;
   }
@@ -220,13 +211,9 @@ export function createControllers(options: ControllersOptions): Controllers {
     for (const { name, labels } of wanted) {
       const all = { ...labels, ...managedBy };
       const known = objects.get(nodeKind, name);
+      const node = { apiVersion: "v1", kind: "Node", metadata: { name, labels: all }, spec: {} };
       const written: KubeletWriteResult = !known
-        ? await writes.create(nodeKind, undefined, {
-            apiVersion: "v1",
-            kind: "Node",
-            metadata: { name, labels: all },
-            spec: {},
-          })
+      ? await writes.create(nodeKind, undefined, node)
         : hasLabels(known.metadata.labels ?? {}, all)
           ? { kind: "written", object: known }
           : await writes.merge(nodeKind, known, { metadata: { labels: all } });

@@ -70,10 +70,8 @@ export function planDeployment(
   const { replicas, template } = parsed.data;
   const hash = createHash("sha256").update(JSON.stringify(template)).digest("hex").slice(0, 10);
   const podName = (ordinal: number) => `${deployment.metadata.name}-${ordinal}`;
-  const wanted = Array.from(
-    { length: deployment.metadata.deletionTimestamp === undefined ? replicas : 0 },
-    (_, at) => at,
-  );
+  const count = deployment.metadata.deletionTimestamp === undefined ? replicas : 0;
+  const wanted = Array.from({ length: count }, (_, at) => at);
   const byName = new Map(owned.map((pod) => [pod.metadata.name, pod]));
   const isTerminating = (pod: StoredObject) => pod.metadata.deletionTimestamp !== undefined;
 
@@ -102,15 +100,11 @@ export function planDeployment(
       { kind: "create", pod: buildPod(deployment, parsed.data, pod, hash, port) },
     ];
   });
+  const isStuck = outdated.length > 0 && noImage !== undefined;
+  const stuck = isStuck ? ({ reason: "ImagePullBackOff", message: noImage } as const) : undefined;
   return {
     steps: [...[...gone].map((pod): DeploymentStep => ({ kind: "delete", pod })), ...create],
-    status: buildStatus(
-      deployment,
-      owned,
-      hash,
-      replicas,
-      outdated.length > 0 && noImage !== undefined ? { reason: "ImagePullBackOff", message: noImage } : undefined,
-    ),
+  status: buildStatus(deployment, owned, hash, replicas, stuck),
   };
 }
 

@@ -1,10 +1,10 @@
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { podDisruptionBudgets, pods } from "../../operator/kube/kinds.ts";
 import type { StoredObject } from "../../operator/kube/objects.ts";
 import { computeBudgetStatus, evaluateEviction } from "./disruption-budgets.ts";
 import { isReady } from "./pod-status.ts";
-import { createKubeletFixture, type KubeletFixture, statusOf } from "./testing/kubelet-fixture.ts";
+import { createKubeletFixture, statusOf } from "./testing/kubelet-fixture.ts";
 
 const metadata = (name: string) => ({ name, namespace: "default", uid: `uid-${name}`, resourceVersion: "1" });
 
@@ -60,9 +60,7 @@ describe("a budget", () => {
         const wanted = budget({ minAvailable });
         let all = states.map(({ ready, leaving }, at) => pod(`p${at}`, ready, leaving));
         const healthy = () => Number(computeBudgetStatus(wanted, all)["currentHealthy"]);
-        for (const {
-          metadata: { name },
-        } of all) {
+        for (const name of all.map((each) => each.metadata.name)) {
           const before = healthy();
           const one = all.find((other) => other.metadata.name === name)!;
           if (one.metadata.deletionTimestamp !== undefined) continue;
@@ -81,23 +79,17 @@ describe("a budget", () => {
 });
 
 describe("an eviction", () => {
-  let world: KubeletFixture;
-  beforeEach(async () => {
-    world = await createKubeletFixture();
-  });
-  afterEach(() => world[Symbol.asyncDispose]());
-
-  const ready = (found: StoredObject | undefined) => isReady(found?.["status"]);
-
   test("checks the budget, and concurrent evictions are serialized", async () => {
-    const kubelet = await world.start();
-    await Promise.all([world.createMember("quick-a"), world.createMember("quick-b")]);
-    world.put(podDisruptionBudgets, {
+  await using env = await createKubeletFixture();
+  const ready = (found: StoredObject | undefined) => isReady(found?.["status"]);
+    const kubelet = await env.start();
+    await Promise.all([env.createMember("quick-a"), env.createMember("quick-b")]);
+    env.put(podDisruptionBudgets, {
       metadata: { name: "quick", labels: { "app.kubernetes.io/instance": "quick" } },
       spec: { minAvailable: 1, selector: { matchLabels: { "app.kubernetes.io/instance": "quick" } } },
     });
-    await Promise.all(["quick-a", "quick-b"].map((name) => world.waitFor(pods, name, ready)));
-    await world.waitFor(podDisruptionBudgets, "quick", (found) => statusOf(found)["disruptionsAllowed"] === 1);
+    await Promise.all(["quick-a", "quick-b"].map((name) => env.waitFor(pods, name, ready)));
+    await env.waitFor(podDisruptionBudgets, "quick", (found) => statusOf(found)["disruptionsAllowed"] === 1);
     const [first, second] = await Promise.all([
       kubelet.evict("default", "quick-a"),
       kubelet.evict("default", "quick-b"),
@@ -108,9 +100,9 @@ describe("an eviction", () => {
       message:
         "Cannot evict pod as it would violate the pod's disruption budget. The disruption budget quick needs 1 healthy pods and has 1 currently",
     });
-    await world.waitFor(pods, "quick-a", (found) => found === undefined);
-    await world.waitFor(podDisruptionBudgets, "quick", (found) => statusOf(found)["disruptionsAllowed"] === 0);
-    expect(ready(world.get(pods, "quick-b"))).toBe(true);
+    await env.waitFor(pods, "quick-a", (found) => found === undefined);
+    await env.waitFor(podDisruptionBudgets, "quick", (found) => statusOf(found)["disruptionsAllowed"] === 0);
+    expect(ready(env.get(pods, "quick-b"))).toBe(true);
     expect(await kubelet.evict("default", "unknown")).toEqual({ kind: "gone" });
   });
 });

@@ -70,10 +70,8 @@ export function evaluateEviction(
       kind: "ambiguous",
       message: `This pod has more than one PodDisruptionBudget: ${matching.map(({ metadata }) => metadata.name).join(", ")}.`,
     };
-  const status = computeBudgetStatus(
-    budget,
-    pods.filter(({ metadata }) => metadata.namespace === pod.metadata.namespace),
-  );
+  const neighbours = pods.filter(({ metadata }) => metadata.namespace === pod.metadata.namespace);
+  const status = computeBudgetStatus(budget, neighbours);
   const healthy = numberAt(status, "currentHealthy") ?? 0;
   const desired = numberAt(status, "desiredHealthy") ?? 0;
   if (!isReady(pod["status"]) && healthy >= desired) return { kind: "allowed", budget };

@@ -7,6 +7,7 @@ import type { StoredObject } from "../../operator/kube/objects.ts";
 import type { EvictionResult } from "../api-server/kubelet-hooks.ts";
 import type { KubeletWriter } from "./api-writer.ts";
 import { evaluateEviction } from "./disruption-budgets.ts";
+import { createMutex } from "../../lib/async/mutex.ts";
 
 export interface EvictionsOptions {
   readonly pods: (namespace: string) => readonly StoredObject[];
@@ -19,7 +20,7 @@ export type Evict = (namespace: string, name: string, gracePeriodSeconds?: numbe
 export function createEvictions({ pods, budgets, writes }: EvictionsOptions): Evict {
   /** Uids of evicted pods that our cached objects still show as running. */
   const evicted = new Set<string>();
-  let queue: Promise<unknown> = Promise.resolve();
+  const mutex = createMutex();
 
   async function evict(namespace: string, name: string, gracePeriodSeconds?: number): Promise<EvictionResult> {
     const known = pods(namespace);
@@ -40,11 +41,7 @@ export function createEvictions({ pods, budgets, writes }: EvictionsOptions): Ev
     return { kind: "evicted" };
   }
 
-  return (namespace, name, gracePeriodSeconds) => {
-    const next = queue.then(() => evict(namespace, name, gracePeriodSeconds));
-    queue = next.catch(() => {});
-    return next;
-  };
+  return (namespace, name, gracePeriodSeconds) => mutex(() => evict(namespace, name, gracePeriodSeconds));
 }
 
 function asTerminating(pod: StoredObject): StoredObject {

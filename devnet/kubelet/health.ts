@@ -13,11 +13,7 @@ export interface HealthHandlers {
 /** Starts the probes. A probe of a port that the container does not name never passes. */
 export function watchHealth(container: ContainerSpec, clock: Clock, health: HealthHandlers): readonly Probe[] {
   const { readinessProbe, livenessProbe } = container;
-  const start = (
-    probe: ProbeSpec | undefined,
-    initially: boolean,
-    onVerdict: (passes: boolean, why: string) => void,
-  ): readonly Probe[] => {
+  const start = (probe: ProbeSpec | undefined, initially: boolean, onVerdict: HealthHandlers["onReady"]) => {
     if (!probe) return [];
     const port = portOf(container, probe.httpGet.port);
     return port === undefined ? [] : [startProbe({ probe, port, clock, initially, onVerdict })];

@@ -7,17 +7,16 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { nodes, persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
 import type { StoredObject } from "../../operator/kube/objects.ts";
 import { identifyProcess } from "../process-identity.ts";
-import { isReady } from "./pod-status.ts";
-import { createKubeletFixture, type KubeletFixture, statusOf } from "./testing/kubelet-fixture.ts";
+import { createKubeletFixture, type KubeletFixture, statusOf, ready } from "./testing/kubelet-fixture.ts";
 
-let world: KubeletFixture;
+let env: KubeletFixture;
 beforeEach(async () => {
-  world = await createKubeletFixture();
+  env = await createKubeletFixture();
 });
-afterEach(() => world[Symbol.asyncDispose]());
+afterEach(() => env[Symbol.asyncDispose]());
 
-const operator = join(import.meta.dirname, "testing", "kubelet-process.ts");
-const volume = (name: string) => join(world.directory, "quick", "volumes", name);
+const kubeletProcess = join(import.meta.dirname, "testing", "kubelet-process.ts");
+const volume = (name: string) => join(env.directory, "quick", "volumes", name);
 const startsOf = (name: string) =>
   readFileSync(join(volume(name), "starts"), "utf8")
     .trim()
@@ -32,143 +31,130 @@ const container = (pod: StoredObject | undefined) => {
   }[];
   return first;
 };
-const ready = (pod: StoredObject | undefined) => isReady(pod?.["status"]);
 const waitingFor = (reason: string) => (pod: StoredObject | undefined) =>
   container(pod)?.state["waiting"]?.["reason"] === reason;
 const messageOf = (pod: StoredObject | undefined) => String(container(pod)?.state["waiting"]?.["message"]);
 
 describe("a pod", () => {
   test("gets a node, a volume, its files and a process, and reports its status", async () => {
-    await world.start();
-    await world.createMember("quick-a");
-    const pod = await world.waitFor(pods, "quick-a", ready);
+    await env.start();
+    await env.createMember("quick-a");
+    const pod = await env.waitFor(pods, "quick-a", ready);
     expect(statusOf(pod)).toMatchObject({ phase: "Running", podIP: "127.0.0.1" });
     expect(container(pod)).toMatchObject({ ready: true, restartCount: 0, name: "validator" });
     expect(pod?.["spec"]).toMatchObject({ nodeName: "eu-west" });
-    expect(world.get(nodes, "eu-west")?.metadata.labels).toMatchObject({ "topology.kubernetes.io/region": "eu-west" });
-    expect(statusOf(world.get(persistentVolumeClaims, "quick-a"))["phase"]).toBe("Bound");
+    expect(env.get(nodes, "eu-west")?.metadata.labels).toMatchObject({ "topology.kubernetes.io/region": "eu-west" });
+    expect(statusOf(env.get(persistentVolumeClaims, "quick-a"))["phase"]).toBe("Bound");
     expect(startsOf("quick-a")).toHaveLength(1);
   });
 
   test("is ready exactly while its readiness probe passes", async () => {
-    await world.start();
-    await world.createMember("quick-a");
-    await world.waitFor(pods, "quick-a", ready);
+    await env.startWithMember("quick-a");
     writeFileSync(join(volume("quick-a"), "unready"), "");
-    const unready = await world.waitFor(pods, "quick-a", (pod) => !ready(pod));
+    const unready = await env.waitFor(pods, "quick-a", (pod) => !ready(pod));
     expect(JSON.stringify(statusOf(unready)["conditions"])).toContain("status 503: not yet");
     rmSync(join(volume("quick-a"), "unready"));
-    await world.waitFor(pods, "quick-a", ready);
+    await env.waitFor(pods, "quick-a", ready);
     expect(startsOf("quick-a")).toHaveLength(1);
   });
 
   test("that exceeds its memory limit is OOMKilled and restarted", async () => {
-    await world.start();
-    await world.createMember("quick-a", { container: { resources: { limits: { memory: "1Mi" } } } });
-    const down = await world.waitFor(pods, "quick-a", waitingFor("CrashLoopBackOff"));
+    await env.start();
+    await env.createMember("quick-a", { container: { resources: { limits: { memory: "1Mi" } } } });
+    const down = await env.waitFor(pods, "quick-a", waitingFor("CrashLoopBackOff"));
     expect(container(down)?.lastState).toMatchObject({ terminated: { reason: "OOMKilled", exitCode: 137, signal: 9 } });
-    await world.waitFor(pods, "quick-a", (pod) => (container(pod)?.restartCount ?? 0) > 0);
+    await env.waitFor(pods, "quick-a", (pod) => (container(pod)?.restartCount ?? 0) > 0);
   });
 
   test("killed externally reports its exit and restarts", async () => {
-    await world.start();
-    await world.createMember("quick-a");
-    await world.waitFor(pods, "quick-a", ready);
+    await env.startWithMember("quick-a");
     process.kill(startsOf("quick-a")[0]!, "SIGKILL");
-    const down = await world.waitFor(pods, "quick-a", (pod) => !ready(pod));
+    const down = await env.waitFor(pods, "quick-a", (pod) => !ready(pod));
     expect(container(down)?.state).toHaveProperty("waiting.reason", "CrashLoopBackOff");
     expect(container(down)?.lastState).toHaveProperty("terminated.exitCode", 137);
-    const up = await world.waitFor(pods, "quick-a", ready);
+    const up = await env.waitFor(pods, "quick-a", ready);
     expect(container(up)).toMatchObject({ restartCount: 1 });
     expect(startsOf("quick-a")).toHaveLength(2);
   });
 
   test("in a crash loop backs off and counts restarts", async () => {
-    await world.start();
-    await world.createMember("quick-a", { config: { exit: 3 } });
-    const pod = await world.waitFor(pods, "quick-a", (found) => (container(found)?.restartCount ?? 0) >= 4);
+    await env.start();
+    await env.createMember("quick-a", { config: { exit: 3 } });
+    const pod = await env.waitFor(pods, "quick-a", (found) => (container(found)?.restartCount ?? 0) >= 4);
     expect(statusOf(pod)["phase"]).toBe("Running");
-    const looping = await world.waitFor(pods, "quick-a", waitingFor("CrashLoopBackOff"));
+    const looping = await env.waitFor(pods, "quick-a", waitingFor("CrashLoopBackOff"));
     expect(container(looping)?.lastState).toHaveProperty("terminated.exitCode", 3);
     expect(container(looping)?.lastState?.["terminated"]?.["message"]).toContain("started with --config");
   });
 
   test("waits for a port that another program has, and names it", async () => {
-    await world.start();
-    const port = world.ports.port("quick-a metrics");
-    const stranger = createServer().listen(port, "127.0.0.1");
-    await once(stranger, "listening");
-    await world.createMember("quick-a");
-    const pod = await world.waitFor(pods, "quick-a", waitingFor("RunContainerError"));
+    await env.start();
+    const port = env.ports.port("quick-a metrics");
+    const otherProgram = createServer().listen(port, "127.0.0.1");
+    await once(otherProgram, "listening");
+    await env.createMember("quick-a");
+    const pod = await env.waitFor(pods, "quick-a", waitingFor("RunContainerError"));
     expect(messageOf(pod)).toBe(`port ${port} (metrics) is taken by another program`);
     expect(container(pod)?.restartCount).toBe(0);
-    stranger.close();
-    await world.waitFor(pods, "quick-a", ready);
+    otherProgram.close();
+    await env.waitFor(pods, "quick-a", ready);
   });
 
   test("is killed when its liveness probe fails", async () => {
-    await world.start();
+    await env.start();
     const livenessProbe = { httpGet: { path: "/healthz", port: "metrics" }, periodSeconds: 1, failureThreshold: 1 };
-    await world.createMember("quick-a", { container: { livenessProbe } });
-    await world.waitFor(pods, "quick-a", ready);
+    await env.createMember("quick-a", { container: { livenessProbe } });
+    await env.waitFor(pods, "quick-a", ready);
     writeFileSync(join(volume("quick-a"), "sick"), "");
-    const pod = await world.waitFor(pods, "quick-a", (found) => container(found)?.restartCount === 1);
+    const pod = await env.waitFor(pods, "quick-a", (found) => container(found)?.restartCount === 1);
     expect(container(pod)?.lastState).toHaveProperty("terminated.message", "ended by SIGKILL");
   });
 
   test("reports its exit and remains until its finalizers are removed", async () => {
-    await world.start();
-    await world.createMember("quick-a", { metadata: { finalizers: ["validatorswarm.io/identity"] } });
-    await world.waitFor(pods, "quick-a", ready);
+    await env.startWithMember("quick-a", { metadata: { finalizers: ["validatorswarm.io/identity"] } });
     const [pid] = startsOf("quick-a");
-    world.remove(pods, "quick-a");
-    const ended = await world.waitFor(pods, "quick-a", (pod) => statusOf(pod)["phase"] === "Succeeded");
+    env.remove(pods, "quick-a");
+    const ended = await env.waitFor(pods, "quick-a", (pod) => statusOf(pod)["phase"] === "Succeeded");
     expect(container(ended)?.state).toHaveProperty("terminated.exitCode", 0);
     expect(identifyProcess(pid!)).toBeUndefined();
-    world.patch(pods, "quick-a", { metadata: { finalizers: [] } });
-    await world.waitFor(pods, "quick-a", (pod) => pod === undefined);
+    env.patch(pods, "quick-a", { metadata: { finalizers: [] } });
+    await env.waitFor(pods, "quick-a", (pod) => pod === undefined);
     expect(existsSync(volume("quick-a"))).toBe(true);
   });
 
   test("that ignores SIGTERM is killed after its grace period", async () => {
-    await world.start();
-    await world.createMember("quick-a", {
+    await env.startWithMember("quick-a", {
       config: { stubborn: true },
       spec: { terminationGracePeriodSeconds: 1 },
       metadata: { finalizers: ["validatorswarm.io/identity"] },
     });
-    await world.waitFor(pods, "quick-a", ready);
-    world.remove(pods, "quick-a");
-    const ended = await world.waitFor(pods, "quick-a", (pod) => statusOf(pod)["phase"] === "Failed");
+    env.remove(pods, "quick-a");
+    const ended = await env.waitFor(pods, "quick-a", (pod) => statusOf(pod)["phase"] === "Failed");
     expect(container(ended)?.state).toHaveProperty("terminated.exitCode", 137);
   });
 
   test("force-deleted and recreated never shares the volume with its predecessor", async () => {
-    await world.start();
-    await world.createMember("quick-a", { config: { stubborn: true } });
-    await world.waitFor(pods, "quick-a", ready);
+    await env.startWithMember("quick-a", { config: { stubborn: true } });
     const [pid] = startsOf("quick-a");
-    world.remove(pods, "quick-a");
-    await world.createMember("quick-a");
-    await world.waitFor(pods, "quick-a", ready);
+    env.remove(pods, "quick-a");
+    await env.createMember("quick-a");
+    await env.waitFor(pods, "quick-a", ready);
     expect(identifyProcess(pid!)).toBeUndefined();
     expect(startsOf("quick-a")).toHaveLength(2);
     expect(existsSync(join(volume("quick-a"), "two"))).toBe(false);
   });
 
   test("waits for a volume that another pod holds", async () => {
-    await world.start();
-    await world.createMember("quick-a");
-    await world.waitFor(pods, "quick-a", ready);
+    await env.startWithMember("quick-a");
     const volumes = [
       { name: "data", persistentVolumeClaim: { claimName: "quick-a" } },
       { name: "config", configMap: { name: "quick-b" } },
     ];
-    await world.createMember("quick-b", { spec: { volumes } });
-    const waits = await world.waitFor(pods, "quick-b", (pod) => messageOf(pod).includes("another pod"));
+    await env.createMember("quick-b", { spec: { volumes } });
+    const waits = await env.waitFor(pods, "quick-b", (pod) => messageOf(pod).includes("another pod"));
     expect(messageOf(waits)).toBe("another pod is on the volume default/quick-a");
-    world.remove(pods, "quick-a");
-    await world.waitFor(pods, "quick-b", ready);
+    env.remove(pods, "quick-a");
+    await env.waitFor(pods, "quick-b", ready);
     expect(startsOf("quick-a")).toHaveLength(2);
     expect(existsSync(join(volume("quick-a"), "two"))).toBe(false);
   });
@@ -182,17 +168,17 @@ describe("a pod", () => {
       "there is no bundle sha256:0000",
     ],
     ["two containers", { spec: { containers: [] } }, "CreateContainerConfigError", "must be exactly one"],
-  ])("reports the problem with %s", async (_, how, reason, words) => {
-    await world.start();
-    await world.createMember("quick-a", how);
-    const pod = await world.waitFor(pods, "quick-a", waitingFor(reason));
-    expect(messageOf(pod)).toContain(words);
+  ])("reports the problem with %s", async (_, options, reason, message) => {
+    await env.start();
+    await env.createMember("quick-a", options);
+    const pod = await env.waitFor(pods, "quick-a", waitingFor(reason));
+    expect(messageOf(pod)).toContain(message);
   });
 
   test("reports node counts when it is unschedulable", async () => {
-    await world.start();
-    await world.createMember("quick-a", { spec: { nodeSelector: { "topology.kubernetes.io/region": "mars" } } });
-    const pod = await world.waitFor(pods, "quick-a", (found) =>
+    await env.start();
+    await env.createMember("quick-a", { spec: { nodeSelector: { "topology.kubernetes.io/region": "mars" } } });
+    const pod = await env.waitFor(pods, "quick-a", (found) =>
       JSON.stringify(statusOf(found)).includes("0/1 nodes are available"),
     );
     expect(JSON.stringify(statusOf(pod))).toContain("1 have not the labels topology.kubernetes.io/region=mars");
@@ -200,28 +186,26 @@ describe("a pod", () => {
   });
 
   test("that never ran reports termination when deleted", async () => {
-    await world.start();
+    await env.start();
     const metadata = { finalizers: ["validatorswarm.io/identity"] };
-    await world.createMember("quick-a", {
+    await env.createMember("quick-a", {
       metadata,
       spec: { nodeSelector: { "topology.kubernetes.io/region": "mars" } },
     });
-    await world.waitFor(pods, "quick-a", (pod) => statusOf(pod)["phase"] === "Pending");
-    world.remove(pods, "quick-a");
-    const pod = await world.waitFor(pods, "quick-a", (found) => statusOf(found)["phase"] === "Failed");
+    await env.waitFor(pods, "quick-a", (pod) => statusOf(pod)["phase"] === "Pending");
+    env.remove(pods, "quick-a");
+    const pod = await env.waitFor(pods, "quick-a", (found) => statusOf(found)["phase"] === "Failed");
     expect(container(pod)?.state).toHaveProperty("terminated.message", "it never ran");
   });
 });
 
 describe("a kubelet that starts again", () => {
   test("runs the pods of the API again, and counts that as a restart", async () => {
-    const first = await world.start();
-    await world.createMember("quick-a");
-    await world.waitFor(pods, "quick-a", ready);
+    const first = await env.startWithMember("quick-a");
     await first.close();
     expect(identifyProcess(startsOf("quick-a")[0]!)).toBeUndefined();
-    await world.start();
-    const pod = await world.waitFor(pods, "quick-a", (found) => ready(found) && container(found)?.restartCount === 1);
+    await env.start();
+    const pod = await env.waitFor(pods, "quick-a", (found) => ready(found) && container(found)?.restartCount === 1);
     expect(container(pod)?.lastState).toHaveProperty("terminated.reason", "ContainerStatusUnknown");
     expect(existsSync(join(volume("quick-a"), "two"))).toBe(false);
   });
@@ -229,17 +213,17 @@ describe("a kubelet that starts again", () => {
 
 describe("a kubelet that is killed", () => {
   test("leaves no process running, and the next one restarts all pods", async () => {
-    const server = world.fixture.server.config.getCurrentCluster()?.server ?? "";
-    const first = spawn(process.execPath, [operator, world.directory, server, String(world.ports.base)], {
+    const server = env.fixture.server.config.getCurrentCluster()?.server ?? "";
+    const first = spawn(process.execPath, [kubeletProcess, env.directory, server, String(env.ports.base)], {
       stdio: ["ignore", "inherit", "inherit"],
     });
-    await world.createMember("quick-a", { config: { stubborn: true } });
-    await world.waitFor(pods, "quick-a", ready);
+    await env.createMember("quick-a", { config: { stubborn: true } });
+    await env.waitFor(pods, "quick-a", ready);
     const [pid] = startsOf("quick-a");
     first.kill("SIGKILL");
     await once(first, "exit");
-    await world.start();
-    await world.waitFor(pods, "quick-a", (pod) => ready(pod) && container(pod)?.restartCount === 1);
+    await env.start();
+    await env.waitFor(pods, "quick-a", (pod) => ready(pod) && container(pod)?.restartCount === 1);
     expect(identifyProcess(pid!)).toBeUndefined();
     expect(existsSync(join(volume("quick-a"), "two"))).toBe(false);
   });
@@ -247,25 +231,21 @@ describe("a kubelet that is killed", () => {
 
 describe("an API that fails", () => {
   test("receives all status updates once it recovers", async () => {
-    await world.start();
-    await world.createMember("quick-a");
-    await world.waitFor(pods, "quick-a", ready);
-    const { server } = world.fixture;
+    await env.startWithMember("quick-a");
+    const { server } = env.fixture;
     server.inject("patch", { kind: "reset" });
     server.inject("patch", { kind: "status", status: 500 });
     server.inject("patch", { kind: "lost-answer" });
     server.dropWatches();
     process.kill(startsOf("quick-a")[0]!, "SIGKILL");
-    const pod = await world.waitFor(pods, "quick-a", (found) => ready(found) && container(found)?.restartCount === 1);
+    const pod = await env.waitFor(pods, "quick-a", (found) => ready(found) && container(found)?.restartCount === 1);
     expect(container(pod)?.lastState).toHaveProperty("terminated.exitCode", 137);
   });
 });
 
 describe("logs", () => {
   test("return the requested number of tail lines", async () => {
-    const kubelet = await world.start();
-    await world.createMember("quick-a");
-    await world.waitFor(pods, "quick-a", ready);
+    const kubelet = await env.startWithMember("quick-a");
     const { signal } = new AbortController();
     const pieces: Buffer[] = [];
     for await (const piece of kubelet.logs("default", "quick-a", { tailLines: 1, signal })!) pieces.push(piece);

@@ -18,8 +18,7 @@ import {
   statefulSets,
   validatorSwarms,
 } from "../../operator/kube/kinds.ts";
-import type { ListWatchTuning } from "../../operator/kube/list-watch.ts";
-import { keyOf, type ObjectKey, type StoredObject } from "../../operator/kube/objects.ts";
+import { keyOf, type ObjectKey, type StoredObject, type Kind } from "../../operator/kube/objects.ts";
 import { createWorkQueue, type RunResult } from "../../operator/kube/work-queue.ts";
 import type { Addresses } from "../addresses.ts";
 import type { Backoff } from "../backoff.ts";
@@ -55,8 +54,6 @@ export interface KubeletOptions {
   /** Called with a message for each problem that is reported nowhere else. */
   readonly onProblem: (message: string) => void;
   readonly backoff?: Backoff;
-  readonly logBytes?: number;
-  readonly tuning?: Partial<ListWatchTuning>;
 }
 
 export interface Kubelet {
@@ -154,7 +151,6 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     onObservation: (kind, observation) => {
       if (observation.kind === "failed") onProblem(`${kind.plural}: ${observation.failure.message}`);
     },
-    ...(options.tuning ? { tuning: options.tuning } : {}),
   });
   const { objects } = watched;
 
@@ -190,23 +186,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     onDue: (key) => queue.add(queueKey.pod(key)),
     onReleased: enqueueClaim,
     ...(options.backoff ? { backoff: options.backoff } : {}),
-    ...(options.logBytes === undefined ? {} : { logBytes: options.logBytes }),
   });
-
-  function keysOfPod(pod: StoredObject): readonly string[] {
-    const { namespace = "", ownerReferences = [] } = pod.metadata;
-    const owner = ownerReferences.find(
-      ({ controller, kind }) => controller === true && [deployments, statefulSets].some((each) => each.kind === kind),
-    );
-    return [
-      queueKey.pod(keyOf(pod)),
-      ...referencesOf(pod).claims.map(queueKey.claim),
-      ...(owner ? [queueKey.deployment(`${namespace}/${owner.name}`)] : []),
-      queueKey.budgets(pod),
-      queueKey.links(namespace, swarmOf(pod)),
-      ...(pod.metadata.deletionTimestamp === undefined ? [] : [queueKey.nodes]),
-    ];
-  }
 
   /** Reconciles a key. System errors, such as a full disk, cause a retry and do not stop the kubelet. */
   async function reconcileKey(key: string): Promise<RunResult> {
@@ -276,14 +256,25 @@ function dedupeMessages(report: (message: string) => void): (message: string) =>
   };
 }
 
+function keysOfPod(pod: StoredObject): readonly string[] {
+    const { namespace = "", ownerReferences = [] } = pod.metadata;
+    const owner = ownerReferences.find(
+      ({ controller, kind }) => controller === true && [deployments, statefulSets].some((each) => each.kind === kind),
+    );
+    return [
+      queueKey.pod(keyOf(pod)),
+      ...referencesOf(pod).claims.map(queueKey.claim),
+      ...(owner ? [queueKey.deployment(`${namespace}/${owner.name}`)] : []),
+      queueKey.budgets(pod),
+      queueKey.links(namespace, swarmOf(pod)),
+      ...(pod.metadata.deletionTimestamp === undefined ? [] : [queueKey.nodes]),
+    ];
+  }
+
 function isScheduled({ spec }: StoredObject): boolean {
   return typeof spec === "object" && spec !== null && "nodeName" in spec && spec.nodeName !== "";
 }
 
-function inNamespace(
-  objects: ObjectCache,
-  kind: typeof podKind,
-  namespace: string | undefined,
-): readonly StoredObject[] {
+function inNamespace(objects: ObjectCache, kind: Kind, namespace: string | undefined): readonly StoredObject[] {
   return objects.list(kind).filter(({ metadata }) => metadata.namespace === namespace);
 }

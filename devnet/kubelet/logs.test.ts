@@ -15,10 +15,8 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true }));
 
 async function read(tailLines?: number): Promise<string> {
-  const pieces: Buffer[] = [];
   const options = { signal: stop.signal, ...(tailLines === undefined ? {} : { tailLines }) };
-  for await (const piece of readLog(file, options)) pieces.push(piece);
-  return Buffer.concat(pieces).toString();
+  return Buffer.concat(await Array.fromAsync(readLog(file, options))).toString();
 }
 
 test("a missing log is empty", async () => {

@@ -50,19 +50,15 @@ async function* readChunks(
   signal: AbortSignal,
 ): AsyncGenerator<Buffer, void, void> {
   if (to <= from) return;
-  const handle = await open(file, "r").catch(() => undefined);
+  await using handle = await open(file, "r").catch(() => undefined);
   if (!handle) return;
-  try {
-    for (let at = from; at < to && !signal.aborted; ) {
+  for (let at = from; at < to && !signal.aborted; ) {
       const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, to - at));
       const { bytesRead } = await handle.read(buffer, 0, buffer.length, at);
       if (bytesRead === 0) return;
       at += bytesRead;
       yield buffer.subarray(0, bytesRead);
     }
-  } finally {
-    await handle.close();
-  }
 }
 
 /** Returns where the last lines begin, and how many of them are not in this file. */
@@ -72,9 +68,8 @@ async function startOfTail(
   lines: number,
 ): Promise<{ readonly offset: number; readonly missing: number }> {
   if (lines <= 0) return { offset: size, missing: 0 };
-  const handle = await open(file, "r").catch(() => undefined);
+  await using handle = await open(file, "r").catch(() => undefined);
   if (!handle) return { offset: 0, missing: lines };
-  try {
     let found = 0;
     for (let end = size; end > 0; ) {
       const start = Math.max(0, end - chunkBytes);
@@ -89,9 +84,6 @@ async function startOfTail(
       end = start;
     }
     return { offset: 0, missing: size === 0 ? lines : lines - found - 1 };
-  } finally {
-    await handle.close();
-  }
 }
 
 async function sizeOf(file: string): Promise<number> {

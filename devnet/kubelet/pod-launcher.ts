@@ -32,9 +32,7 @@ const systemErrorRetryMs = 5_000;
 export function createPodLauncher(options: PodLauncherOptions) {
   const { current, runtime, images, layout, clock, backoff, holders, processes, isClosing } = options;
 
-  /**
-   * Advances a pod; on a system error (no disk space, no file handles), the pod waits and its status gives the reason.
-   */
+  /** Advances a pod. After a system error (no disk space, no file handles) it waits, and its status says why. */
   async function tryAdvance(pod: StoredObject, run: PodState, alone: boolean): Promise<number> {
     try {
       return await advance(pod, run, alone);
@@ -63,13 +61,8 @@ export function createPodLauncher(options: PodLauncherOptions) {
 
     const placed = await current.schedulePod(pod, plan);
     run.unscheduled = placed.kind === "placed" ? "" : placed.kind === "asked" ? "being placed" : placed.message;
-    if (placed.kind !== "placed")
-      return setWaiting(
-        run,
-        "ContainerCreating",
-        "it has no node yet",
-        placed.kind === "unavailable" ? scheduleRetryMs : 0,
-      );
+    const retryMs = placed.kind === "unavailable" ? scheduleRetryMs : 0;
+    if (placed.kind !== "placed") return setWaiting(run, "ContainerCreating", "it has no node yet", retryMs);
     if (!alone) return setWaiting(run, "ContainerCreating", "an earlier pod of this name is still ending");
     if (run.crashedAt !== undefined) {
       const total = backoffDelayMs(backoff, run.failures);

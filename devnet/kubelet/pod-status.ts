@@ -33,14 +33,9 @@ export function buildPodStatus(facts: PodFacts, previous: unknown, nowMs: number
   const { state } = facts;
   const ready = facts.ready && state.kind === "running";
   const ran = state.kind !== "waiting" || facts.lastEnd !== undefined;
-  const phase =
-    state.kind === "terminated" && facts.final
-      ? state.end.exitCode === 0
-        ? "Succeeded"
-        : "Failed"
-      : ran
-        ? "Running"
-        : "Pending";
+  const activePhase = ran ? "Running" : "Pending";
+  const finalPhase = state.kind === "terminated" && state.end.exitCode === 0 ? "Succeeded" : "Failed";
+  const phase = state.kind === "terminated" && facts.final ? finalPhase : activePhase;
   const names = `[${facts.containerName}]`;
   const unready = {
     status: "False",
@@ -58,19 +53,8 @@ export function buildPodStatus(facts: PodFacts, previous: unknown, nowMs: number
     { type: "Ready", ...(ready ? { status: "True" } : unready) },
   ].map((condition) => ({ ...condition, lastTransitionTime: lastTransitionTimeOf(condition, previous) ?? now }));
   const address = facts.unscheduled === "" ? "127.0.0.1" : null;
-  return {
-    phase,
-    conditions,
-    hostIP: address,
-    podIP: address,
-    podIPs: address === null ? null : [{ ip: address }],
-    startTime: facts.unscheduled === "" ? textAt(previous, "startTime") || now : null,
-    // A pod that ended without ever having a node also reports that its container does not run.
-    containerStatuses:
-      facts.unscheduled === "" || facts.final
-        ? [
-            {
-              name: facts.containerName,
+  const container = {
+  name: facts.containerName,
               image: facts.image,
               imageID: facts.imageId,
               ready,
@@ -79,9 +63,16 @@ export function buildPodStatus(facts: PodFacts, previous: unknown, nowMs: number
               state: stateOf(state),
               ...(facts.lastEnd ? { lastState: { terminated: facts.lastEnd } } : {}),
               ...(state.kind === "running" ? { containerID: `process://${state.pid}` } : {}),
-            },
-          ]
-        : null,
+  };
+  return {
+    phase,
+    conditions,
+    hostIP: address,
+    podIP: address,
+    podIPs: address === null ? null : [{ ip: address }],
+    startTime: facts.unscheduled === "" ? textAt(previous, "startTime") || now : null,
+    // A pod that ended without ever having a node also reports that its container does not run.
+    containerStatuses: facts.unscheduled === "" || facts.final ? [container] : null,
   };
 }
 

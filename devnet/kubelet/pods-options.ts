@@ -39,5 +39,4 @@ export interface PodsOptions {
   /** Called when no pod has this claim any more. */
   readonly onReleased: (claim: ObjectKey) => void;
   readonly backoff?: Backoff;
-  readonly logBytes?: number;
 }

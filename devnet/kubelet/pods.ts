@@ -32,7 +32,7 @@ export function createPods(options: PodsOptions): Pods {
   const { current, layout, writes, clock, backoff = defaultBackoff } = options;
   const holders = createVolumeLocks(options.onReleased);
   const processes = createProcesses({ ...options, backoff, holders });
-  const { runs, end } = processes;
+  const { runs, terminate } = processes;
   let closing = false;
   const launcher = createPodLauncher({ ...options, backoff, holders, processes, isClosing: () => closing });
 
@@ -40,7 +40,7 @@ export function createPods(options: PodsOptions): Pods {
   function terminatePredecessors(key: ObjectKey, uid: string | undefined): boolean {
     const predecessors = [...runs.values()].filter((run) => run.key === key && run.uid !== uid);
     for (const run of predecessors) {
-      end(run, run.termination?.graceMs ?? orphanGraceMs);
+      terminate(run, run.termination?.graceMs ?? orphanGraceMs);
       if (run.termination?.complete) runs.delete(run.uid);
     }
     return predecessors.every((run) => run.termination?.complete);
@@ -60,7 +60,7 @@ export function createPods(options: PodsOptions): Pods {
     runs.set(run.uid, run);
 
     const afterMs = deleting || launcher.isFinal(run) ? 0 : await launcher.advance(pod, run, alone);
-    if (deleting) end(run, gracePeriodMsOf(pod));
+    if (deleting) terminate(run, gracePeriodMsOf(pod));
     // A closing kubelet leaves the status at "running", so that the next one runs the pod again.
     if (closing) return { kind: "done" };
     const statusResult = await updateStatus(pod, run);
@@ -81,12 +81,8 @@ export function createPods(options: PodsOptions): Pods {
   async function updateStatus(pod: StoredObject, run: PodState): Promise<"updated" | "gone" | "later"> {
     const reading = readPod(pod);
     const { name, image } = reading.kind === "pod" ? reading.plan.container : { name: "", image: "" };
-    const facts = {
-      ...run,
-      containerName: name,
-      image,
-      lastEnd: run.state.kind === "terminated" ? undefined : run.lastEnd,
-    };
+    const lastEnd = run.state.kind === "terminated" ? undefined : run.lastEnd;
+    const facts = { ...run, containerName: name, image, lastEnd };
     const status = buildPodStatus(facts, run.lastStatus ?? pod["status"], clock.wall());
     if (run.lastStatus && JSON.stringify(run.lastStatus) === JSON.stringify(status)) return "updated";
     const written = await writes.status(podKind, pod, status);

@@ -7,8 +7,6 @@ export interface ProbeOptions {
   readonly probe: ProbeSpec;
   readonly port: number;
   readonly clock: Clock;
-  /** Longest interval between probes until the verdict first changes, ms. */
-  readonly eagerMs?: number;
   readonly initially: boolean;
   /**
    * Called when the verdict changes, with the last response as `why`. While the probe fails it is also called when the
@@ -30,10 +28,12 @@ interface ProbeResult {
 
 const maxBodyChars = 200;
 const minReportIntervalMs = 5_000;
+/** Longest interval between probes until the verdict first changes, ms. */
+const eagerMs = 200;
 
 /** Starts a probe. The verdict changes after `successThreshold` or `failureThreshold` equal answers in a row. */
 export function startProbe(options: ProbeOptions): Probe {
-  const { probe, port, clock, initially, onVerdict, eagerMs = 200 } = options;
+  const { probe, port, clock, initially, onVerdict } = options;
   // One connection is kept open, since one for each probe would flood 127.0.0.1.
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   let verdict = initially;
@@ -88,11 +88,9 @@ export function startProbe(options: ProbeOptions): Probe {
 
 function probeOnce({ httpGet, timeoutSeconds }: ProbeSpec, port: number, agent: Agent): Promise<ProbeResult> {
   const { promise, resolve } = Promise.withResolvers<ProbeResult>();
-  const request = get({ host: "127.0.0.1", port, path: httpGet.path, agent, timeout: timeoutSeconds * 1_000 });
-  const timeout = setTimeout(
-    () => request.destroy(new Error(`no answer in ${timeoutSeconds} s`)),
-    timeoutSeconds * 1_000,
-  );
+  const timeoutMs = timeoutSeconds * 1_000;
+  const request = get({ host: "127.0.0.1", port, path: httpGet.path, agent, timeout: timeoutMs });
+  const timeout = setTimeout(() => request.destroy(new Error(`no answer in ${timeoutSeconds} s`)), timeoutMs);
   const settle = (reply: ProbeResult) => {
     clearTimeout(timeout);
     resolve(reply);

@@ -14,7 +14,7 @@ import type { PodsOptions } from "./pods-options.ts";
 import { toTerminatedState, unknownTerminatedState } from "./terminated-state.ts";
 import type { VolumeLocks } from "./volume-locks.ts";
 
-export interface ProcessesOptions extends Pick<PodsOptions, "runtime" | "clock" | "onDue" | "logBytes"> {
+export interface ProcessesOptions extends Pick<PodsOptions, "runtime" | "clock" | "onDue"> {
   readonly backoff: Backoff;
   readonly holders: Pick<VolumeLocks, "release">;
 }
@@ -23,6 +23,13 @@ export type Processes = ReturnType<typeof createProcesses>;
 
 /** Log lines that explain why a process failed. */
 const logTailLines = 4;
+
+function stopProbes(run: PodState): void {
+    for (const { stop } of run.probes) stop();
+    run.probes = [];
+    run.ready = false;
+    run.unreadyWhy = "";
+  }
 
 export function createProcesses(options: ProcessesOptions) {
   const { runtime, clock, backoff, holders, onDue } = options;
@@ -88,7 +95,6 @@ export function createProcesses(options: ProcessesOptions) {
       logFile: run.log,
       restart: false,
       ...(memory === undefined ? {} : { memoryBytes: Number(memory / 1_000_000n) }),
-      ...(options.logBytes === undefined ? {} : { logBytes: options.logBytes }),
     });
     const process = runtime.observe(run.process);
     // Without a pid the process could not be started; its end is reported by the runtime.
@@ -111,18 +117,11 @@ export function createProcesses(options: ProcessesOptions) {
     if (run.state.kind === "running") runtime.signal(run.process, "SIGKILL");
   }
 
-  function stopProbes(run: PodState): void {
-    for (const { stop } of run.probes) stop();
-    run.probes = [];
-    run.ready = false;
-    run.unreadyWhy = "";
-  }
-
   return {
     runs,
     start,
     kill,
-    end: terminate,
+    terminate,
     async close(graceMs?: number) {
       stopWatching();
       for (const run of runs.values()) stopProbes(run);

@@ -6,60 +6,52 @@ import { configMaps, persistentVolumeClaims, pods } from "../../operator/kube/ki
 import type { StoredObject } from "../../operator/kube/objects.ts";
 import { statusReply } from "../../operator/kube/testing/object-storage.ts";
 import { identifyProcess } from "../process-identity.ts";
-import { isReady } from "./pod-status.ts";
-import { createKubeletFixture, type KubeletFixture, labelsOf, statusOf } from "./testing/kubelet-fixture.ts";
+import { createKubeletFixture, type KubeletFixture, labelsOf, statusOf, ready } from "./testing/kubelet-fixture.ts";
 import { markerFile } from "./volume-claims.ts";
 
-let world: KubeletFixture;
+let env: KubeletFixture;
 beforeEach(async () => {
-  world = await createKubeletFixture();
+  env = await createKubeletFixture();
 });
-afterEach(() => world[Symbol.asyncDispose]());
+afterEach(() => env[Symbol.asyncDispose]());
 
-const folder = () => join(world.directory, "quick", "volumes");
+const folder = () => join(env.directory, "quick", "volumes");
 const volume = (name: string) => join(folder(), name);
-const ready = (pod: StoredObject | undefined) => isReady(pod?.["status"]);
+const mentions = (text: string) => (pod: StoredObject | undefined) => JSON.stringify(statusOf(pod)).includes(text);
 const phase = (wanted: string) => (claim: StoredObject | undefined) => statusOf(claim)["phase"] === wanted;
-const pidOf = (name: string) =>
-  Number(
-    readFileSync(join(volume(name), "starts"), "utf8")
-      .trim()
-      .split("\n")
-      .at(-1),
-  );
+function pidOf(name: string): number {
+const starts = readFileSync(join(volume(name), "starts"), "utf8");
+return Number(starts.trim().split("\n").at(-1));
+}
 const isRunning = (pid: number) => identifyProcess(pid) !== undefined;
 
-async function running(): Promise<number> {
-  await world.start();
-  await world.createMember("quick-a");
-  await world.waitFor(pods, "quick-a", ready);
+async function startMember(): Promise<number> {
+  await env.startWithMember("quick-a");
   return pidOf("quick-a");
 }
 
 /** Expects that the claim is lost, and that its process ends and is not started again. */
 async function expectLost(pid: number): Promise<void> {
-  await world.waitFor(persistentVolumeClaims, "quick-a", phase("Lost"));
-  const pod = await world.waitFor(pods, "quick-a", (found) => JSON.stringify(statusOf(found)).includes("waiting"));
+  await env.waitFor(persistentVolumeClaims, "quick-a", phase("Lost"));
+  const pod = await env.waitFor(pods, "quick-a", mentions("waiting"));
   expect(ready(pod)).toBe(false);
   expect(isRunning(pid)).toBe(false);
-  const stuck = await world.waitFor(pods, "quick-a", (found) =>
-    JSON.stringify(statusOf(found)).includes('persistentvolumeclaim \\"quick-a\\": '),
-  );
+  const stuck = await env.waitFor(pods, "quick-a", mentions('persistentvolumeclaim \\"quick-a\\": '));
   expect(JSON.stringify(statusOf(stuck))).toContain('"reason":"ContainerCreating"');
 }
 
 describe("a new volume", () => {
   test("is durable once its claim is bound, because a missing one is lost permanently", async () => {
-    const unsynced = await watchSyncs(world.directory);
-    await world.start();
-    await world.createMember("quick-a");
-    await world.waitFor(persistentVolumeClaims, "quick-a", phase("Bound"));
+    const unsynced = await watchSyncs(env.directory);
+    await env.start();
+    await env.createMember("quick-a");
+    await env.waitFor(persistentVolumeClaims, "quick-a", phase("Bound"));
     const needed = ["quick", "quick/volumes", "quick/volumes/quick-a", `quick/volumes/quick-a/${markerFile}`];
     expect(unsynced().filter((path) => needed.includes(path))).toEqual([]);
   });
 
   test("is not used before the API records the binding", async () => {
-    const { server } = world.fixture;
+    const { server } = env.fixture;
     let open = false;
     const refused = Promise.withResolvers<void>();
     server.admission(({ resource }, body) => {
@@ -67,137 +59,127 @@ describe("a new volume", () => {
       refused.resolve();
       return statusReply(500, "InternalError", "no");
     });
-    await world.start();
-    await world.createMember("quick-a");
+    await env.start();
+    await env.createMember("quick-a");
     await refused.promise;
-    const waits = (pod: StoredObject | undefined) => JSON.stringify(statusOf(pod)).includes("it is not bound yet");
-    expect(waits(await world.waitFor(pods, "quick-a", (pod) => waits(pod) || ready(pod)))).toBe(true);
+    const waits = mentions("it is not bound yet");
+    expect(waits(await env.waitFor(pods, "quick-a", (pod) => waits(pod) || ready(pod)))).toBe(true);
     expect(existsSync(volume("quick-a"))).toBe(true);
     expect(existsSync(join(volume("quick-a"), "starts"))).toBe(false);
     open = true;
-    await world.waitFor(pods, "quick-a", ready);
+    await env.waitFor(pods, "quick-a", ready);
   });
 });
 
 describe("a volume", () => {
   test("that disappears under its process is lost at once, and the process ends", async () => {
-    const pid = await running();
+    const pid = await startMember();
     rmSync(volume("quick-a"), { recursive: true });
     await expectLost(pid);
     expect(existsSync(volume("quick-a"))).toBe(false);
   });
 
   test("that is replaced by a copy of itself is lost: the copy has the keys, too", async () => {
-    const pid = await running();
-    cpSync(volume("quick-a"), join(world.directory, "copy"), { recursive: true });
-    renameSync(volume("quick-a"), join(world.directory, "original"));
-    renameSync(join(world.directory, "copy"), volume("quick-a"));
+    const pid = await startMember();
+    cpSync(volume("quick-a"), join(env.directory, "copy"), { recursive: true });
+    renameSync(volume("quick-a"), join(env.directory, "original"));
+    renameSync(join(env.directory, "copy"), volume("quick-a"));
     await expectLost(pid);
   });
 
   test("whose parent directory is deleted is lost", async () => {
-    const pid = await running();
-    renameSync(folder(), join(world.directory, "elsewhere"));
+    const pid = await startMember();
+    renameSync(folder(), join(env.directory, "elsewhere"));
     await expectLost(pid);
   });
 
   test("that was lost stays lost after its directory returns or the kubelet restarts", async () => {
-    const kubelet = await world.start();
-    await world.createMember("quick-a");
-    await world.waitFor(pods, "quick-a", ready);
-    const away = join(world.directory, "away");
+    const kubelet = await env.startWithMember("quick-a");
+    const away = join(env.directory, "away");
     renameSync(volume("quick-a"), away);
-    await world.waitFor(persistentVolumeClaims, "quick-a", phase("Lost"));
+    await env.waitFor(persistentVolumeClaims, "quick-a", phase("Lost"));
     renameSync(away, volume("quick-a"));
     await kubelet.close();
-    await world.start();
-    const pod = await world.waitFor(pods, "quick-a", (found) =>
-      JSON.stringify(statusOf(found)).includes("lost before"),
-    );
+    await env.start();
+    const pod = await env.waitFor(pods, "quick-a", mentions("lost before"));
     expect(ready(pod)).toBe(false);
-    expect(statusOf(world.get(persistentVolumeClaims, "quick-a"))["phase"]).toBe("Lost");
+    expect(statusOf(env.get(persistentVolumeClaims, "quick-a"))["phase"]).toBe("Lost");
   });
 
   test("swapped while the kubelet was down is detected by its marker", async () => {
-    const kubelet = await world.start();
-    await world.createMember("quick-a");
-    await world.waitFor(pods, "quick-a", ready);
+    const kubelet = await env.startWithMember("quick-a");
     await kubelet.close();
     writeFileSync(join(volume("quick-a"), markerFile), "another-uid\n");
-    await world.start();
-    await world.waitFor(persistentVolumeClaims, "quick-a", phase("Lost"));
-    expect(world.problems.join()).toContain("belongs to another claim");
+    await env.start();
+    await env.waitFor(persistentVolumeClaims, "quick-a", phase("Lost"));
+    expect(env.problems.join()).toContain("belongs to another claim");
   });
 
   test("is reused after a restart if it is unchanged", async () => {
-    const kubelet = await world.start();
-    await world.createMember("quick-a");
-    await world.waitFor(pods, "quick-a", ready);
+    const kubelet = await env.startWithMember("quick-a");
     writeFileSync(join(volume("quick-a"), "kept"), "");
     await kubelet.close();
-    await world.start();
-    await world.waitFor(pods, "quick-a", (pod) => ready(pod) && JSON.stringify(statusOf(pod)).includes("lastState"));
+    await env.start();
+    await env.waitFor(pods, "quick-a", (pod) => ready(pod) && JSON.stringify(statusOf(pod)).includes("lastState"));
     expect(existsSync(join(volume("quick-a"), "kept"))).toBe(true);
   });
 
   test("neither adopts nor deletes an existing directory of its name", async () => {
     mkdirSync(volume("quick-a"), { recursive: true });
     writeFileSync(join(volume("quick-a"), "precious"), "");
-    await world.start();
-    await world.createMember("quick-a");
-    await world.waitFor(pods, "quick-a", ready);
+    await env.startWithMember("quick-a");
     expect(existsSync(join(volume("quick-a"), "precious"))).toBe(false);
-    const { uid } = world.get(persistentVolumeClaims, "quick-a")!.metadata;
+    const { uid } = env.get(persistentVolumeClaims, "quick-a")!.metadata;
     expect(existsSync(join(folder(), `quick-a.set-aside-for-${uid}`, "precious"))).toBe(true);
   });
 
   test("is deleted with its claim, but not while a pod uses it", async () => {
-    await running();
-    world.remove(persistentVolumeClaims, "quick-a");
-    await world.waitFor(persistentVolumeClaims, "quick-a", (claim) => claim?.metadata.deletionTimestamp !== undefined);
-    world.patch(pods, "quick-a", { metadata: { annotations: { looked: "again" } } });
+    await startMember();
+    env.remove(persistentVolumeClaims, "quick-a");
+    await env.waitFor(persistentVolumeClaims, "quick-a", (claim) => claim?.metadata.deletionTimestamp !== undefined);
+    env.patch(pods, "quick-a", { metadata: { annotations: { looked: "again" } } });
     expect(existsSync(volume("quick-a"))).toBe(true);
     expect(isRunning(pidOf("quick-a"))).toBe(true);
-    world.remove(pods, "quick-a");
-    await world.waitFor(persistentVolumeClaims, "quick-a", (claim) => claim === undefined);
+    env.remove(pods, "quick-a");
+    await env.waitFor(persistentVolumeClaims, "quick-a", (claim) => claim === undefined);
     expect(existsSync(volume("quick-a"))).toBe(false);
   });
 
   test("with a name that is unsafe in a path is rejected", async () => {
-    await world.start();
-    world.put(persistentVolumeClaims, { metadata: { name: "..", labels: labelsOf("..") }, spec: {} });
-    await expect.poll(() => world.problems.join()).toContain('".." cannot be part of a path');
-    expect(statusOf(world.get(persistentVolumeClaims, ".."))).toEqual({});
+    await env.start();
+    env.put(persistentVolumeClaims, { metadata: { name: "..", labels: labelsOf("..") }, spec: {} });
+    await expect.poll(() => env.problems.join()).toContain('".." cannot be part of a path');
+    expect(statusOf(env.get(persistentVolumeClaims, ".."))).toEqual({});
   });
 });
 
 describe("files of a pod", () => {
   test("are deleted with it, even if it was deleted while the kubelet was down", async () => {
-    const kubelet = await world.start();
-    await world.createMember("quick-a");
-    await world.createMember("quick-b");
-    for (const name of ["quick-a", "quick-b"]) await world.waitFor(pods, name, ready);
-    const files = join(world.directory, "pods", "default");
-    world.remove(pods, "quick-a");
+    const kubelet = await env.start();
+    await env.createMember("quick-a");
+    await env.createMember("quick-b");
+    for (const name of ["quick-a", "quick-b"]) await env.waitFor(pods, name, ready);
+    const files = join(env.directory, "pods", "default");
+    env.remove(pods, "quick-a");
     await expect.poll(() => readdirSync(files)).toEqual(["quick-b"]);
     await kubelet.close();
-    world.remove(pods, "quick-b");
-    await world.start();
+    env.remove(pods, "quick-b");
+    await env.start();
     expect(readdirSync(files)).toEqual([]);
   });
 
   test("follow the ConfigMap while the pod runs", async () => {
-    await running();
-    const file = join(world.directory, "pods", "default", "quick-a", "root", "etc", "validator", "extra.json");
-    world.patch(configMaps, "quick-a", { data: { "extra.json": "{}" } });
+    await startMember();
+    const file = join(env.directory, "pods", "default", "quick-a", "root", "etc", "validator", "extra.json");
+    env.patch(configMaps, "quick-a", { data: { "extra.json": "{}" } });
     await expect.poll(() => existsSync(file)).toBe(true);
-    world.patch(configMaps, "quick-a", { data: { "extra.json": null } });
+    env.patch(configMaps, "quick-a", { data: { "extra.json": null } });
     await expect.poll(() => existsSync(file)).toBe(false);
   });
 
   test("must exist before it starts", async () => {
-    await world.start();
-    await world.createMember("quick-a", {
+    await env.start();
+    await env.createMember("quick-a", {
       spec: {
         volumes: [
           { name: "data", persistentVolumeClaim: { claimName: "quick-a" } },
@@ -205,12 +187,10 @@ describe("files of a pod", () => {
         ],
       },
     });
-    await world.waitFor(pods, "quick-a", (pod) =>
-      JSON.stringify(statusOf(pod)).includes('configmap \\"later\\" not found'),
-    );
-    const port = world.ports.port("quick-a metrics");
+    await env.waitFor(pods, "quick-a", mentions('configmap \\"later\\" not found'));
+    const port = env.ports.port("quick-a metrics");
     const config = JSON.stringify({ dataDir: "var/lib/validator", port });
-    world.put(configMaps, { metadata: { name: "later" }, data: { "config.json": config } });
-    await world.waitFor(pods, "quick-a", ready);
+    env.put(configMaps, { metadata: { name: "later" }, data: { "config.json": config } });
+    await env.waitFor(pods, "quick-a", ready);
   });
 });

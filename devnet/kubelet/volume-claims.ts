@@ -37,8 +37,6 @@ export interface ClaimsOptions {
   readonly clock: Clock;
   /** Called when the claim's directory may have changed, so the claim must be reconciled again. */
   readonly onHint: (key: ObjectKey) => void;
-  /** Interval at which each directory is checked even without a notification from the system, ms. */
-  readonly pollMs?: number;
 }
 
 interface BoundVolume {
@@ -49,7 +47,10 @@ interface BoundVolume {
   lost: string;
 }
 
-export function createClaims({ layout, clock, onHint, pollMs = 5_000 }: ClaimsOptions): Claims {
+/** Interval at which each directory is checked even without a notification from the system, ms. */
+const pollMs = 5_000;
+
+export function createClaims({ layout, clock, onHint }: ClaimsOptions): Claims {
   const bound = new Map<ObjectKey, BoundVolume>();
   const watchers = new Map<string, FSWatcher>();
   let closed = false;

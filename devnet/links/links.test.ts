@@ -3,12 +3,13 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { createLinks, type Links } from "./links.ts";
 import { resetSocket } from "./proxy.ts";
+import { findFreePort } from "../../lib/testing/free-port.ts";
 
 /** A member with the bytes that it has received and its open connections. */
 interface Member {
   readonly server: Server;
   readonly port: number;
-  readonly heard: () => number;
+  readonly received: () => number;
   readonly sockets: Set<Socket>;
 }
 
@@ -23,9 +24,9 @@ beforeEach(async () => {
   links = createLinks();
   members = [];
   diallers = [];
-  a = await member();
-  b = await member();
-  const [ab, ba] = await Promise.all([freePort(), freePort()]);
+  a = await startMember();
+  b = await startMember();
+  const [ab, ba] = await Promise.all([findFreePort(), findFreePort()]);
   ports = { ab, ba };
   expect(
     await links.sync("swarm", [
@@ -43,33 +44,22 @@ afterEach(async () => {
   }
 });
 
-async function member(answer: (socket: Socket) => void = (socket) => void socket.resume()): Promise<Member> {
+async function startMember(answer: (socket: Socket) => void = (socket) => void socket.resume()): Promise<Member> {
   const sockets = new Set<Socket>();
-  let heard = 0;
+  let received = 0;
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     sockets.add(socket);
     socket.on("error", () => {});
     socket.once("close", () => sockets.delete(socket));
     socket.on("data", (bytes) => {
-      heard += bytes.length;
+      received += bytes.length;
     });
     answer(socket);
   });
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const made = { server, port: (server.address() as AddressInfo).port, heard: () => heard, sockets };
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const made = { server, port: (server.address() as AddressInfo).port, received: () => received, sockets };
   members.push(made);
   return made;
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, "close");
-  return port;
 }
 
 /** Connects to the proxy, which may still be connecting to the other side. */
@@ -141,8 +131,8 @@ describe("a healthy link", () => {
   });
 
   test("propagates back-pressure", async () => {
-    const stalled = await member((socket) => void socket.pause());
-    const port = await freePort();
+    const stalled = await startMember((socket) => void socket.pause());
+    const port = await findFreePort();
     await links.sync("other", [{ from: "c", to: "d", port, target: stalled.port }]);
     const near = await dial(port);
     const chunk = Buffer.alloc(1 << 20);
@@ -162,7 +152,7 @@ describe("a healthy link", () => {
   });
 
   test("follows its target, and closes with its group", async () => {
-    const moved = await member();
+    const moved = await startMember();
     await links.sync("swarm", [{ from: "a", to: "b", port: ports.ab, target: moved.port }]);
     await connectPair(ports.ab, moved);
     const gone = connect({ host: "127.0.0.1", port: ports.ba });
@@ -191,7 +181,7 @@ describe("a cut", () => {
     const before = links.sent("a", "b");
     links.cut("a", "b");
     await Promise.all([mine.near, mine.far, theirs.near, theirs.far].map(closed));
-    expect(b.heard()).toBe(6);
+    expect(b.received()).toBe(6);
 
     // Connections that the cut side opens fail at once.
     await dial(ports.ab).then(closed, () => {});
@@ -204,7 +194,7 @@ describe("a cut", () => {
     await receive(oneWay.far, 5);
     expect(oneWay.near.bytesRead).toBe(0);
     expect(links.sent("a", "b")).toBe(before);
-    expect(b.heard()).toBe(6);
+    expect(b.received()).toBe(6);
 
     links.heal();
     expect((await receive(oneWay.near, 17)).toString()).toBe("held by the proxy");
@@ -231,7 +221,7 @@ describe("a cut", () => {
       socket?.write("x");
       if (socket) await closed(socket);
     }
-    expect([a.heard(), b.heard(), links.sent("a", "b"), links.sent("b", "a")]).toEqual([0, 0, 0, 0]);
+    expect([a.received(), b.received(), links.sent("a", "b"), links.sent("b", "a")]).toEqual([0, 0, 0, 0]);
     expect(a.sockets.size + b.sockets.size).toBe(0);
   });
 });

@@ -6,7 +6,7 @@ import type { Socket } from "node:net";
 import type { Lane } from "./traffic-shaper.ts";
 
 /** Limit on bytes waiting out their delay: enough for 80 MB/s at 100 ms. */
-const defaultMaxQueuedBytes = 8 << 20;
+const maxQueuedBytes = 8 << 20;
 
 interface QueuedChunk {
   /** Undefined marks the end of the source. */
@@ -19,11 +19,10 @@ export interface PumpOptions {
   readonly source: Socket;
   readonly sink: Socket;
   readonly lane: Lane;
-  readonly maxQueuedBytes?: number;
 }
 
 /** Forwards bytes until the sink closes. The source must not have been read before. */
-export function pumpSocket({ source, sink, lane, maxQueuedBytes = defaultMaxQueuedBytes }: PumpOptions): void {
+export function pumpSocket({ source, sink, lane }: PumpOptions): void {
   let queue: QueuedChunk[] = [];
   let queued = 0;
   let timer: NodeJS.Timeout | undefined;

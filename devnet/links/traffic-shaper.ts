@@ -2,6 +2,7 @@
  * Traffic shaping for one direction (a lane) between two members, shared by all their connections. Each connection uses
  * two lanes, one for each direction.
  */
+import { createEmitter } from "../../lib/emitter.ts";
 
 /** Injected network faults; none when all fields are zero or false. */
 export interface LinkConditions {
@@ -36,16 +37,15 @@ const burstSeconds = 0.05;
 const minChunkBytes = 1_024;
 const maxChunkBytes = 65_536;
 
-/** Creates a lane; `now` returns monotonic milliseconds. */
-export function createLane(now: () => number = () => performance.now()): Lane {
-  const listeners = new Set<(conditions: LinkConditions) => void>();
+export function createLane(): Lane {
+const changes = createEmitter<[LinkConditions]>();
   let conditions = healthyLink;
   let sent = 0;
   let budget = 0;
-  let filledAt = now();
+  let filledAt = performance.now();
 
   function refill(): void {
-    const at = now();
+    const at = performance.now();
     const gained = ((at - filledAt) / 1_000) * conditions.bytesPerSecond;
     budget = Math.min(conditions.bytesPerSecond * burstSeconds, budget + gained);
     filledAt = at;
@@ -57,13 +57,10 @@ export function createLane(now: () => number = () => performance.now()): Lane {
       conditions = next;
       // The balance from the previous rate no longer applies.
       budget = 0;
-      filledAt = now();
-      for (const listener of [...listeners]) listener(next);
+      filledAt = performance.now();
+      changes.emit(next);
     },
-    onChange(listener) {
-      listeners.add(listener);
-      return () => void listeners.delete(listener);
-    },
+    onChange: changes.subscribe,
     tryConsume(bytes) {
       if (conditions.bytesPerSecond > 0) {
         refill();

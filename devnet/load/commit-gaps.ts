@@ -26,13 +26,8 @@ export function watchGaps(
     which.at = now;
   };
   const stop = devnet.view.state.watch((event) => {
-    if (
-      event.kind !== "seat" ||
-      !event.view.reachable ||
-      !event.view.status ||
-      (seats && !seats.includes(event.view.seat.name))
-    )
-      return;
+    if (event.kind !== "seat" || !event.view.reachable || !event.view.status) return;
+    if (seats && !seats.includes(event.view.seat.name)) return;
     recordHeight(progress.commit, event.view.status.finalizedHeight);
     recordHeight(progress.settlement, event.view.status.settledHeight);
   });

@@ -17,6 +17,7 @@ import {
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { Devnet } from "../devnet.ts";
+import type { ValidatorLink } from "../validator-link.ts";
 
 export interface Load {
   /** Messages acknowledged so far, by key in hexadecimal. */
@@ -123,10 +124,7 @@ async function fetchDirectory(target: LoadTarget) {
 }
 
 /** The acknowledged messages among `keys` that have not settled at one validator. */
-export async function findUnsettled(
-  link: Devnet["view"]["links"][number],
-  keys: readonly Uint8Array[],
-): Promise<Uint8Array[]> {
+export async function findUnsettled(link: ValidatorLink, keys: readonly Uint8Array[]): Promise<Uint8Array[]> {
   const missing: Uint8Array[] = [];
   for (const messageKey of keys) {
     const { state } = await link.settlement.getMessage({ institution: 0, messageKey });

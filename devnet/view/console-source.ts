@@ -42,10 +42,6 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
   const emit = (event: ConsoleEvent) => {
     for (const listener of listeners) listener(event);
   };
-  const pushBounded = <Item>(list: Item[], item: Item, max: number) => {
-    list.push(item);
-    if (list.length > max) list.shift();
-  };
   const addBlock = (block: Omit<ConsoleBlock, "interval">) => {
     if (blocks.some(({ height }) => height === block.height)) return;
     const before = blocks.find(({ height }) => height === block.height - 1);
@@ -93,14 +89,12 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
   const seatsTimer = setInterval(() => {
     for (const view of swarmView.state.seats())
       if (changed.delete(view.seat.name)) emit({ kind: "seat", seat: describeSeat(view) });
-  }, seatsIntervalMs);
-  seatsTimer.unref();
+  }, seatsIntervalMs).unref();
   const timer = setInterval(() => {
     const current = describeStats(swarmView, live);
     pushBounded(stats, current, historyLimits.stats);
     emit({ kind: "stats", stats: current });
-  }, statsIntervalMs);
-  timer.unref();
+  }, statsIntervalMs).unref();
 
   function snapshot(): ConsoleSnapshot {
     return {
@@ -128,6 +122,11 @@ export function createConsoleSource(opened: SwarmObserver, live: LiveStats): Clo
       for (const stop of stops) stop();
     },
   };
+}
+
+function pushBounded<Item>(list: Item[], item: Item, max: number): void {
+list.push(item);
+    if (list.length > max) list.shift();
 }
 
 function describeBlock({ height, view, time, block, messages }: SettledBlock): Omit<ConsoleBlock, "interval"> {

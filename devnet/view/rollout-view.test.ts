@@ -8,20 +8,11 @@ import { describeRollout, followShadows } from "./rollout-view.ts";
 const swarm = readQuickstart();
 
 const pair = { seat: "s-eu-0", blue: "s-eu-0-g1", green: "s-eu-0-g2", holder: "blue" };
+const seat = { name: "s-eu-0", region: "eu", power: 1, role: "validator", voting: "yes" };
 const statusWith = (rollout: object): ValidatorSwarmStatus =>
   statusSchema.parse({
     epoch: 7,
-    seats: [
-      {
-        name: "s-eu-0",
-        region: "eu",
-        power: 1,
-        role: "validator",
-        voting: "yes",
-        identity: "s-eu-0-g1",
-        generation: 1,
-      },
-    ],
+    seats: [{ ...seat, identity: "s-eu-0-g1", generation: 1 }],
     rollout: { revision: "new", updatedSeats: 0, updatedPower: 0, ...rollout },
   });
 const shadow: ConsoleShadow = { height: 9, root: "ab", blocks: 4, payments: 70, differsAt: null };

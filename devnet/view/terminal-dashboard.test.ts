@@ -70,12 +70,7 @@ test("the dashboard shows each region's seat, and which are down and why", () =>
   const state = createSeatTracker([seat("eu"), seat("us")]);
   state.recordStatus("s-eu-0", status({}));
   state.markUnreachable("s-us-0", "connection refused");
-  const endpoints = {
-    chainId: "",
-    gateway: "",
-    console: "http://127.0.0.1:7401",
-    seats: [],
-  };
+  const endpoints = { chainId: "", gateway: "", console: "http://127.0.0.1:7401", seats: [] };
   expect(renderDashboard({ state, endpoints }, stats).map(plain)).toEqual([
     "",
     "views 12   height 10, settled 9   blocks/s 2.0   finality p50 8.4 ms, p99 24 ms   payments/s 1235",

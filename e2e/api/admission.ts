@@ -1,4 +1,5 @@
 /** Tests the CRDs on a real API server: which objects it admits or rejects, and with which messages. */
+import assert from "node:assert/strict";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
@@ -8,7 +9,7 @@ import type { ApiFailure } from "../../operator/kube/api-client.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, numberAt, pathOf, textAt } from "../../operator/kube/objects.ts";
 import { scenario } from "../fixtures.ts";
-import { assertThat, bodyOf, installCrds, namespace, type Suite } from "./suite.ts";
+import { bodyOf, installCrds, namespace, type Suite } from "./suite.ts";
 
 const root = join(import.meta.dirname, "../..");
 const definitions = ["validatorswarms", "swarmcheckpoints"];
@@ -33,10 +34,10 @@ async function testCrdInstall(suite: Suite): Promise<string> {
     const wrong = arrayAt(found["status"], "conditions").filter(
       (each) => textAt(each, "type") === "NonStructuralSchema" && textAt(each, "status") === "True",
     );
-    assertThat(wrong.length === 0, `${plural} is not structural: ${JSON.stringify(wrong)}`);
+    assert(wrong.length === 0, `${plural} is not structural: ${JSON.stringify(wrong)}`);
     const bytes = statSync(join(root, `crds/${plural}.yaml`)).size;
     // Client-side apply copies the whole object into an annotation, whose size is limited.
-    assertThat(bytes < maxCrdBytes, `${plural} has ${bytes} bytes`);
+    assert(bytes < maxCrdBytes, `${plural} has ${bytes} bytes`);
     sizes.push(`${plural} ${(bytes / 1024).toFixed(0)} KiB`);
   }
   await suite.kubectl(["apply", "--dry-run=server", "-f", join(root, "crds")]);
@@ -50,10 +51,10 @@ async function testIdempotentApply(suite: Suite): Promise<string> {
   await suite.kubectl(["apply", "-n", namespace, ...all]);
   const again = (await suite.kubectl(["apply", "-n", namespace, ...all])).trim().split("\n");
   const changed = again.filter((line) => !line.endsWith(" unchanged"));
-  assertThat(changed.length === 0, changed.join("; "));
+  assert(changed.length === 0, changed.join("; "));
   const { metadata, spec } = bodyOf(await suite.send("GET", pathOf(validatorSwarms, namespace, "quickstart")));
-  assertThat(generationOf({ metadata }) === 1, `generation ${generationOf({ metadata })}`);
-  assertThat(isRecord(spec) && isRecord(spec["storage"]), "the server filled in no defaults");
+  assert(generationOf({ metadata }) === 1, `generation ${generationOf({ metadata })}`);
+  assert(isRecord(spec) && isRecord(spec["storage"]), "the server filled in no defaults");
   await suite.kubectl(["delete", "-n", namespace, ...all]);
   return `${again.length} objects of ${files.join(", ")}`;
 }
@@ -65,7 +66,7 @@ async function testInvalidSpecs(suite: Suite): Promise<string> {
     const problem = await checkRejection(suite, each);
     if (problem !== "") wrong.push(`${each.name}: ${problem}`);
   }
-  assertThat(wrong.length === 0, `${wrong.length} of ${schema.length}:\n${wrong.join("\n")}`);
+  assert(wrong.length === 0, `${wrong.length} of ${schema.length}:\n${wrong.join("\n")}`);
   const changes = schema.filter(({ before }) => before !== undefined).length;
   return `${schema.length} refused, ${changes} of them changes; ${schema.filter(({ server }) => server === undefined).length} by rules of ours, word for word`;
 }
@@ -112,7 +113,7 @@ async function testPlannerSpecsAdmitted(suite: Suite): Promise<string> {
   for (const each of planner) {
     const query = { fieldValidation: "Strict", dryRun: "All" };
     const answer = await suite.send("POST", pathOf(validatorSwarms, namespace), withEdits(quickstart, each.set), query);
-    assertThat(answer.kind === "ok", `${each.name} is refused: ${JSON.stringify(answer)}`);
+    assert(answer.kind === "ok", `${each.name} is refused: ${JSON.stringify(answer)}`);
   }
   return `${planner.length} admitted`;
 }
@@ -122,18 +123,18 @@ async function testKubectlIntegration(suite: Suite): Promise<string> {
   const one = pathOf(validatorSwarms, namespace, "quickstart");
   const patched = await writeStatus(suite, 4);
   const scale = bodyOf(await suite.send("GET", `${one}/scale`));
-  assertThat(isRecord(scale["spec"]) && scale["spec"]["replicas"] === 4, JSON.stringify(scale));
-  assertThat(textAt(scale["status"], "selector") === "app.kubernetes.io/instance=quickstart", JSON.stringify(scale));
+  assert(isRecord(scale["spec"]) && scale["spec"]["replicas"] === 4, JSON.stringify(scale));
+  assert(textAt(scale["status"], "selector") === "app.kubernetes.io/instance=quickstart", JSON.stringify(scale));
 
   const columns = (await suite.kubectl(["get", "-n", namespace, "vsw"])).split("\n")[0]?.trim().split(/\s+/) ?? [];
   const wanted = ["NAME", "READY", "STATUS", "SEATS", "DESIRED", "POWER", "TOTAL", "MAY-FAIL", "EPOCH", "AGE"];
-  assertThat(JSON.stringify(columns) === JSON.stringify(wanted), `columns ${columns.join(" ")}`);
-  assertThat(/quickstart/.test(await suite.kubectl(["get", "-n", namespace, "swarms"])), "not in its category");
+  assert(JSON.stringify(columns) === JSON.stringify(wanted), `columns ${columns.join(" ")}`);
+  assert(/quickstart/.test(await suite.kubectl(["get", "-n", namespace, "swarms"])), "not in its category");
 
   // Weight 1 cannot be split among two seats: the rule also applies to the scale subresource.
   bodyOf(await suite.send("PATCH", one, { spec: { regions: regionsWithWeight(patched, 1) } }));
   const refused = await suite.plane.kubectl(["scale", "-n", namespace, "vsw/quickstart", "--replicas=7"]);
-  assertThat(
+  assert(
     refused.code !== 0 && /cannot be split/.test(refused.stderr),
     `scale to 7: ${refused.stdout}${refused.stderr}`,
   );

@@ -2,8 +2,9 @@
  * Tests kubectl against the embedded API server: its output matches a cluster's, and the commands in
  * docs/internals/devnet-cluster.md work.
  */
+import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
-import { beforeAll } from "vitest";
+import { expect, beforeAll } from "vitest";
 import { createApiServer } from "../../devnet/api-server/api-server.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
@@ -12,7 +13,7 @@ import { events, pods } from "../../operator/kube/kinds.ts";
 import { type JsonRecord, type Kind, pathOf } from "../../operator/kube/objects.ts";
 import { runDocCommands } from "../doc-runner.ts";
 import { scenario, useCleanup } from "../fixtures.ts";
-import { assertThat, bodyOf, type Suite } from "./suite.ts";
+import { bodyOf, type Suite } from "./suite.ts";
 
 const pod = "quickstart-eu-west-0-g1";
 const running = {
@@ -38,7 +39,7 @@ export function defineDevnetScenarios({ plane }: Suite, kubectl: string): void {
   const env = { HOME: plane.directory, KUBECONFIG: kubeconfig, PATH: `${dirname(kubectl)}:${process.env["PATH"]}` };
   const runKubectl = async (...args: readonly string[]) => {
     const { code, stdout, stderr } = await runProcess(kubectl, args, { env, timeout: 60_000 });
-    assertThat(code === 0, `kubectl ${args.join(" ")}: ${stderr}`);
+    assert(code === 0, `kubectl ${args.join(" ")}: ${stderr}`);
     return stdout;
   };
   const create = async (kind: Kind, value: JsonRecord) =>
@@ -55,25 +56,15 @@ export function defineDevnetScenarios({ plane }: Suite, kubectl: string): void {
   scenario("devnet: links are cut and healed as docs/internals/devnet-cluster.md says", async () => {
     await runDocCommands("internals/devnet-cluster.md#links", { directory: plane.directory, env });
     await runKubectl("create", "secret", "generic", "keys", "--from-literal=key=ab");
-    assertThat(
-      (await runKubectl("get", "secret", "keys", "-o", "jsonpath={.data.key}")) === "YWI=",
-      "the secret holds another key",
-    );
+    expect(await runKubectl("get", "secret", "keys", "-o", "jsonpath={.data.key}")).toBe("YWI=");
     return "kubectl create configmap, secret; delete";
   });
 
   scenario("devnet: kubectl get and describe print the same as on a cluster", async () => {
     const spec = { containers: [{ name: "validator", image: "validator-swarm:sources" }] };
     const created = await create(pods, { apiVersion: "v1", kind: "Pod", metadata: { name: pod }, spec });
-    await runKubectl(
-      "patch",
-      "pod",
-      pod,
-      "--subresource=status",
-      "--type=merge",
-      "-p",
-      JSON.stringify({ status: running }),
-    );
+    const patch = JSON.stringify({ status: running });
+    await runKubectl("patch", "pod", pod, "--subresource=status", "--type=merge", "-p", patch);
     const { uid } = Object(created["metadata"]);
     const note = "Seat eu-west-0 is wanted.";
     await create(events, {
@@ -92,15 +83,15 @@ export function defineDevnetScenarios({ plane }: Suite, kubectl: string): void {
     const lines = async (...args: readonly string[]) =>
       (await runKubectl(...args)).split("\n").map((line) => line.trim().replace(/\s+/g, " "));
     const [header, row = ""] = await lines("get", "pods");
-    assertThat(
+    assert(
       header === "NAME READY STATUS RESTARTS AGE" && row.startsWith(`${pod} 1/1 Running 0 `),
       `${header}\n${row}`,
     );
     const [titles, event = ""] = await lines("get", "events");
-    assertThat(titles === "LAST SEEN TYPE REASON OBJECT MESSAGE", `${titles}`);
-    assertThat(event.endsWith(` Normal SeatRequested pod/${pod} ${note}`), event);
+    assert(titles === "LAST SEEN TYPE REASON OBJECT MESSAGE", `${titles}`);
+    assert(event.endsWith(` Normal SeatRequested pod/${pod} ${note}`), event);
     const described = await runKubectl("describe", "pod", pod);
-    assertThat(/Status:\s+Running/.test(described) && described.includes(note), described);
+    assert(/Status:\s+Running/.test(described) && described.includes(note), described);
     return "pods, events, describe";
   });
 }

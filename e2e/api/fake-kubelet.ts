@@ -86,6 +86,8 @@ export async function startFakeKubelet(options: FakeKubeletOptions): Promise<Fak
     // After a conflict the next run sees the new version; a missing object needs nothing.
     return answer.kind === "ok" || answer.failure.status === 404 ? done : { kind: "retry" };
   };
+  const patchStatus = ({ metadata: { name, uid } }: StoredObject, status: object) =>
+    sendOrRetry("PATCH", pathOf(pods, namespace, name, "status"), { metadata: { uid }, status });
 
   for (const name of options.regions) await registerNode(name);
   const heartbeatTimer = setInterval(() => {
@@ -183,15 +185,12 @@ export async function startFakeKubelet(options: FakeKubeletOptions): Promise<Fak
     const end = runner.exitOf(pod);
     if (end) {
       if (/Succeeded|Failed/.test(textAt(pod["status"], "phase"))) return done;
-      return sendOrRetry("PATCH", pathOf(pods, namespace, name, "status"), {
-        metadata: { uid },
-        status: buildExitedStatus(pod, end),
-      });
+      return patchStatus(pod, buildExitedStatus(pod, end));
     }
     const ready = await runner.ready(pod, address);
     if (textAt(pod["status"], "phase") === "Running" && isReady(pod) === ready) return requeue;
     const status = buildRunningStatus(pod, address, ready);
-    const written = await sendOrRetry("PATCH", pathOf(pods, namespace, name, "status"), { metadata: { uid }, status });
+    const written = await patchStatus(pod, status);
     return written.kind === "done" ? requeue : written;
   }
 
@@ -201,10 +200,7 @@ export async function startFakeKubelet(options: FakeKubeletOptions): Promise<Fak
     if (running.has(uid)) await runner.stop(pod);
     running.delete(uid);
     if (textAt(pod["status"], "phase") !== "Failed" && textAt(pod["spec"], "nodeName") !== "") {
-      const written = await sendOrRetry("PATCH", pathOf(pods, namespace, name, "status"), {
-        metadata: { uid },
-        status: buildTerminatedStatus(pod),
-      });
+      const written = await patchStatus(pod, buildTerminatedStatus(pod));
       if (written.kind === "retry") return written;
     }
     // A finalizer keeps the object; the kubelet's work is done.

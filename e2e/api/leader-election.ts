@@ -3,6 +3,7 @@
  * one object proves that they never lead at the same time: no candidate writes after a later term has begun. On a busy
  * host leadership may also change spontaneously, which is not a failure.
  */
+import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -16,7 +17,7 @@ import { textAt } from "../../operator/kube/objects.ts";
 import type { ControlPlane } from "../control-plane/control-plane.ts";
 import { scenario, useCleanup } from "../fixtures.ts";
 import { electionConfig } from "./election-config.ts";
-import { assertThat, bodyOf, pollUntil, type Suite } from "./suite.ts";
+import { bodyOf, pollUntil, type Suite } from "./suite.ts";
 
 const takeoverMs = 30_000;
 
@@ -69,7 +70,7 @@ export function defineElectionScenarios(suite: Suite<ControlPlane>): void {
       await pollUntil(`${next} waits`, takeoverMs, () => follower.state() !== "");
     }
     const early = took.filter((ms) => ms < electionConfig.times.leaseDurationMs - electionConfig.times.renewDeadlineMs);
-    assertThat(early.length === 0, `took over after ${early} ms: before the lease can have run out`);
+    assert(early.length === 0, `took over after ${early} ms: before the lease can have run out`);
     assertTermsIncrease(history);
     return `first write of the next after ${took.join(", ")} ms with a lease of ${electionConfig.times.leaseDurationMs} ms`;
   });
@@ -79,7 +80,7 @@ export function defineElectionScenarios(suite: Suite<ControlPlane>): void {
     await leader.kill("SIGTERM");
     leader = await waitForLeader(history, [follower]);
     const { ms, scaledMs } = watch();
-    assertThat(scaledMs < electionConfig.times.leaseDurationMs, `${Math.round(ms)} ms`);
+    assert(scaledMs < electionConfig.times.leaseDurationMs, `${Math.round(ms)} ms`);
     assertTermsIncrease(history);
     follower = startCandidate(suite, "f");
     await pollUntil("f waits", takeoverMs, () => follower.state() !== "");
@@ -184,7 +185,7 @@ async function waitForWrites(history: History, more: number): Promise<void> {
 /** Asserts that every term has one writer, and that no candidate wrote after a later term had begun. */
 function assertTermsIncrease(history: History): void {
   const terms = history.writers.map(({ term }) => term);
-  assertThat(
+  assert(
     terms.every((term, i) => i === 0 || term > terms[i - 1]!),
     `terms overlap: ${formatHistory(history)}`,
   );

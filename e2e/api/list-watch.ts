@@ -1,4 +1,5 @@
 /** List and watch against a server that compacts its history, is killed and comes back with empty caches. */
+import assert from "node:assert/strict";
 import { beforeAll } from "vitest";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
@@ -13,7 +14,7 @@ import { arrayAt, isRecord, pathOf, textAt } from "../../operator/kube/objects.t
 import type { Change } from "../../operator/kube/store.ts";
 import type { ControlPlane } from "../control-plane/control-plane.ts";
 import { scenario } from "../fixtures.ts";
-import { assertThat, bodyOf, namespace, pollUntil, type Suite } from "./suite.ts";
+import { bodyOf, namespace, pollUntil, type Suite } from "./suite.ts";
 
 /** Excludes the namespace's other config maps, such as the cluster's certificate. */
 const label = "validatorswarm.io/e2e";
@@ -81,10 +82,10 @@ async function testBookmarks(suite: Suite<ControlPlane>): Promise<string> {
     return new Set(positions()).size >= 3;
   });
   const lists = watcher.count("listed");
-  assertThat(lists === 1, `${lists} lists`);
-  assertThat(watcher.count("failed") === 0 && watcher.count("expired") === 0, JSON.stringify(watcher.observations));
+  assert(lists === 1, `${lists} lists`);
+  assert(watcher.count("failed") === 0 && watcher.count("expired") === 0, JSON.stringify(watcher.observations));
   const changes = watcher.changes.length;
-  assertThat(changes === 1, `${changes} changes of one object that did not change`);
+  assert(changes === 1, `${changes} changes of one object that did not change`);
   await watcher.stop();
   return `positions ${positions().join(", ")} with one list while ${written} objects changed elsewhere`;
 }
@@ -114,7 +115,7 @@ async function testCompaction(suite: Suite<ControlPlane>): Promise<string> {
         statusCode = Number(event["object"]["code"]);
       break;
     }
-  assertThat(statusCode === 410, `the server said ${statusCode}`);
+  assert(statusCode === 410, `the server said ${statusCode}`);
 
   // The same case in the list/watch loop: it loses its server, and its resource version is compacted.
   const watcher = startWatcher(suite.client("compacted"), "compacted");
@@ -152,8 +153,8 @@ async function testExpiredContinueToken(suite: Suite<ControlPlane>): Promise<str
   const watcher = startWatcher(api, "halfway", { pageSize: 5, deadlineMs: 120_000 });
   await watcher.listWatch.synced;
   const wrong = watcher.listWatch.store.list().filter(({ metadata }) => valueIn(watcher, metadata.name) !== 1);
-  assertThat(watcher.listWatch.store.size() === total && wrong.length === 0, `${wrong.length} of ${total} are old`);
-  assertThat(refusals > 0, "the continue token did not expire");
+  assert(watcher.listWatch.store.size() === total && wrong.length === 0, `${wrong.length} of ${total} are old`);
+  assert(refusals > 0, "the continue token did not expire");
   await watcher.stop();
   return `${total} objects in pages of 5: page 2 refused with 410, then all in one piece`;
 }
@@ -188,8 +189,8 @@ async function testServerRestarts(suite: Suite<ControlPlane>): Promise<string> {
     assertVersionsIncrease(follower.changes);
     const [failures, lists] = [follower.count("failed"), follower.count("listed")];
     // Waits double from a fraction of a second, so an outage of ten seconds causes only a handful of attempts.
-    assertThat(failures <= restarts * 15, `${failures} failures in ${restarts} restarts`);
-    assertThat(lists <= 1 + restarts * 2, `${lists} lists in ${restarts} restarts`);
+    assert(failures <= restarts * 15, `${failures} failures in ${restarts} restarts`);
+    assert(lists <= 1 + restarts * 2, `${lists} lists in ${restarts} restarts`);
     await follower.stop();
   }
   const attempts = followers.map((each) => each.count("failed")).join(", ");
@@ -218,7 +219,7 @@ function assertVersionsIncrease(changes: readonly Change[]): void {
   for (const { kind, key, object } of changes) {
     if (kind === "deleted") continue;
     const version = BigInt(object.metadata.resourceVersion);
-    assertThat(version > (last.get(key) ?? 0n), `${key} went back to ${version} from ${last.get(key)}`);
+    assert(version > (last.get(key) ?? 0n), `${key} went back to ${version} from ${last.get(key)}`);
     last.set(key, version);
   }
 }

@@ -1,11 +1,12 @@
 /** Compares the RBAC permissions that the manifests grant the operator with its audited requests. */
+import assert from "node:assert/strict";
 import { join } from "node:path";
 import { clusterPermissions, ownNamespacePermissions, swarmPermissions } from "../../operator/cluster/rbac.ts";
 import { certificates } from "../../operator/kube/kinds.ts";
 import { textAt } from "../../operator/kube/objects.ts";
 import type { AuditedRequest, ControlPlane } from "../control-plane/control-plane.ts";
 import { startOperatorProcess, writeAccountKubeconfig } from "./operator-process.ts";
-import { assertThat, installCrds, pollUntil, type Suite } from "./suite.ts";
+import { installCrds, pollUntil, type Suite } from "./suite.ts";
 
 const root = join(import.meta.dirname, "../..");
 /** The operator's service account in the cluster-wide manifest. */
@@ -24,9 +25,9 @@ export async function testNamespacedOperator(suite: Suite<ControlPlane>): Promis
   try {
     const ms = await pollUntil("it leads", 60_000, operator.isLeader);
     const code = await operator.kill("SIGTERM");
-    assertThat(code === 0, `exit ${code}`);
+    assert(code === 0, `exit ${code}`);
     const problems = operator.lines().filter((line) => textAt(line, "level") !== "info");
-    assertThat(problems.length === 0, JSON.stringify(problems.slice(0, 3)));
+    assert(problems.length === 0, JSON.stringify(problems.slice(0, 3)));
     return `led after ${ms} ms, ended with exit code 0`;
   } finally {
     await operator.kill("SIGKILL");
@@ -42,7 +43,7 @@ export function listOperatorRequests(suite: Suite<ControlPlane>): readonly Audit
 export function assertLeastPrivilege(suite: Suite<ControlPlane>): string {
   const requests = listOperatorRequests(suite);
   const refused = requests.filter(({ code }) => code === 401 || code === 403);
-  assertThat(refused.length === 0, `refused: ${JSON.stringify(refused.slice(0, 3))}`);
+  assert(refused.length === 0, `refused: ${JSON.stringify(refused.slice(0, 3))}`);
   const used = new Set(requests.map(({ verb, group, resource }) => `${verb} ${group}/${resource}`));
   const granted = [...swarmPermissions, ...clusterPermissions, ...ownNamespacePermissions].flatMap(
     ({ kind, subresource, verbs }) =>
@@ -55,6 +56,6 @@ export function assertLeastPrivilege(suite: Suite<ControlPlane>): string {
   // cert-manager is not installed here, so its permissions stay unused (operator/certificates/cert-manager.test.ts tests
   // them).
   const unused = granted.filter((right) => !isUsed(right) && !right.includes(`${certificates.group}/`));
-  assertThat(unused.length === 0, `granted and not used: ${unused.join(", ")}`);
+  assert(unused.length === 0, `granted and not used: ${unused.join(", ")}`);
   return `${requests.length} requests, none refused, none of ${granted.length} permissions unused`;
 }

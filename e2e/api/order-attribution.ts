@@ -2,6 +2,7 @@
  * Tests the policy of manifests/operator/attribution.yaml on a real API server: it records only the user who issued an
  * order.
  */
+import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { swarmCheckpoints, validatorSwarms } from "../../operator/kube/kinds.ts";
@@ -13,7 +14,7 @@ import { isPolicyInForce } from "../../operator/reconcile/audit-commands.ts";
 import type { ControlPlane } from "../control-plane/control-plane.ts";
 import { scenario } from "../fixtures.ts";
 import { loadQuickstartManifest } from "./quickstart-manifest.ts";
-import { assertThat, bodyOf, installCrds, pollUntil, type Suite } from "./suite.ts";
+import { bodyOf, installCrds, pollUntil, type Suite } from "./suite.ts";
 
 const namespace = "orders";
 
@@ -42,7 +43,7 @@ async function testAttribution(suite: Suite<ControlPlane>): Promise<string> {
   await kubectl(["apply", "-f", "-"], JSON.stringify(swarm));
   const writer = createWriter({ api, fieldManager: "e2e", signal: new AbortController().signal });
   const isInForce = async () => isPolicyInForce(writer, await read(validatorSwarms, "quickstart"));
-  assertThat((await isInForce()) === false, "a policy is found where there is none");
+  assert((await isInForce()) === false, "a policy is found where there is none");
 
   const policy = readFileSync(join(import.meta.dirname, "../../manifests/operator/attribution.yaml"), "utf8");
   const { stdout } = await plane.kubectl(["api-resources", "--api-group=admissionregistration.k8s.io"]);
@@ -50,7 +51,9 @@ async function testAttribution(suite: Suite<ControlPlane>): Promise<string> {
   await kubectl(["apply", "-f", "-"], isStable ? policy : policy.replaceAll("k8s.io/v1", "k8s.io/v1beta1"));
   const after = await pollUntil("the policy is in force", 60_000, async () => (await isInForce()) === true);
 
-  const kubectlAsEve = (...args: readonly string[]) => kubectl([...args, "-n", namespace, `--kubeconfig=${eve}`]);
+  const asEve = ["-n", namespace, `--kubeconfig=${eve}`];
+  const patchAsEve = (patch: object) =>
+    kubectl(["patch", "vsw/quickstart", "--type=merge", "-p", JSON.stringify(patch), ...asEve]);
   const checkpoint = {
     apiVersion: apiVersionOf(swarmCheckpoints),
     kind: "SwarmCheckpoint",
@@ -58,20 +61,14 @@ async function testAttribution(suite: Suite<ControlPlane>): Promise<string> {
     spec: { swarm: "quickstart" },
   };
   await kubectl(["create", "-f", "-"], JSON.stringify(checkpoint));
-  await kubectlAsEve("patch", "vsw/quickstart", "--type=merge", "-p", JSON.stringify({ spec: { replicas: 7 } }));
+  await patchAsEve({ spec: { replicas: 7 } });
   const forged = { [restartAnnotation]: "now", [orderedByAnnotation]: "spec 2 admin\nrestart admin" };
-  await kubectlAsEve(
-    "patch",
-    "vsw/quickstart",
-    "--type=merge",
-    "-p",
-    JSON.stringify({ metadata: { annotations: forged } }),
-  );
+  await patchAsEve({ metadata: { annotations: forged } });
   const names = await readAttribution(true);
-  assertThat(names === "spec eve@bank.example, restart eve@bank.example, spec admin", names);
+  assert(names === "spec eve@bank.example, restart eve@bank.example, spec admin", names);
   await kubectl(["scale", "vsw/quickstart", "--replicas=5", "-n", namespace]);
   const unseen = await readAttribution(true);
-  assertThat(/^spec kubectl or [\w-]+, restart eve@bank.example, /.test(unseen), unseen);
+  assert(/^spec kubectl or [\w-]+, restart eve@bank.example, /.test(unseen), unseen);
   await kubectl(["delete", "-f", "-"], isStable ? policy : policy.replaceAll("k8s.io/v1", "k8s.io/v1beta1"));
   await kubectl(["delete", "namespace", namespace, "--wait=false"]);
   return `${names}; in force after ${after} ms`;

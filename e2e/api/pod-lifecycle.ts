@@ -1,4 +1,5 @@
 /** Checks that the real controllers accept the statuses of the fake kubelet. */
+import assert from "node:assert/strict";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,7 +12,7 @@ import { verifyPossession } from "../../protocol/crypto/bls.ts";
 import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { scenario } from "../fixtures.ts";
 import { createAddressAllocator, startFakeKubelet } from "./fake-kubelet.ts";
-import { assertThat, bodyOf, namespace, pollUntil, type Suite } from "./suite.ts";
+import { bodyOf, namespace, pollUntil, type Suite } from "./suite.ts";
 import { createValidatorRunner } from "./validator-runner.ts";
 
 const finalizer = "validatorswarm.io/identity";
@@ -46,11 +47,11 @@ async function testPodLifecycle(suite: Suite): Promise<string> {
       30_000,
       async () => textAt((await getObject(suite, "pod"))["spec"], "nodeName") === "node-us-east",
     );
-    assertThat(log.length === 0, log.join("; "));
+    assert(log.length === 0, log.join("; "));
     bodyOf(await suite.create(persistentVolumeClaims, claim));
     await suite.kubectl(["wait", "-n", namespace, "--for=condition=Ready", `pod/${name}`, "--timeout=60s"]);
-    assertThat(textAt((await getObject(suite, "claim"))["status"], "phase") === "Bound", "a pod runs without its disk");
-    assertThat(log.join("; ") === `start ${name} 127.64.0.1 true`, log.join("; "));
+    assert(textAt((await getObject(suite, "claim"))["status"], "phase") === "Bound", "a pod runs without its disk");
+    assert(log.join("; ") === `start ${name} 127.64.0.1 true`, log.join("; "));
 
     await suite.kubectl(["delete", "-n", namespace, `pod/${name}`, "--wait=false"]);
     await pollUntil("the containers ended", 60_000, async () =>
@@ -58,9 +59,9 @@ async function testPodLifecycle(suite: Suite): Promise<string> {
         (each) => isRecord(each) && isRecord(each["state"]) && isRecord(each["state"]["terminated"]),
       ),
     );
-    assertThat(log.at(-1) === `stop ${name}`, log.join("; "));
+    assert(log.at(-1) === `stop ${name}`, log.join("; "));
     const held = await suite.send("GET", pathOf(pods, namespace, name));
-    assertThat(held.kind === "ok", "the finalizer did not hold the pod");
+    assert(held.kind === "ok", "the finalizer did not hold the pod");
     bodyOf(await suite.send("PATCH", pathOf(pods, namespace, name), { metadata: { finalizers: null } }));
     await pollUntil("the pod is gone", 30_000, async () => {
       const answer = await suite.send("GET", pathOf(pods, namespace, name));
@@ -142,11 +143,11 @@ async function testKeysPersistOnVolume(suite: Suite): Promise<string> {
     await suite.kubectl(["delete", "-n", namespace, `pod/${seat}`, "--timeout=60s"]);
     bodyOf(await suite.create(pods, own));
     const third = await identity();
-    assertThat(first === second && second === third, `keys ${first}, ${second}, ${third}`);
+    assert(first === second && second === third, `keys ${first}, ${second}, ${third}`);
     const ready = arrayAt(bodyOf(await suite.send("GET", pathOf(pods, namespace, seat)))["status"], "conditions").find(
       (each) => textAt(each, "type") === "Ready",
     );
-    assertThat(textAt(ready, "status") !== "True", "it is ready without a chain");
+    assert(textAt(ready, "status") !== "True", "it is ready without a chain");
     return `BLS key ${first?.slice(0, 16)}… after a kill and in another pod; not ready without a genesis`;
   } finally {
     stop.abort();

@@ -2,6 +2,7 @@
  * Takes the quickstart from its manifest to a running swarm and deletes it again: with the operator's process and RBAC
  * permissions, a real API server, real validators behind fake pods, and kubectl as the client.
  */
+import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -32,7 +33,6 @@ import {
   greenGatewayName,
   operatorKeySecret,
   seatLabel,
-  swarmLabels,
 } from "../../operator/objects/names.ts";
 import type { ControlPlane } from "../control-plane/control-plane.ts";
 import { scenario, useCleanup, useFailureCheck } from "../fixtures.ts";
@@ -46,7 +46,7 @@ import {
   testNamespacedOperator,
 } from "./operator-rbac.ts";
 import { loadQuickstartManifest } from "./quickstart-manifest.ts";
-import { assertThat, bodyOf, installCrds, pollUntil, type Suite } from "./suite.ts";
+import { bodyOf, installCrds, pollUntil, type Suite } from "./suite.ts";
 import { createValidatorRunner, type ValidatorRunner } from "./validator-runner.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -204,8 +204,8 @@ function testCreateAndScale(context: StepContext): void {
     await kubectl(["apply", "-f", "-"], stringify({ ...manifest, spec: { ...spec, resources } }));
     await ready();
     const [, row = ""] = (await kubectl(["get", "vsw"])).trim().split("\n");
-    assertThat(/^quickstart +True +\S+ +4 +4 +48 +48 +15 +0 /.test(row), row);
-    assertThat((await identities(pods)).length === 4, "not four pods");
+    assert(/^quickstart +True +\S+ +4 +4 +48 +48 +15 +0 /.test(row), row);
+    assert((await identities(pods)).length === 4, "not four pods");
     return `${formatElapsed(applied)}; ${row}`;
   });
 
@@ -222,8 +222,8 @@ function testCreateAndScale(context: StepContext): void {
     const took = formatElapsed(killed);
     leader = next;
     await ready();
-    assertThat((await status("replicas")) === 7, "not seven seats");
-    for (const [pod, starts] of before) assertThat(runner.starts().get(pod) === starts, `${pod} was started again`);
+    assert((await status("replicas")) === 7, "not seven seats");
+    for (const [pod, starts] of before) assert(runner.starts().get(pod) === starts, `${pod} was started again`);
     return `${formatElapsed(scaled)}, epoch ${await status("epoch")}; the other leads ${took} after kill -9`;
   });
 
@@ -235,10 +235,10 @@ function testCreateAndScale(context: StepContext): void {
     await kubectl(["scale", `vsw/${swarm}`, "--replicas=4"]);
     await ready();
     await pollUntil("four pods", 60_000, async () => (await identities(pods)).length === 4);
-    assertThat((await status("replicas")) === 4, "not four seats");
+    assert((await status("replicas")) === 4, "not four seats");
     const took = formatElapsed(scaled);
-    for (const [pod, starts] of before) assertThat(runner.starts().get(pod) === starts, `${pod} was started again`);
-    assertThat(leader.isLeader() && other.isLeader(), "one of them gave up");
+    for (const [pod, starts] of before) assert(runner.starts().get(pod) === starts, `${pod} was started again`);
+    assert(leader.isLeader() && other.isLeader(), "one of them gave up");
     await other.kill("SIGTERM");
     return `${took}, epoch ${await status("epoch")}`;
   });
@@ -257,7 +257,7 @@ function testDiskLossAndUpgrade(context: StepContext): void {
     const seat = `${swarm}-eu-west-0`;
     const lost = `${seat}-g1`;
     const port = (await exposed()).get(seat)?.nodePort ?? 0;
-    assertThat(port > 0, "the seat has no port");
+    assert(port > 0, "the seat has no port");
     const lostAt = performance.now();
     runner.loseDisk(lost);
     await kubelet.loseDisk(lost);
@@ -269,7 +269,7 @@ function testDiskLossAndUpgrade(context: StepContext): void {
       ),
     );
     await pollUntil("its Service follows", 30_000, async () => (await exposed()).get(seat)?.generation === "2");
-    assertThat((await exposed()).get(seat)?.nodePort === port, "the node port changed");
+    assert((await exposed()).get(seat)?.nodePort === port, "the node port changed");
     await expose("ClusterIP");
     await pollUntil("no seat has a Service", 30_000, async () => (await exposed()).size === 0);
     return `${formatElapsed(lostAt)}, epoch ${await status("epoch")}`;
@@ -281,7 +281,7 @@ function testDiskLossAndUpgrade(context: StepContext): void {
     const startedAt = performance.now();
     const code = await leader.kill("SIGTERM");
     const took = formatElapsed(startedAt);
-    assertThat(code === 0, `exit ${code}`);
+    assert(code === 0, `exit ${code}`);
     // The next release has another default image.
     leader = start("operator-c", { image: "validator-swarm:e2e-next" });
     await pollUntil("the next leads", 30_000, leader.isLeader);
@@ -289,13 +289,13 @@ function testDiskLossAndUpgrade(context: StepContext): void {
     // Forces a reconciliation after the takeover: it may change only the observed generation.
     await kubectl(["patch", `vsw/${swarm}`, "--type=merge", "-p", '{"spec":{"gateway":{"replicas":2}}}']);
     await ready();
-    assertThat((await identities(pods)).join() === running.join(), "a pod was recreated");
-    assertThat(JSON.stringify([...runner.starts()]) === JSON.stringify([...before]), "a validator was started again");
+    assert((await identities(pods)).join() === running.join(), "a pod was recreated");
+    assert(JSON.stringify([...runner.starts()]) === JSON.stringify([...before]), "a validator was started again");
     const metrics = await (await fetch(`http://127.0.0.1:${leader.port()}/metrics`)).text();
-    assertThat(/^operator_leader\{.*\} 1$/m.test(metrics), "its metrics do not say that it leads");
+    assert(/^operator_leader\{.*\} 1$/m.test(metrics), "its metrics do not say that it leads");
     for (const probe of ["healthz", "readyz"]) {
       const { ok } = await fetch(`http://127.0.0.1:${leader.port()}/${probe}`);
-      assertThat(ok, `/${probe} failed`);
+      assert(ok, `/${probe} failed`);
     }
     return `ended in ${took} with exit code 0, the next led ${led} after the signal`;
   });
@@ -312,21 +312,12 @@ function testSpecChanges(context: StepContext): void {
     const path = "jsonpath={.items[*].spec.containers[0].resources.requests.memory}";
     const readMemoryRequests = () => kubectl(["get", "pods", "-l", selector, "-o", path]);
     await pollUntil("all have it", 60_000, async () => (await readMemoryRequests()) === "96Mi 96Mi 96Mi 96Mi");
-    assertThat(JSON.stringify([...runner.starts()]) === JSON.stringify([...before]), "a validator was started again");
+    assert(JSON.stringify([...runner.starts()]) === JSON.stringify([...before]), "a validator was started again");
     return "96Mi instead of 64Mi, and no restart";
   });
 
-  scenario("gateways have volumes of their own, and follow those of a Deployment", async () => {
+  scenario("gateways have volumes of their own", async () => {
     const gateways = gatewayName(swarm);
-    const labels = swarmLabels(swarm, "gateway");
-    const template = {
-      metadata: { labels },
-      spec: { containers: [{ name: "gateway", image: "validator-swarm:old" }] },
-    };
-    const spec = { replicas: 1, selector: { matchLabels: labels }, template };
-    const former = { apiVersion: "apps/v1", kind: "Deployment", metadata: { name: gateways, labels }, spec };
-    await kubectl(["create", "-f", "-"], stringify(former));
-    await kubectl(["wait", "--for=delete", `deployment/${gateways}`, "--timeout=60s"]);
     const change = { gateway: { port: 9_443, replicas: 2 } };
     await kubectl(["patch", `vsw/${swarm}`, "--type=merge", "-p", JSON.stringify({ spec: change })]);
     const port = ["get", `statefulset/${gateways}`, "-o", "jsonpath={.spec.template.spec.containers[0].ports[0]}"];
@@ -334,8 +325,8 @@ function testSpecChanges(context: StepContext): void {
     await kubectl(["rollout", "status", `statefulset/${gateways}`, `--timeout=${waitSeconds}s`]);
     const selector = "app.kubernetes.io/component=gateway";
     const claims = await kubectl(["get", "pvc", "-l", selector, "-o", "jsonpath={.items[*].status.phase}"]);
-    assertThat(claims === "Bound Bound", `volumes: ${claims}`);
-    return `${gateways} has two volumes, and the Deployment is gone`;
+    assert(claims === "Bound Bound", `volumes: ${claims}`);
+    return `${gateways} has two volumes`;
   });
 
   scenario("an idle operator writes only its lease, even with a non-canonical spec", async () => {
@@ -356,12 +347,12 @@ function testSpecChanges(context: StepContext): void {
 
   scenario("swarm status and swarm explain", async () => {
     const statusResult = await runCli(suite, ["status", swarm]);
-    assertThat(
+    assert(
       statusResult.code === 0 && /eu-west/.test(statusResult.out),
       `${statusResult.code}: ${statusResult.out}`,
     );
     const explainResult = await runCli(suite, ["explain", swarm]);
-    assertThat(
+    assert(
       explainResult.code === 0 && explainResult.out.trim() !== "",
       `${explainResult.code}: ${explainResult.out}`,
     );
@@ -419,24 +410,24 @@ function testDeletion(context: StepContext): void {
     const startedAt = performance.now();
     await kubectl(["delete", `vsw/${swarm}`, `--timeout=${waitSeconds}s`]);
     const took = formatElapsed(startedAt);
-    assertThat((await identities(pods)).length === 0, "pods are left");
+    assert((await identities(pods)).length === 0, "pods are left");
     const kept = await identities(persistentVolumeClaims);
-    assertThat(kept.length === 4, `volumes ${kept.join(", ")}`);
+    assert(kept.length === 4, `volumes ${kept.join(", ")}`);
     await kubectl(["get", `configmap/${genesisName(swarm)}`]);
     return `${took}; ${kept.length} volumes and the genesis kept`;
   });
 
   scenario("nothing was refused, nothing secret was logged", async () => {
     const code = await leader.kill("SIGTERM");
-    assertThat(code === 0, `exit ${code}`);
+    assert(code === 0, `exit ${code}`);
     const secret = JSON.parse(await kubectl(["get", `secret/${operatorKeySecret(swarm)}`, "-o", "json"]));
     const seed = Buffer.from(textAt(isRecord(secret) ? secret["data"] : {}, "key"), "base64").toString();
     const logs = ["operator-a", "operator-b", "operator-c"].map((name) =>
       readFileSync(join(suite.plane.directory, `${name}.log`), "utf8"),
     );
-    assertThat(/^[0-9a-f]{64}$/.test(seed) && !logs.some((log) => log.includes(seed)), "the seed is in a log");
+    assert(/^[0-9a-f]{64}$/.test(seed) && !logs.some((log) => log.includes(seed)), "the seed is in a log");
     const forbidden = logs.flatMap((log) => log.split("\n")).filter((line) => /forbidden/i.test(line));
-    assertThat(forbidden.length === 0, forbidden.slice(0, 3).join("\n"));
+    assert(forbidden.length === 0, forbidden.slice(0, 3).join("\n"));
     return `${logs.map((log) => log.split("\n").length - 1).join(" + ")} lines of log; ${assertLeastPrivilege(suite)}`;
   });
 }

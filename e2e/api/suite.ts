@@ -82,10 +82,6 @@ export async function installCrds({ kubectl, send }: Suite): Promise<void> {
     );
 }
 
-export function assertThat(condition: boolean, message: string): void {
-  if (!condition) throw new Error(message);
-}
-
 /** Returns the body of a successful response; throws otherwise. */
 export function bodyOf(answer: ApiResponse): Readonly<Record<string, unknown>> {
   if (answer.kind === "failed")

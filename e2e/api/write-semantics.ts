@@ -2,6 +2,8 @@
  * The server's guarantees that the operator's writes depend on: field ownership, preconditions, garbage collection,
  * Events.
  */
+import { expect } from "vitest";
+import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { createEventRecorder } from "../../operator/kube/event-recorder.ts";
@@ -18,7 +20,7 @@ import {
 import { controllerReference } from "../../operator/kube/owner-reference.ts";
 import { createWriter } from "../../operator/kube/writer.ts";
 import { scenario } from "../fixtures.ts";
-import { assertThat, bodyOf, namespace, pollUntil, type Suite } from "./suite.ts";
+import { bodyOf, namespace, pollUntil, type Suite } from "./suite.ts";
 
 const signal = new AbortController().signal;
 
@@ -41,40 +43,37 @@ async function testFieldOwnership(suite: Suite): Promise<string> {
   const theirs = createWriter({ api: suite.api, fieldManager: 'the "other" one', signal });
   const first = await ours.apply(configMaps, buildConfigMap("shared", { a: "1", b: "1" }));
   if (first.kind !== "applied") throw new Error(JSON.stringify(first));
-  assertThat(first.created, "not created");
+  assert(first.created, "not created");
   const known = first.object.metadata.resourceVersion;
   const again = await ours.apply(configMaps, buildConfigMap("shared", { a: "1", b: "1" }), { known });
-  assertThat(again.kind === "unchanged", JSON.stringify(again));
+  assert(again.kind === "unchanged", JSON.stringify(again));
 
   const conflicting = await theirs.apply(configMaps, buildConfigMap("shared", { a: "2" }));
   const expected = { kind: "fields", fields: [{ field: ".data.a", manager: "ours" }] };
-  assertThat(
-    conflicting.kind === "conflict" && JSON.stringify(conflicting.conflict) === JSON.stringify(expected),
-    JSON.stringify(conflicting),
-  );
+  expect(conflicting.kind === "conflict" ? conflicting.conflict : conflicting).toEqual(expected);
   const forced = await theirs.apply(configMaps, buildConfigMap("shared", { a: "2" }), { force: true });
-  assertThat(forced.kind === "applied", JSON.stringify(forced));
+  assert(forced.kind === "applied", JSON.stringify(forced));
   const back = await ours.apply(configMaps, buildConfigMap("shared", { a: "1", b: "1" }));
-  assertThat(back.kind === "conflict" && back.conflict.kind === "fields", JSON.stringify(back));
+  assert(back.kind === "conflict" && back.conflict.kind === "fields", JSON.stringify(back));
   // An apply removes the manager's fields that it no longer contains, and keeps those of others.
   const less = await ours.apply(configMaps, buildConfigMap("shared", {}));
-  assertThat(less.kind === "applied" && JSON.stringify(less.object["data"]) === '{"a":"2"}', JSON.stringify(less));
+  assert(less.kind === "applied" && JSON.stringify(less.object["data"]) === '{"a":"2"}', JSON.stringify(less));
 
   const old = await ours.apply(configMaps, buildConfigMap("shared", { c: "1" }, { resourceVersion: known }));
-  assertThat(old.kind === "conflict" && old.conflict.kind === "precondition", JSON.stringify(old));
+  assert(old.kind === "conflict" && old.conflict.kind === "precondition", JSON.stringify(old));
   const uid = "00000000-0000-4000-8000-000000000000";
   const other = await ours.apply(configMaps, buildConfigMap("absent", { c: "1" }, { uid }));
-  assertThat(other.kind === "conflict", JSON.stringify(other));
+  assert(other.kind === "conflict", JSON.stringify(other));
   const twice = await ours.create(configMaps, buildConfigMap("shared", {}));
-  assertThat(twice.kind === "conflict" && twice.conflict.kind === "exists", JSON.stringify(twice));
+  assert(twice.kind === "conflict" && twice.conflict.kind === "exists", JSON.stringify(twice));
   const unknown = await ours.apply(configMaps, { ...buildConfigMap("shared", {}), colour: "red" });
-  assertThat(unknown.kind === "invalid", JSON.stringify(unknown));
+  assert(unknown.kind === "invalid", JSON.stringify(unknown));
   const wrong = await ours.remove(configMaps, { name: "shared", namespace, uid });
-  assertThat(wrong.kind === "conflict" && wrong.conflict.kind === "precondition", JSON.stringify(wrong));
+  assert(wrong.kind === "conflict" && wrong.conflict.kind === "precondition", JSON.stringify(wrong));
   const right = await ours.remove(configMaps, { name: "shared", namespace, uid: first.object.metadata.uid });
-  assertThat(right.kind === "applied", JSON.stringify(right));
+  assert(right.kind === "applied", JSON.stringify(right));
   const gone = await ours.remove(configMaps, { name: "shared", namespace, uid: first.object.metadata.uid });
-  assertThat(gone.kind === "gone", JSON.stringify(gone));
+  assert(gone.kind === "gone", JSON.stringify(gone));
   return "field conflict names .data.a and its manager; uid, resourceVersion, exists and unknown fields as classified";
 }
 
@@ -109,15 +108,15 @@ async function testEventSeries(suite: Suite): Promise<string> {
   const event = { type: "Normal", reason: "SeatAdded", action: "AddSeat", note: "Seat eu-west-1 votes." } as const;
   for (let i = 0; i < 10; i++) recorder.report(object, event);
   await recorder.flush();
-  assertThat(recorder.dropped() === 0, `${recorder.dropped()} dropped`);
+  assert(recorder.dropped() === 0, `${recorder.dropped()} dropped`);
   const query = { fieldSelector: "reason=SeatAdded" };
   const list = arrayAt(bodyOf(await suite.send("GET", pathOf(events, namespace), undefined, query)), "items");
   const [only] = list;
-  assertThat(list.length === 1, `${list.length} Events for ten identical reports`);
+  assert(list.length === 1, `${list.length} Events for ten identical reports`);
   const series = isRecord(only) ? only["series"] : undefined;
-  assertThat((numberAt(series, "count") ?? 0) >= 2, JSON.stringify(only));
+  assert((numberAt(series, "count") ?? 0) >= 2, JSON.stringify(only));
   const shown = await suite.kubectl(["describe", "-n", namespace, "configmap/talked-about"]);
-  assertThat(/SeatAdded/.test(shown) && shown.includes(event.note), shown);
+  assert(/SeatAdded/.test(shown) && shown.includes(event.note), shown);
   return `one Event with a series of ${numberAt(series, "count")}, shown by kubectl describe`;
 }
 
@@ -148,7 +147,7 @@ async function testDisruptionBudget(suite: Suite): Promise<string> {
   const eviction = { apiVersion: "policy/v1", kind: "Eviction", metadata: { name: "budgeted", namespace } };
   const evict = () => suite.send("POST", `${pathOf(pods, namespace, "budgeted")}/eviction`, eviction);
   const refused = await evict();
-  assertThat(refused.kind === "failed" && refused.failure.status === 429, JSON.stringify(refused));
+  assert(refused.kind === "failed" && refused.failure.status === 429, JSON.stringify(refused));
   bodyOf(await suite.send("PATCH", `${path}/budgeted`, { spec: { minAvailable: 0 } }));
   await pollUntil(
     "the eviction is admitted once the budget is open",

@@ -1,4 +1,5 @@
 /** A bank that sends one payment after the other and measures each from its POST to the report that it has settled. */
+import { fetchContract } from "../gateways/bank-client.ts";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
@@ -29,13 +30,17 @@ export async function openPayments({ gateway, ca, certificates }: Target): Promi
   const broken = Promise.withResolvers<never>();
   broken.promise.catch(() => {});
 
-  const follow = request({ ...at, path: `/institutions/${banks.payer}/reports?follow=true` }).end();
+  const path = `/institutions/${banks.payer}/reports`;
+  const contract = await fetchContract(at);
+  const follow = request({ ...at, path: `${path}?follow=true` }).end();
   follow.on("error", broken.reject);
   const [reports] = (await once(follow, "response")) as [IncomingMessage];
   reports.on("error", broken.reject).once("close", () => broken.reject(new Error("the reports ended")));
+  const checkReport = contract("GET", path, reports.statusCode ?? 0, reports.headers["content-type"] ?? "");
   const lines = createInterface(reports).on("error", broken.reject);
   lines.on("line", (line) => {
     if (line === "") return;
+    checkReport(line);
     const { uetrs, xml } = JSON.parse(line);
     const [uetr] = uetrs;
     if (!xml.includes("<GrpSts>ACSC</GrpSts>")) broken.reject(new Error(`a payment did not settle: ${xml}`));

@@ -2,6 +2,7 @@
  * `npm run e2e:chaos`: runs experiments of `chaos/` on a swarm of their own, as a person would. Every hypothesis has to
  * hold.
  */
+import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -17,8 +18,7 @@ const root = join(import.meta.dirname, "../..");
 const experiments = ["region-partition", "io-fault", "clock-skew", "pod-kill"];
 
 scenario("chaos/schemas.json matches the Chaos Mesh CRDs", async () => {
-  if (!checkSchemas(false))
-    throw new Error("chaos/schemas.json is not what Chaos Mesh defines: node e2e/chaos/write-schemas.ts");
+  assert(checkSchemas(false), "chaos/schemas.json is not what Chaos Mesh defines: node e2e/chaos/write-schemas.ts");
 });
 
 const defer = useCleanup();

@@ -167,12 +167,8 @@ function buildPauseImage({ pause }: Binary): Uint8Array {
 async function waitForNodesReady(plane: ControlPlane, nodes: readonly ClusterNode[]): Promise<void> {
   for (const { name } of nodes)
     for (const state of ["create", "condition=Ready"]) {
-      const { code, stderr } = await plane.kubectl([
-        "wait",
-        `--for=${state}`,
-        `node/${name}`,
-        `--timeout=${readyTimeoutSeconds}s`,
-      ]);
+      const args = ["wait", `--for=${state}`, `node/${name}`, `--timeout=${readyTimeoutSeconds}s`];
+      const { code, stderr } = await plane.kubectl(args);
       if (code !== 0) throw new Error(stderr);
     }
 }

@@ -58,18 +58,13 @@ export async function startNode(
   mkdirSync(join(directory, "cni"), { recursive: true });
   const { certificate, key } = await issueServer(plane.authority, name, [name], [address]);
   const cgroup = `${network.name}/${name}`;
+  const ca = join(plane.directory, "ca.crt");
   const files = {
     "kubelet.crt": certificate,
     "kubelet.key": key,
     "containerd.toml": containerdConfig(directory),
     "cni/10-pods.conflist": podNetwork(network.node(index).pods),
-    "kubelet.json": kubeletConfig({
-      address,
-      dns: network.dns,
-      cgroup,
-      directory,
-      ca: join(plane.directory, "ca.crt"),
-    }),
+    "kubelet.json": kubeletConfig({ address, dns: network.dns, cgroup, directory, ca }),
     "proxy.json": proxyConfig(name, await plane.kubeconfigFor("system:kube-proxy"), network.pods),
   };
   for (const [file, text] of Object.entries(files)) writeFileSync(join(directory, file), text, { mode: 0o600 });
@@ -85,15 +80,8 @@ export async function startNode(
     "unshare",
     [
       ...["--net", "--mount", "--ipc", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", init],
-      ...[
-        binary.path,
-        options.router,
-        await plane.kubeconfigFor(routerUser),
-        cgroup,
-        address,
-        network.host,
-        network.services,
-      ],
+      ...[binary.path, options.router, await plane.kubeconfigFor(routerUser)],
+      ...[cgroup, address, network.host, network.services],
       others.map((other) => `${network.node(other).pods}=${network.node(other).address}`).join(" "),
       `--kubeconfig=${await plane.kubeconfigFor(`system:node:${name}`, ["system:nodes"])}`,
       `--hostname-override=${name}`,

@@ -3,7 +3,7 @@ import { mkdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { AxeBuilder } from "@axe-core/playwright";
 import type { Browser, Page } from "playwright-core";
-import { beforeAll, describe, test } from "vitest";
+import { expect, beforeAll, describe, test } from "vitest";
 import { useCleanup, useLogDirectory } from "../fixtures.ts";
 import { browserTimeoutMs, openBrowser } from "./browser.ts";
 import { type DevnetProcess, startDevnetProcess } from "./devnet-process.ts";
@@ -11,11 +11,6 @@ import { type RolloutPage, regions, rolloutStatus, startRolloutPage } from "./ro
 
 const portBase = 17_600;
 const output = join(import.meta.dirname, "../output");
-
-function assertEqual<Value>(actual: Value, expected: Value): void {
-  const [a, b] = [JSON.stringify(actual), JSON.stringify(expected)];
-  if (a !== b) throw new Error(`expected ${b}, got ${a}`);
-}
 
 const texts = (page: Page, selector: string) => page.locator(selector).allTextContents();
 const newestHeight = (page: Page) =>
@@ -25,9 +20,7 @@ async function assertAccessible(page: Page): Promise<void> {
   const { violations } = await new AxeBuilder({ page })
     .withTags(["wcag2a", "wcag2aa", "wcag21aa", "best-practice"])
     .analyze();
-  assertEqual(
-    violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ target }) => target.join(" ")).join(", ")}`),
-    [],
+  expect(violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ target }) => target.join(" ")).join(", ")}`)).toEqual([],
   );
 }
 
@@ -65,6 +58,8 @@ describe("a running swarm", () => {
 
   inspectTrails();
   inspectPage();
+  inspectAccessibility();
+  inspectOutages();
 });
 
 interface OpenPage {
@@ -94,7 +89,7 @@ async function openPage(browser: Browser, url: string): Promise<OpenPage> {
 function inspectRollout(): void {
   const section = () => page.locator("#rollout");
   test("shows a rollout while there is one, seat by seat, with the numbers behind it", async () => {
-    assertEqual(await section().isVisible(), false);
+    expect(await section().isVisible()).toEqual(false);
     const sentence = "ViewTimeouts: too few.";
     const finding = {
       metric: "ViewTimeouts",
@@ -110,19 +105,15 @@ function inspectRollout(): void {
       "quickstart-us-east-0-g2": { ...green, differsAt: 1_205 },
     });
     await section().getByText("2 of 4 seats moved to green").waitFor();
-    assertEqual(
-      await texts(page, "#rollout caption"),
-      regions.map((region) => `${region}-0`),
+    expect(await texts(page, "#rollout caption")).toEqual(regions.map((region) => `${region}-0`),
     );
-    assertEqual(
-      await texts(page, "#rollout .role"),
-      regions.flatMap((_, i) => (i < 2 ? ["follows", "holds the seat"] : ["holds the seat", "follows"])),
+    expect(await texts(page, "#rollout .role")).toEqual(regions.flatMap((_, i) => (i < 2 ? ["follows", "holds the seat"] : ["holds the seat", "follows"])),
     );
-    assertEqual((await texts(page, "#rollout td[data-fleet=green]")).slice(0, 6), [
+    expect((await texts(page, "#rollout td[data-fleet=green]")).slice(0, 6)).toEqual([
       ...["1,204", "abababab…abab", "412 blocks"],
       ...["1,204", "abababab…abab", "not at 1,205"],
     ]);
-    assertEqual(await texts(page, "#findings td"), [
+    expect(await texts(page, "#findings td")).toEqual([
       "not clear yet",
       "0.20 %",
       "0.10 %",
@@ -137,7 +128,7 @@ function inspectRollout(): void {
     await page.emulateMedia({ colorScheme: "dark" });
     await assertAccessible(page);
     await page.setViewportSize({ width: 390, height: 844 });
-    assertEqual(await page.evaluate(() => document.documentElement.scrollWidth), 390);
+    expect(await page.evaluate(() => document.documentElement.scrollWidth)).toEqual(390);
     await section().screenshot({ path: join(output, "console-rollout.png") });
     await assertAccessible(page);
   });
@@ -151,7 +142,7 @@ function inspectRollout(): void {
     await section().getByText("It computed another state.").waitFor();
     rollout.write(undefined, {});
     await section().waitFor({ state: "hidden" });
-    assertEqual(errors, []);
+    expect(errors).toEqual([]);
   });
 }
 
@@ -161,24 +152,18 @@ function inspectTrails(): void {
       .locator("#trails td", { hasText: / s ago$/ })
       .first()
       .waitFor();
-    assertEqual(
-      await texts(page, "#trails th"),
-      regions.map((region) => `${region}-0`),
+    expect(await texts(page, "#trails th")).toEqual(regions.map((region) => `${region}-0`),
     );
-    assertEqual(await texts(page, "#signed-day"), ["no day is signed by an auditor yet"]);
+    expect(await texts(page, "#signed-day")).toEqual(["no day is signed by an auditor yet"]);
   });
 }
 
 function inspectPage(): void {
   test("shows every region, required for settlement, with a voting seat", async () => {
-    assertEqual(await texts(page, ".region h3"), regions);
-    assertEqual(
-      await texts(page, ".region .mode"),
-      regions.map(() => "required"),
+    expect(await texts(page, ".region h3")).toEqual(regions);
+    expect(await texts(page, ".region .mode")).toEqual(regions.map(() => "required"),
     );
-    assertEqual(
-      await texts(page, ".seat .state"),
-      regions.map(() => "voting"),
+    expect(await texts(page, ".seat .state")).toEqual(regions.map(() => "voting"),
     );
   });
 
@@ -202,8 +187,8 @@ function inspectPage(): void {
   test("lists payments, and shows the proof of one down to the validator set", async () => {
     await page.locator("#payments button").first().click();
     await page.locator("#proof-steps li").first().waitFor();
-    assertEqual(await page.locator("#proof-message").getAttribute("data-level"), "good");
-    assertEqual(await texts(page, "#proof-steps h3"), [
+    expect(await page.locator("#proof-message").getAttribute("data-level")).toEqual("good");
+    expect(await texts(page, "#proof-steps h3")).toEqual([
       "Receipt",
       "State root",
       "Header",
@@ -214,15 +199,16 @@ function inspectPage(): void {
 
   test("offers the proof for download", async () => {
     const [download] = await Promise.all([page.waitForEvent("download"), page.locator("#proof-message a").click()]);
-    const file = await download.path();
-    if (statSync(file).size < 500) throw new Error(`the proof has ${statSync(file).size} bytes`);
+    expect(statSync(await download.path()).size).toBeGreaterThanOrEqual(500);
   });
 
   test("draws latency and throughput", async () => {
-    assertEqual(await page.locator("canvas").count(), 2);
+    expect(await page.locator("canvas").count()).toEqual(2);
     await page.locator("#latency-text", { hasText: /Now p50 [\d.,]+ ms/ }).waitFor({ state: "attached" });
   });
+}
 
+function inspectAccessibility(): void {
   test("has no accessibility violations in light", async () => {
     await page.screenshot({ path: join(output, "console-light.png"), fullPage: true });
     await assertAccessible(page);
@@ -237,7 +223,7 @@ function inspectPage(): void {
   test("fits a phone, and has no accessibility violations there", async () => {
     await page.emulateMedia({ colorScheme: "light" });
     await page.setViewportSize({ width: 390, height: 844 });
-    assertEqual(await page.evaluate(() => document.documentElement.scrollWidth), 390);
+    expect(await page.evaluate(() => document.documentElement.scrollWidth)).toEqual(390);
     await page.screenshot({ path: join(output, "console-phone.png"), fullPage: true });
     await assertAccessible(page);
   });
@@ -256,7 +242,9 @@ function inspectPage(): void {
     await page.keyboard.press("Enter");
     await page.locator("#proof-message", { hasText: "no payment has this UETR" }).waitFor();
   });
+}
 
+function inspectOutages(): void {
   test("shows a validator that is killed, that the others go on, and its return", async () => {
     const victim = [...devnet.processes()].find(([name]) => name.includes("ap-south"));
     if (victim === undefined) throw new Error("no such process");
@@ -271,15 +259,13 @@ function inspectPage(): void {
   });
 
   test("logs no browser errors and loads no external resources", async () => {
-    assertEqual(errors, []);
+    expect(errors).toEqual([]);
   });
 
   test("Ctrl-C stops the devnet with exit code 0 and leaves no process", async () => {
     const pids = [...devnet.processes().values()];
-    assertEqual(await devnet.stop(), 0);
-    assertEqual(
-      pids.filter((pid) => isAlive(pid)),
-      [],
+    expect(await devnet.stop()).toEqual(0);
+    expect(pids.filter((pid) => isAlive(pid))).toEqual([],
     );
     await page.locator("#health", { hasText: "Disconnected" }).waitFor();
   });

@@ -2,17 +2,17 @@
  * `npm run e2e:crashes`: kills real processes under load with SIGKILL: one, two of four, all four; also adds and removes
  * seats. Takes about 4 minutes.
  */
+import assert from "node:assert/strict";
+import { isSteady, startQuickstart } from "../rollouts/harness.ts";
 import { execFile } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { beforeAll } from "vitest";
-import { type Devnet, startDevnet } from "../../devnet/devnet.ts";
+import { type Devnet } from "../../devnet/devnet.ts";
 import { watchGaps } from "../../devnet/load/commit-gaps.ts";
 import { findUnsettled, type Load, startLoad } from "../../devnet/load/load-generator.ts";
 import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
-import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { scenario, useCleanup, useLogDirectory } from "../fixtures.ts";
 
 const portBase = 18_600;
@@ -32,10 +32,6 @@ const drainTimeoutMs = 30_000;
 /** Scaled time without a commit that proves quorum loss: with a quorum, commits are at most a tenth of it apart. */
 const stallMs = 3_000;
 const root = join(import.meta.dirname, "../..");
-
-function assertThat(condition: boolean, message: string): void {
-  if (!condition) throw new Error(message);
-}
 
 /** Waits at most `ms` of scaled time for a state of the swarm; returns the elapsed milliseconds. */
 async function waitForState(devnet: Devnet, what: string, condition: () => boolean, ms: number): Promise<number> {
@@ -92,7 +88,7 @@ async function waitForRecovery(devnet: Devnet, load: Load): Promise<string> {
     let missing = await findUnsettled(link, [...load.acknowledged.values()]);
     const until = scaledNow() + drainTimeoutMs;
     while (missing.length > 0) {
-      assertThat(
+      assert(
         scaledNow() < until,
         `${missing.length} of ${load.acknowledged.size} acknowledged messages not settled`,
       );
@@ -106,7 +102,7 @@ async function waitForRecovery(devnet: Devnet, load: Load): Promise<string> {
       missing = await findUnsettled(link, missing);
     }
   }
-  assertThat(
+  assert(
     devnet.view.state.divergedAt() === undefined,
     `state roots differ at height ${devnet.view.state.divergedAt()}`,
   );
@@ -130,8 +126,8 @@ async function killOne(devnet: Devnet, index: number): Promise<string> {
   await waitForBlocks(devnet);
   const [commit, settlement] = [gaps.commit(), gaps.settlement()];
   gaps.stop();
-  assertThat(commit <= maxCommitGapMs, `commit gap ${commit} ms, bound ${maxCommitGapMs}`);
-  assertThat(settlement <= maxSettlementGapMs, `settlement gap ${settlement} ms, bound ${maxSettlementGapMs}`);
+  assert(commit <= maxCommitGapMs, `commit gap ${commit} ms, bound ${maxCommitGapMs}`);
+  assert(settlement <= maxSettlementGapMs, `settlement gap ${settlement} ms, bound ${maxSettlementGapMs}`);
   revive();
   const back = await waitForRecovery(devnet, load);
   return `${victim.name}: commit gap ${commit} ms, settlement gap ${settlement} ms (degraded after ${degraded} ms); ${back}`;
@@ -146,7 +142,7 @@ async function killTwo(devnet: Devnet): Promise<string> {
   const gaps = watchGaps(devnet, { seats: alive, clock: scaledNow });
   // A block that both had signed before may still become final.
   for (const until = scaledNow() + recoveryTimeoutMs; gaps.commit() < stallMs; await delay(100))
-    assertThat(scaledNow() < until, "commits went on without a quorum");
+    assert(scaledNow() < until, "commits went on without a quorum");
   gaps.stop();
   revive();
   return waitForRecovery(devnet, load);
@@ -169,17 +165,17 @@ async function killAll(devnet: Devnet): Promise<string> {
 /** Whether the status says that the spec is met, every seat votes, and nothing is under way. */
 function isReconciled(devnet: Devnet, replicas: number): boolean {
   const status = devnet.status();
-  const is = (type: string, value: string) =>
-    status?.conditions.some((condition) => condition.type === type && condition.status === value) === true;
-  return is("Ready", "True") && is("Progressing", "False") && status?.seats.length === replicas;
+  return status !== undefined && isSteady(status) && status.seats.length === replicas;
 }
+
+const runCli = ({ cluster }: Devnet, ...args: readonly string[]) =>
+  promisify(execFile)(process.execPath, [join(root, "cli/main.ts"), ...args, "--kubeconfig", cluster.kubeconfig]);
 
 /** The power in force and the epoch, as in `swarm status`. */
 async function readCliStatus(
   devnet: Devnet,
 ): Promise<{ readonly epoch: number; readonly power: { readonly total: number; readonly available: number } }> {
-  const args = [join(root, "cli/main.ts"), "status", "--output", "json", "--kubeconfig", devnet.cluster.kubeconfig];
-  const { stdout } = await promisify(execFile)(process.execPath, args);
+  const { stdout } = await runCli(devnet, "status", "--output", "json");
   const [swarm] = JSON.parse(stdout).swarms;
   return { epoch: swarm.epoch, power: swarm.power };
 }
@@ -192,16 +188,7 @@ async function scaleUnderLoad(devnet: Devnet, steps: readonly number[]): Promise
   const gaps = watchGaps(devnet, { clock: scaledNow });
   const figures: string[] = [];
   for (const replicas of steps) {
-    const args = [
-      join(root, "cli/main.ts"),
-      "scale",
-      "quickstart",
-      "--replicas",
-      String(replicas),
-      "--kubeconfig",
-      devnet.cluster.kubeconfig,
-    ];
-    await promisify(execFile)(process.execPath, args);
+    await runCli(devnet, "scale", "quickstart", "--replicas", String(replicas));
     const ms = await waitForState(
       devnet,
       `${replicas} seats vote`,
@@ -209,7 +196,7 @@ async function scaleUnderLoad(devnet: Devnet, steps: readonly number[]): Promise
       scaleTimeoutMs,
     );
     const { epoch, power } = await readCliStatus(devnet);
-    assertThat(
+    assert(
       power.total === 48 && power.available === 48,
       `power ${power.available} of ${power.total} after scaling`,
     );
@@ -217,8 +204,8 @@ async function scaleUnderLoad(devnet: Devnet, steps: readonly number[]): Promise
   }
   const [commit, settlement] = [gaps.commit(), gaps.settlement()];
   gaps.stop();
-  assertThat(commit <= maxCommitGapMs, `commit gap ${commit} ms, bound ${maxCommitGapMs}`);
-  assertThat((await readCliStatus(devnet)).epoch > before.epoch, "the set did not change");
+  assert(commit <= maxCommitGapMs, `commit gap ${commit} ms, bound ${maxCommitGapMs}`);
+  assert((await readCliStatus(devnet)).epoch > before.epoch, "the set did not change");
   return `${figures.join(", ")}; commit gap ${commit} ms, settlement gap ${settlement} ms; ${await waitForRecovery(devnet, load)}`;
 }
 
@@ -226,15 +213,7 @@ const directory = useLogDirectory("swarm-fleet-");
 const defer = useCleanup();
 let devnet: Devnet;
 beforeAll(async () => {
-  const manifest = parseValidatorSwarm(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
-  if (manifest.kind !== "ok") throw new Error("manifests/quickstart.yaml is not valid");
-  const started = await startDevnet(manifest.swarm, {
-    portBase,
-    directory,
-    signal: new AbortController().signal,
-  });
-  if (started.kind === "failed") throw new Error(started.reason);
-  devnet = started.devnet;
+  devnet = await startQuickstart({ portBase, directory });
   defer(() => devnet.close());
 });
 

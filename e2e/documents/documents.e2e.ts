@@ -4,12 +4,13 @@
  * schema covers. Any other has to be refused with an answer that names the fault. Every answer, report and delivery has
  * to be valid itself. DOCUMENTS sets their number.
  */
+import { fetchChecked, loadContract } from "../../gateway/testing/openapi-client.ts";
+import { startQuickstart } from "../rollouts/harness.ts";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll } from "vitest";
-import { type Devnet, startDevnet } from "../../devnet/devnet.ts";
+import { type Devnet } from "../../devnet/devnet.ts";
 import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
-import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { expectNoFaults, scenario, useCleanup, useLogDirectory } from "../fixtures.ts";
 import { mutateDocument } from "../schemas/mutations.ts";
 import { supportedMessages } from "../schemas/official-schemas.ts";
@@ -40,7 +41,6 @@ interface TestDocument {
   ms: number;
 }
 
-const root = join(import.meta.dirname, "../..");
 const directory = useLogDirectory("documents-");
 const defer = useCleanup();
 let documents: readonly TestDocument[];
@@ -53,18 +53,12 @@ let turnsMs: readonly number[];
 beforeAll(async () => {
   installXmllint();
   documents = generateDocuments(Number(process.env["DOCUMENTS"] ?? 10_000));
-  const manifest = parseValidatorSwarm(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
-  if (manifest.kind !== "ok") throw new Error("manifests/quickstart.yaml is not valid");
-  const started = await startDevnet(manifest.swarm, {
-    portBase,
-    directory,
-    programs: { gateway: join(import.meta.dirname, "metered-gateway.ts") },
-    signal: new AbortController().signal,
-  });
-  if (started.kind === "failed") throw new Error(started.reason);
-  const { devnet } = started;
+  const programs = { gateway: join(import.meta.dirname, "metered-gateway.ts") };
+  const devnet = await startQuickstart({ portBase, directory, programs });
   defer(() => devnet.close());
   base = devnet.view.endpoints.gateway;
+  // Loaded now, so that it counts towards neither response times nor event loop turns.
+  await loadContract(base);
   const [turns = ""] = globSync(join(directory, "pods/*/quickstart-gateway-*/root/turns"));
   writeFileSync(turns, "");
   const left = documents.values();
@@ -152,7 +146,7 @@ async function sendDocuments(remaining: Iterator<TestDocument>): Promise<void> {
   const headers = { "x-institution": payer, "content-type": "application/xml" };
   for (let next = remaining.next(); !next.done; next = remaining.next()) {
     const start = scaledNow();
-    const answer = await fetch(`${base}/iso20022`, { method: "POST", headers, body: next.value.xml });
+    const answer = await fetchChecked(`${base}/iso20022`, { method: "POST", headers, body: next.value.xml });
     next.value.response = await answer.text();
     next.value.ms = scaledNow() - start;
   }
@@ -163,7 +157,7 @@ async function readFeed(bic: string, feed: "feed" | "reports", count: number): P
   const entries: string[] = [];
   for (let from = "0", isComplete = false; !isComplete; ) {
     const url = `${base}/institutions/${bic}/${feed}?limit=1000&from=${from}&wait=${entries.length < count ? 5 : 0}`;
-    const answer = await fetch(url, { headers: { "x-institution": bic } });
+    const answer = await fetchChecked(url, { headers: { "x-institution": bic } });
     const lines = (await answer.text())
       .split("\n")
       .filter(Boolean)

@@ -1,7 +1,8 @@
 /** A bank that can call any gateway of the swarm with its certificate. */
+import { type Contract, parseContract } from "../../gateway/testing/openapi-client.ts";
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
-import { Agent, request } from "node:https";
+import { type RequestOptions, Agent, request } from "node:https";
 import { text } from "node:stream/consumers";
 import type { Issued } from "../../lib/testing/certificates.ts";
 
@@ -11,7 +12,7 @@ export interface GatewayResponse {
 }
 
 export interface Bank {
-  /** Sends a request; rejects when the gateway is gone. */
+  /** Sends a request; rejects when the gateway is gone, or its response violates the OpenAPI document. */
   readonly send: (port: number, path: string, file?: string) => Promise<GatewayResponse>;
   /** Every entry of a feed, once there are that many. */
   readonly readFeed: (port: number, path: string, count: number) => Promise<readonly Entry[]>;
@@ -27,18 +28,20 @@ export interface Entry {
 export function openBank(ca: string, certificate: Issued): Bank {
   const agent = new Agent({ keepAlive: true, ca, ...certificate });
 
+  let contract: Promise<Contract> | undefined;
+
   async function send(port: number, path: string, file?: string): Promise<GatewayResponse> {
+    const gateway = { host: "127.0.0.1", port, agent };
+    contract ??= fetchContract(gateway);
+    const checkFor = await contract;
+    const method = file === undefined ? "GET" : "POST";
     const headers = file === undefined ? {} : { "content-type": "application/xml" };
-    const outgoing = request({
-      host: "127.0.0.1",
-      port,
-      path,
-      agent,
-      headers,
-      method: file === undefined ? "GET" : "POST",
-    });
+    const outgoing = request({ ...gateway, path, headers, method });
     const [response] = (await once(outgoing.end(file), "response")) as [IncomingMessage];
-    return { status: response.statusCode ?? 0, body: await text(response) };
+    const [status, type, body] = [response.statusCode ?? 0, response.headers["content-type"] ?? "", await text(response)];
+    const check = checkFor(method, path.replace(/\?.*/, ""), status, type);
+    if (type.includes("json")) body.split("\n").filter(Boolean).forEach(check);
+    return { status, body };
   }
 
   return {
@@ -54,4 +57,10 @@ export function openBank(ca: string, certificate: Issued): Bank {
     },
     close: () => agent.destroy(),
   };
+}
+
+/** Fetches the OpenAPI document over mutual TLS. */
+export async function fetchContract(gateway: RequestOptions): Promise<Contract> {
+  const [response] = await once(request({ ...gateway, path: "/openapi.json" }).end(), "response");
+  return parseContract(await text(response));
 }

@@ -3,10 +3,11 @@
  * RBAC permissions.
  */
 
+import assert from "node:assert/strict";
+import { expect } from "vitest";
 import { execFile } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isDeepStrictEqual } from "node:util";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import { type ProcessResult, runProcess } from "../../lib/testing/run-process.ts";
 import { pods } from "../../operator/kube/kinds.ts";
@@ -14,7 +15,7 @@ import { arrayAt, isRecord, type JsonRecord, numberAt, pathOf, textAt } from "..
 import packageJson from "../../package.json" with { type: "json" };
 import { startOperatorProcess, writeAccountKubeconfig } from "../api/operator-process.ts";
 import { loadQuickstartManifest } from "../api/quickstart-manifest.ts";
-import { assertThat, bodyOf, pollUntil, type Suite } from "../api/suite.ts";
+import { bodyOf, pollUntil, type Suite } from "../api/suite.ts";
 import { scenario } from "../fixtures.ts";
 import { testEditorPolicy } from "./editor-policy.ts";
 
@@ -51,7 +52,7 @@ export function defineChartScenarios(suite: Suite, program: string): void {
   const { plane, kubectl } = suite;
   const helm = async (...args: readonly string[]) => {
     const { code, stdout, stderr } = await runHelm(program, plane.directory, plane.kubeconfig, args);
-    assertThat(code === 0, `helm ${args.join(" ")}: ${stderr || stdout}`);
+    assert(code === 0, `helm ${args.join(" ")}: ${stderr || stdout}`);
     return stdout;
   };
   const all = join(plane.directory, "everything.yaml");
@@ -59,6 +60,8 @@ export function defineChartScenarios(suite: Suite, program: string): void {
 
   // The packaged chart, in which files replace the link to the definitions.
   const packed = join(plane.directory, `${release}-${packageJson.version}.tgz`);
+  const render = (name: string, template: string, ...args: readonly string[]) =>
+    helm("template", name, packed, "--show-only", `templates/${template}`, ...args);
   scenario("helm lint --strict and package; invalid values are rejected", async () => {
     await helm("lint", "--strict", source);
     await helm("lint", "--strict", source, "--values", all);
@@ -67,7 +70,7 @@ export function defineChartScenarios(suite: Suite, program: string): void {
       const { code, stderr } = await runHelm(program, plane.directory, plane.kubeconfig, [
         ...["template", release, packed, "--set", wrong],
       ]);
-      assertThat(code !== 0 && /schema/i.test(stderr), `${wrong}: ${stderr}`);
+      assert(code !== 0 && /schema/i.test(stderr), `${wrong}: ${stderr}`);
     }
     return "with the defaults and with every value";
   });
@@ -83,15 +86,7 @@ export function defineChartScenarios(suite: Suite, program: string): void {
   });
 
   scenario("alerts and dashboards are monitoring/'s, and lead to the runbooks where they are served", async () => {
-    const rendered = await helm(
-      "template",
-      release,
-      packed,
-      "--values",
-      all,
-      "--show-only",
-      "templates/monitoring.yaml",
-    );
+    const rendered = await render(release, "monitoring.yaml", "--values", all);
     const here = (file: string) =>
       readFileSync(join(root, "tools/monitoring", file), "utf8").replaceAll(
         "/d/swarm-runbooks",
@@ -106,26 +101,17 @@ export function defineChartScenarios(suite: Suite, program: string): void {
     // Helm sorts objects by kind.
     const wanted = [Object.fromEntries(dashboards), ...specs];
     const found = objects.map(({ spec, data }) => spec ?? data);
-    assertThat(isDeepStrictEqual(found, wanted), `${stringify(found)}\nis not\n${stringify(wanted)}`);
+    expect(found).toEqual(wanted);
     return `${objects.length} objects`;
   });
 
   scenario("each release has its own lease, even in a shared namespace", async () => {
     const leaseOf = async (name: string, ...args: readonly string[]) => {
-      const rendered = await helm(
-        "template",
-        name,
-        packed,
-        "-n",
-        "bank",
-        "--show-only",
-        "templates/deployment.yaml",
-        ...args,
-      );
+      const rendered = await render(name, "deployment.yaml", "-n", "bank", ...args);
       return /name: SWARM_LEASE_NAME\n\s+value: "(\S+)"/.exec(rendered)?.[1];
     };
     const leases = [await leaseOf("one"), await leaseOf("two"), await leaseOf("two", "--values", all)];
-    assertThat(leases.join() === `one-operator,two-operator,${allValues.leaseName}`, leases.join());
+    assert(leases.join() === `one-operator,two-operator,${allValues.leaseName}`, leases.join());
     return leases.join(", ");
   });
 
@@ -161,7 +147,7 @@ export function defineChartScenarios(suite: Suite, program: string): void {
       // For a new definition the server first prepares its storage, and answers watches with 429 until then.
       const isThrottled = (line: unknown) => numberAt(line, "status") === 429;
       const problems = operator.lines().filter((line) => textAt(line, "level") !== "info" && !isThrottled(line));
-      assertThat(problems.length === 0, JSON.stringify(problems.slice(0, 3)));
+      assert(problems.length === 0, JSON.stringify(problems.slice(0, 3)));
       return `led after ${ms} ms`;
     } finally {
       await operator.kill("SIGKILL");
@@ -191,19 +177,19 @@ export function defineChartScenarios(suite: Suite, program: string): void {
       const { code } = await plane.kubectl(["get", "-n", swarmNamespace, "swarm/quickstart"]);
       return code === 0;
     });
-    assertThat((await uidOf()) === uid, "the swarm was recreated");
+    assert((await uidOf()) === uid, "the swarm was recreated");
     const image = await kubectl(["get", "-n", namespace, `deploy/${account}`, "-o", "jsonpath={..image}"]);
-    assertThat(image === "validator-swarm:next", image);
+    assert(image === "validator-swarm:next", image);
     return "a short name of its definition is new; the swarm has its uid";
   });
 
   scenario("uninstalled, swarms and definitions stay; installed again, it takes them over", async () => {
     await helm("uninstall", release, "-n", namespace);
-    assertThat((await uidOf()) === uid, "the swarm was recreated");
+    assert((await uidOf()) === uid, "the swarm was recreated");
     const { code } = await plane.kubectl(["get", "-n", namespace, `deploy/${account}`]);
-    assertThat(code !== 0, "the operator is still there");
+    assert(code !== 0, "the operator is still there");
     await helm("install", release, packed, "-n", namespace);
-    assertThat((await uidOf()) === uid, "the swarm was recreated");
+    assert((await uidOf()) === uid, "the swarm was recreated");
     await helm("uninstall", release, "-n", namespace);
     return `uid ${uid}`;
   });
@@ -247,13 +233,7 @@ function assertSameObjects(rendered: string, manifest: string): void {
         .filter((object) => !without.includes(textAt(object, "kind")))
         .map((object) => [`${textAt(object, "kind")} ${textAt(object["metadata"], "name")}`, normalizeObject(object)]),
     );
-  const [chart, wanted] = [read(rendered, [...chartOnly, "Pod"]), read(manifest, manifestOnly)];
-  for (const [name, object] of wanted)
-    assertThat(
-      isDeepStrictEqual(chart.get(name), object),
-      `${name}:\n${stringify(chart.get(name))}\nis not\n${stringify(object)}`,
-    );
-  assertThat(chart.size === wanted.size, `${[...chart.keys()]} and ${[...wanted.keys()]}`);
+  expect(read(rendered, [...chartOnly, "Pod"])).toEqual(read(manifest, manifestOnly));
 }
 
 /** Removes fields that only Helm adds or that equal their default. */

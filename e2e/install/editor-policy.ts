@@ -1,7 +1,8 @@
 /** Tests, on a real API server, what a user can set whose only permission is to edit swarms. */
+import assert from "node:assert/strict";
 import { stringify } from "yaml";
 import { loadQuickstartManifest } from "../api/quickstart-manifest.ts";
-import { assertThat, pollUntil, type Suite } from "../api/suite.ts";
+import { pollUntil, type Suite } from "../api/suite.ts";
 
 const object = loadQuickstartManifest();
 const { apiVersion } = object;
@@ -36,20 +37,20 @@ export async function testEditorPolicy(
   });
   for (const [list, changes] of Object.entries(disallowed)) {
     const refusal = await apply({ ...own, ...changes });
-    assertThat(refusal.includes(`.${list}.`), `${list}: ${refusal || "accepted"}`);
+    assert(refusal.includes(`.${list}.`), `${list}: ${refusal || "accepted"}`);
   }
-  assertThat(
+  assert(
     (await apply({ destination: { s3 } }, checkpoint)).includes(".endpoints."),
     "a checkpoint to a disallowed endpoint was admitted",
   );
-  assertThat((await apply({}, checkpoint)) === "", "a checkpoint is refused");
-  assertThat((await apply(own)) === "", "the operator's own repository is refused");
+  assert((await apply({}, checkpoint)) === "", "a checkpoint is refused");
+  assert((await apply(own)) === "", "the operator's own repository is refused");
   const warnings = await kubectl(["get", "validatingadmissionpolicies", "-o", "jsonpath={..expressionWarnings}"]);
-  assertThat(warnings === "", warnings);
+  assert(warnings === "", warnings);
 
   await upgrade("imagePolicy.repositories={registry.bank.example/swarm}");
   await pollUntil("the policy has changed", 30_000, async () => (await apply({ image: `${own.image}-1` })) !== "");
-  assertThat((await apply(own)) === "", "a swarm cannot keep its image");
+  assert((await apply(own)) === "", "a swarm cannot keep its image");
   await upgrade("imagePolicy.enabled=false");
   await pollUntil("any image is allowed", 30_000, async () => (await apply({ image })) === "");
   await kubectl(["delete", "-n", namespace, "vsw/quickstart", "swarmcheckpoint/one"]);

@@ -1,4 +1,5 @@
 /** Builds the image with `npm run image`, and runs its programs as a container would. */
+import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -9,7 +10,6 @@ import { promisify } from "node:util";
 import { beforeAll } from "vitest";
 import { textAt } from "../../operator/kube/objects.ts";
 import { mountPath, relativePath } from "../../operator/objects/mounts.ts";
-import { assertThat } from "../api/suite.ts";
 import { runDocCommands } from "../doc-runner.ts";
 import { scenario } from "../fixtures.ts";
 import { runContainer, type UnpackedImage, unpackImage } from "./container.ts";
@@ -28,8 +28,8 @@ export function defineImageScenarios(): void {
       await runDocCommands("operations/install.md#the-image", { directory: root, env: process.env }),
     );
     const second = await buildImage(join(directory, "b"), 0o077);
-    assertThat(first.digest === second.digest, `${first.digest} and ${second.digest}`);
-    assertThat(readFileSync(first.archive).equals(readFileSync(second.archive)), "the archives differ");
+    assert(first.digest === second.digest, `${first.digest} and ${second.digest}`);
+    assert(readFileSync(first.archive).equals(readFileSync(second.archive)), "the archives differ");
     unpacked = unpackImage(first.archive, directory);
     return `${first.digest}, ${first.sizes}`;
   });
@@ -42,7 +42,7 @@ export function defineImageScenarios(): void {
         [name, version ?? []].flat().join(" "),
     );
     const without = names.filter((name) => !terms.has(name));
-    assertThat(
+    assert(
       names.length > 100 && without.length === 0,
       `of ${names.length} without a licence: ${without.join(", ")}`,
     );
@@ -55,7 +55,7 @@ export function defineImageScenarios(): void {
       // The gateway has no `--help`: without arguments it names what it needs.
       const args = program === "gateway" ? [] : ["--help"];
       const { text } = await runToCompletion(unpacked, [`/app/${program}.mjs`, ...args]);
-      assertThat(text.includes(word), `${program}: ${text}`);
+      assert(text.includes(word), `${program}: ${text}`);
     }
     return Object.keys(expectedOutput).join(", ");
   });
@@ -67,7 +67,7 @@ export function defineImageScenarios(): void {
     if (!unpacked) throw new Error("there is no image");
     const chosen = { ...unpacked, config: { ...unpacked.config, User: "1000650000:0" } };
     const home = await runToCompletion(chosen, ["--print", "os.homedir()"]);
-    assertThat(home.code === 0 && home.text === "/\n", home.text);
+    assert(home.code === 0 && home.text === "/\n", home.text);
     const workDirectory = join(directory, "chosen");
     mkdirSync(workDirectory);
     return testKeyGeneration(chosen, workDirectory);
@@ -77,13 +77,8 @@ export function defineImageScenarios(): void {
 /** Uses an unusual umask and directory, which must not change the result. */
 async function buildImage(out: string, umask: number) {
   mkdirSync(out);
-  const command = [
-    "-c",
-    `umask ${umask.toString(8)}; exec "$0" "$@"`,
-    process.execPath,
-    join(root, "tools/image/main.ts"),
-    out,
-  ];
+  const script = `umask ${umask.toString(8)}; exec "$0" "$@"`;
+  const command = ["-c", script, process.execPath, join(root, "tools/image/main.ts"), out];
   return parseBuildOutput((await promisify(execFile)("sh", command)).stdout);
 }
 
@@ -133,8 +128,8 @@ async function testKeyGeneration(unpacked: UnpackedImage, directory: string): Pr
     child.kill("SIGTERM");
   }
   const [code] = await closed;
-  assertThat(key !== "" && code === 0, `key ${key}, exit ${code}`);
+  assert(key !== "" && code === 0, `key ${key}, exit ${code}`);
   const owner = statSync(join(directory, "data", "identity")).uid;
-  assertThat(owner === uid, `the keys are of user ${owner}`);
+  assert(owner === uid, `the keys are of user ${owner}`);
   return `key ${key.slice(0, 12)}… after ${took.toFixed(0)} ms, exit code 0`;
 }

@@ -1,10 +1,11 @@
 /** Makes and verifies a release in a clone, as docs/operations/releases.md says, and runs the plugin by its name. */
+import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll } from "vitest";
+import { expect, beforeAll } from "vitest";
 import { runProcess } from "../../lib/testing/run-process.ts";
-import { assertThat, type Suite } from "../api/suite.ts";
+import { type Suite } from "../api/suite.ts";
 import { installPackages } from "../cluster/apt-packages.ts";
 import { copySources } from "../commands/clean-checkout.ts";
 import type { Tools } from "../control-plane/build.ts";
@@ -38,7 +39,7 @@ export function defineReleaseScenarios({ plane }: Suite, { kubectl, helm }: Tool
     for (const directory of [files, again]) await make(directory);
     const names = readdirSync(files);
     const differing = names.filter((name) => !readFileSync(join(files, name)).equals(readFileSync(join(again, name))));
-    assertThat(differing.length === 0, `${differing.join(", ")} differ in the second build`);
+    assert(differing.length === 0, `${differing.join(", ")} differ in the second build`);
     return names.join(", ");
   });
 
@@ -52,11 +53,7 @@ export function defineReleaseScenarios({ plane }: Suite, { kubectl, helm }: Tool
       const after = Buffer.from(before);
       after.writeUInt8(after.readUInt8(after.length >> 1) ^ 1, after.length >> 1);
       writeFileSync(file, after);
-      const refusal = await runDocCommands("operations/releases.md#check-a-release", bank).then(
-        () => undefined,
-        (error: Error) => error.message,
-      );
-      assertThat(refusal !== undefined, `${name} is accepted despite a changed byte`);
+      await expect(runDocCommands("operations/releases.md#check-a-release", bank), name).rejects.toThrow();
       writeFileSync(file, before);
     }
     return output.split("\n")[1] ?? "";
@@ -65,7 +62,7 @@ export function defineReleaseScenarios({ plane }: Suite, { kubectl, helm }: Tool
   scenario("Helm accepts the packaged chart", async () => {
     const [chart = ""] = readdirSync(files).filter((name) => /^validator-swarm-[\d.]+\.tgz$/.test(name));
     const { code, stdout, stderr } = await runProcess(helm, ["template", "x", join(files, chart)], { env });
-    assertThat(code === 0 && stdout.includes("kind: CustomResourceDefinition"), stderr);
+    assert(code === 0 && stdout.includes("kind: CustomResourceDefinition"), stderr);
     return chart;
   });
 
@@ -78,18 +75,18 @@ export function defineReleaseScenarios({ plane }: Suite, { kubectl, helm }: Tool
       return { code, text: stdout + stderr };
     };
     const help = await run("swarm", "--help");
-    assertThat(help.code === 0 && help.text.includes("Usage: kubectl swarm"), help.text);
+    assert(help.code === 0 && help.text.includes("Usage: kubectl swarm"), help.text);
     const words = await run("__complete", "swarm", "sta");
-    assertThat(words.text.includes("status"), words.text);
+    assert(words.text.includes("status"), words.text);
     // The command loads the signature library before it reads the proof, so this tests that the plugin contains it.
     const proof = await run("swarm", "verify-proof", "none", "--genesis", "none");
-    assertThat(proof.text === "none cannot be read.\n", proof.text);
+    assert(proof.text === "none cannot be read.\n", proof.text);
     // The plugin also contains the program for keys in devices, which runs as a separate process.
     const [module, pin] = ["/no-module.so", join(home, "pin")];
     writeFileSync(pin, "1234");
     const key = `pkcs11:token=a;object=b?module-path=${module}&pin-source=file:${pin}`;
     const device = await run("swarm", "public-key", key);
-    assertThat(device.text.includes(`${module} is no PKCS #11 module`), device.text);
+    assert(device.text.includes(`${module} is no PKCS #11 module`), device.text);
     return help.text.split("\n")[0] ?? "";
   });
 }

@@ -2,6 +2,7 @@
  * Checks that access is refused to callers without a certificate, pods that no policy admits, and accounts without a
  * role.
  */
+import assert from "node:assert/strict";
 import { connect } from "node:tls";
 import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import {
@@ -15,7 +16,7 @@ import {
 import { portAddress } from "../../operator/objects/pod.ts";
 import { restrictedContainer } from "../../operator/objects/security.ts";
 import { writeAccountKubeconfig } from "../api/operator-process.ts";
-import { assertThat, pollUntil, type Suite } from "../api/suite.ts";
+import { pollUntil, type Suite } from "../api/suite.ts";
 import { runDocCommands } from "../doc-runner.ts";
 import { namespace, repository, swarm } from "./bank-fixture.ts";
 import { operatorNamespace } from "./install.ts";
@@ -38,16 +39,16 @@ async function connectWithoutCertificate(address: string): Promise<string> {
 /** Prints repeatedly which of its arguments, `host:port`, accept a connection. */
 const portScanScript = `
 import { connect } from "node:net";
-const takes = (to) =>
+const accepts = (to) =>
   new Promise((resolve) => {
     const [host, port] = to.split(":");
     const socket = connect({ host, port, timeout: 2_000 });
-    const end = (taken) => () => resolve(taken, socket.destroy());
+    const end = (isOpen) => () => resolve(isOpen, socket.destroy());
     socket.on("connect", end(true)).on("error", end(false)).on("timeout", end(false));
   });
 for (;;) {
-  const taken = await Promise.all(process.argv.slice(1).map(takes));
-  console.log(JSON.stringify(process.argv.slice(1).filter((_, i) => taken[i])));
+  const isOpen = await Promise.all(process.argv.slice(1).map(accepts));
+  console.log(JSON.stringify(process.argv.slice(1).filter((_, i) => isOpen[i])));
   await new Promise((resolve) => setTimeout(resolve, 200));
 }
 `;
@@ -94,7 +95,7 @@ export async function testNetworkAccess({ suite, isLocal }: ScenarioContext): Pr
   const portOf = (name: "p2p" | "rpc" | "metrics") => validators.map((pod) => portAddress(pod, name) ?? "");
   const [first = ""] = portOf("rpc");
   const refused = await connectWithoutCertificate(first);
-  assertThat(/^ERR_SSL|^ECONNRESET/.test(refused), `a validator to a caller without a certificate: ${refused}`);
+  assert(/^ERR_SSL|^ECONNRESET/.test(refused), `a validator to a caller without a certificate: ${refused}`);
   const summary = `without a certificate: ${refused}`;
   // Another cluster may not enforce NetworkPolicies.
   if (!isLocal) return summary;
@@ -148,7 +149,7 @@ async function checkReachablePorts(suite: Suite, caller: Caller, ports: Ports): 
     const lines = (await suite.kubectl(["logs", "-n", namespace, name])).split("\n").slice(0, -1);
     const openPorts = lines.map((line): readonly string[] => JSON.parse(line));
     const wrong = openPorts.flat().find((address) => closed.includes(address));
-    assertThat(wrong === undefined, `${name} in ${namespace} reached ${wrong}`);
+    assert(wrong === undefined, `${name} in ${namespace} reached ${wrong}`);
     return openPorts.length >= rounds && openPorts.slice(-rounds).every((each) => each.join() === wanted.join());
   });
   await suite.kubectl(["delete", "pod", "-n", namespace, name, "--wait=false"]);
@@ -165,11 +166,11 @@ export async function testSecretAccess({ suite }: ScenarioContext): Promise<stri
   const kubectlAsAuditor = (...args: readonly string[]) =>
     plane.kubectl([...args, "-n", namespace, `--kubeconfig=${kubeconfig}`]);
   const seen = await kubectlAsAuditor("get", "pods,vsw,swcp");
-  assertThat(seen.code === 0, `it may not even see pods and swarms: ${seen.stderr}`);
+  assert(seen.code === 0, `it may not even see pods and swarms: ${seen.stderr}`);
   const names = [`${swarm}-operator`, institutionKeys(swarm), tlsSecret(swarm)];
   for (const name of names) {
     const { code, stderr } = await kubectlAsAuditor("get", "secret", name);
-    assertThat(code !== 0 && stderr.includes("Forbidden"), `${name} was not refused: ${stderr}`);
+    assert(code !== 0 && stderr.includes("Forbidden"), `${name} was not refused: ${stderr}`);
   }
   return `${names.join(", ")}: forbidden`;
 }

@@ -1,4 +1,5 @@
 /** Autoscalers that follow a real Prometheus' metrics of the swarm, through the API's external metrics. */
+import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { type ClientRequest, createServer } from "node:http";
@@ -6,7 +7,7 @@ import { Agent, request } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
-import { assertThat, pollUntil } from "../api/suite.ts";
+import { pollUntil } from "../api/suite.ts";
 import { findFreePorts } from "../control-plane/control-plane.ts";
 import { type Prometheus, startPrometheus } from "../monitoring/prometheus.ts";
 import { buildScrapeJobs } from "../monitoring/prometheus-config.ts";
@@ -82,7 +83,7 @@ async function waitForAllTargets(prometheus: Prometheus): Promise<number> {
   const all = seats + 2 + 2;
   await pollUntil(`${all} pods scraped`, 30_000, async () => (await count()) >= all);
   const errors = await prometheus.scrapeErrors();
-  assertThat(errors.length === 0, errors.join("\n"));
+  assert(errors.length === 0, errors.join("\n"));
   return count();
 }
 

@@ -1,8 +1,8 @@
 /** Runs experiments of `chaos/` in a cluster with Chaos Mesh, as docs/operations/chaos.md says. */
+import assert from "node:assert/strict";
 import { join } from "node:path";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { startStopwatch } from "../../lib/testing/scaled-clock.ts";
-import { assertThat } from "../api/suite.ts";
 import { copyExperiments, findExceededBounds } from "../chaos-bounds.ts";
 import { installChaosMesh } from "../cluster/chaos-mesh.ts";
 import { namespace, swarm } from "./bank-fixture.ts";
@@ -23,7 +23,7 @@ export async function testChaosExperiments({ cluster, tools }: ScenarioContext):
     );
   const early = await run("chaos/pod-kill.yaml");
   const why = "PodChaos pod-kill: the cluster has no PodChaos: is Chaos Mesh installed?";
-  assertThat(early.code === 2 && early.stderr.includes(why), `without Chaos Mesh: ${early.code} ${early.stderr}`);
+  assert(early.code === 2 && early.stderr.includes(why), `without Chaos Mesh: ${early.code} ${early.stderr}`);
 
   const started = performance.now();
   await installChaosMesh(cluster, tools);
@@ -33,9 +33,9 @@ export async function testChaosExperiments({ cluster, tools }: ScenarioContext):
   const { slowdown } = watch();
   const lines = stdout.split("\n").filter(Boolean);
   const results = lines.map(describeResult);
-  assertThat(code === 0, [...results, stderr].join("\n"));
+  assert(code === 0, [...results, stderr].join("\n"));
   const late = lines.flatMap((line) => findExceededBounds(JSON.parse(line), slowdown));
-  assertThat(late.length === 0, [...results, ...late].join("\n"));
+  assert(late.length === 0, [...results, ...late].join("\n"));
   return [installed, ...results].join("\n        ");
 }
 

@@ -1,8 +1,8 @@
 /** Failures and maintenance of nodes and pods. Each scenario returns its summary once the swarm has recovered. */
+import assert from "node:assert/strict";
 import { persistentVolumeClaims, pods } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
 import { seatLabel } from "../../operator/objects/names.ts";
-import { assertThat } from "../api/suite.ts";
 import { runDocCommands } from "../doc-runner.ts";
 import { namespace } from "./bank-fixture.ts";
 import { operatorNamespace } from "./install.ts";
@@ -26,9 +26,9 @@ export async function testDrain({ suite, watcher }: ScenarioContext): Promise<st
     const eviction = { apiVersion: "policy/v1", kind: "Eviction", metadata: { name, namespace } };
     return suite.send("POST", `${pathOf(pods, namespace, name)}/eviction`, eviction);
   };
-  assertThat((await evict(first)).kind === "ok", `an eviction of ${first} was refused`);
+  assert((await evict(first)).kind === "ok", `an eviction of ${first} was refused`);
   const answer = await evict(second);
-  assertThat(answer.kind === "failed" && answer.failure.status === 429, `an eviction of ${second} was not refused`);
+  assert(answer.kind === "failed" && answer.failure.status === 429, `an eviction of ${second} was not refused`);
   await watcher.waitFor("the first is back", recoveryTimeoutMs, isReconciled(seats));
 
   const started = performance.now();
@@ -89,7 +89,7 @@ export async function testVolumeLoss({ suite, watcher }: ScenarioContext): Promi
     (status) => isReconciled(seats)(status) && status.seats.every(isReplaced),
   );
   const gone = await suite.send("GET", pathOf(persistentVolumeClaims, namespace, name));
-  assertThat(gone.kind === "failed" && gone.failure.status === 404, `the volume ${name} is still there`);
+  assert(gone.kind === "failed" && gone.failure.status === 404, `the volume ${name} is still there`);
   return `a new identity votes in the place of ${name} after ${Math.round(performance.now() - started)} ms`;
 }
 
@@ -101,6 +101,6 @@ export async function testOperatorDeletion(context: ScenarioContext): Promise<st
   const ms = await replacePod(context, victim?.metadata.name ?? "");
   const now = new Set((await listValidatorPods(context.suite)).map(({ metadata }) => metadata.uid));
   const lost = others.filter(({ metadata }) => !now.has(metadata.uid));
-  assertThat(lost.length === 0, `${lost.map(({ metadata }) => metadata.name)} were started again`);
+  assert(lost.length === 0, `${lost.map(({ metadata }) => metadata.name)} were started again`);
   return `a pod deleted together with them votes again after ${ms} ms; no other was touched`;
 }

@@ -4,9 +4,9 @@
  * Needs root, Go the first time, and Linux with cgroup v1; installs the rest on Debian. Most scenarios also work on an
  * existing cluster, for instance of kind (see cluster-fixture.ts).
  */
+import assert from "node:assert/strict";
 import { afterAll, beforeAll, describe, test } from "vitest";
 import { scaleInterval, startStopwatch } from "../../lib/testing/scaled-clock.ts";
-import { assertThat } from "../api/suite.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { scenario, useCleanup } from "../fixtures.ts";
 import { applyDefaultDeny, testNetworkAccess, testSecretAccess } from "./access-control.ts";
@@ -95,17 +95,7 @@ beforeAll(async () => {
   const gateways = await gatewayAddresses(suite, cluster);
   const ca = bank.authority.certificate;
   pay = (to) => startPayments({ gateways: to, ca, client, from, intervalMs: loadIntervalMs, paymentsPerFile });
-  context = {
-    suite,
-    cluster,
-    isLocal: own !== undefined,
-    tools,
-    watcher,
-    bank,
-    gateways,
-    ca,
-    client,
-  };
+  context = { suite, cluster, isLocal: own !== undefined, tools, watcher, bank, gateways, ca, client };
 });
 
 /** Runs a scenario under load, and checks that every file accepted meanwhile has settled. */
@@ -115,7 +105,7 @@ const underLoad = (title: string, act: () => Promise<string>) =>
     const summary = await act();
     const settled = await payments.waitForSettlement();
     const gap = await blocks.longestGap();
-    assertThat(gap <= maxCommitGapMs * watch().slowdown, `commits stalled for ${gap} ms. ${summary}`);
+    assert(gap <= maxCommitGapMs * watch().slowdown, `commits stalled for ${gap} ms. ${summary}`);
     return `${summary}\n        ${settled * paymentsPerFile} payments settled, none lost; longest commit gap ${gap} ms`;
   });
 

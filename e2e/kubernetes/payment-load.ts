@@ -2,6 +2,7 @@
  * A bank's client outside the cluster: sends files through the gateways, and remembers each accepted one until it has
  * settled.
  */
+import { type Contract, parseContract } from "../../gateway/testing/openapi-client.ts";
 import { randomUUID } from "node:crypto";
 import { Agent, request } from "node:https";
 import { setTimeout as delay } from "node:timers/promises";
@@ -34,6 +35,7 @@ export interface Payments {
 interface GatewayResponse {
   /** HTTP status; 0 without an answer. */
   readonly status: number;
+  readonly type: string;
   readonly text: string;
 }
 
@@ -53,7 +55,7 @@ export function startPayments(options: PaymentsOptions): Payments {
   let failure: Error | undefined;
 
   const call = (attempt: number, method: string, path: string, body?: string) =>
-    sendRequest(agent, gateways[attempt % gateways.length] ?? "", method, path, body);
+    sendChecked(agent, gateways[attempt % gateways.length] ?? "", method, path, body);
 
   async function submit(n: number): Promise<void> {
     const messageId = randomUUID().replaceAll("-", "");
@@ -128,17 +130,32 @@ export function startPayments(options: PaymentsOptions): Payments {
   };
 }
 
+let contract: Contract | undefined;
+
+/** Rejects for a JSON response that violates the OpenAPI document. */
+async function sendChecked(agent: Agent, gateway: string, method: string, path: string, body?: string) {
+  if (!contract) {
+    const document = await sendRequest(agent, gateway, "GET", "/openapi.json");
+    if (document.status !== 200) return document;
+    contract = parseContract(document.text);
+  }
+  const response = await sendRequest(agent, gateway, method, path, body);
+  if (response.type.includes("json")) contract(method, path, response.status, response.type)(response.text);
+  return response;
+}
+
 function sendRequest(agent: Agent, gateway: string, method: string, path: string, body = ""): Promise<GatewayResponse> {
   const { promise, resolve } = Promise.withResolvers<GatewayResponse>();
   const headers = { "content-type": "application/xml", accept: "application/json" };
   const call = request(`https://${gateway}${path}`, { agent, method, headers, timeout: requestTimeoutMs });
-  const none = () => resolve({ status: 0, text: "no answer" });
+  const none = () => resolve({ status: 0, type: "", text: "no answer" });
   call.on("error", none);
   call.on("timeout", () => call.destroy());
   call.on("response", (response) => {
+    const type = response.headers["content-type"] ?? "";
     let text = "";
     response.on("data", (chunk) => (text += chunk));
-    response.on("end", () => resolve({ status: response.statusCode ?? 0, text }));
+    response.on("end", () => resolve({ status: response.statusCode ?? 0, type, text }));
     response.on("error", none);
   });
   call.end(body);

@@ -1,7 +1,7 @@
 /** Watches the swarm's status, and measures commit gaps. */
+import { subscribeTo, waitForCondition } from "../wait.ts";
 import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
-import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { pods, secrets, validatorSwarms } from "../../operator/kube/kinds.ts";
@@ -38,18 +38,8 @@ export function watchSwarm({ client }: Suite): SwarmWatcher {
   return {
     status,
     async waitFor(what, ms, holds) {
-      const started = performance.now();
-      const { promise, resolve } = Promise.withResolvers<void>();
-      const check = () => {
-        const now = status();
-        if (now && holds(now)) resolve();
-      };
-      waiting.add(check);
-      check();
-      await withScaledTimeout(ms, () => `${what}. ${describeStatus(status())}`, promise).finally(() =>
-        waiting.delete(check),
-      );
-      return Math.round(performance.now() - started);
+      const matches = (now = status()) => now !== undefined && holds(now);
+      return waitForCondition(subscribeTo(waiting), matches, ms, () => `${what}. ${describeStatus(status())}`);
     },
     async stop() {
       stop.abort();

@@ -1,10 +1,10 @@
 /** Rolls out a new release of the image beside the old one, and rolls it back. */
+import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Plugin } from "esbuild";
 import { buildImageLayers } from "../../tools/image/layers.ts";
 import { buildOciArchive } from "../../tools/image/oci-archive.ts";
-import { assertThat } from "../api/suite.ts";
 import type { AnyCluster } from "../cluster/cluster.ts";
 import { runDocCommands } from "../doc-runner.ts";
 import { createPatchPlugin, nextRelease } from "../rollouts/release-builds.ts";
@@ -37,14 +37,14 @@ export async function testUpgrade({ suite, watcher }: ScenarioContext): Promise<
   const upgradeMs = Math.round(performance.now() - started);
   // kubectl has a separate watch, which may report the change first.
   await watcher.waitFor("the rollout is promoted", 10_000, ({ rollout }) => rollout?.stage === "Promoted");
-  assertThat(watcher.status()?.rollout?.updatedSeats === seats, "not every seat has moved");
+  assert(watcher.status()?.rollout?.updatedSeats === seats, "not every seat has moved");
 
   // Every seat has two volumes now, and the evidence is on that of the validator that votes.
   await runDocCommands("operations/runbooks.md#validatormisbehaves", terminalOf(suite));
   const holder = watcher.status()?.seats.find(({ name }) => name === `${swarm}-eu-west-0`)?.identity ?? "";
   const claim = ["get", "pvc", "-n", namespace, holder, "-o", "jsonpath={.spec.volumeName}"];
   const volume = ["get", "pv", await suite.kubectl(claim), "-o", "jsonpath={.spec.persistentVolumeReclaimPolicy}"];
-  assertThat((await suite.kubectl(volume)) === "Retain", `the volume of ${holder} is not kept`);
+  assert((await suite.kubectl(volume)) === "Retain", `the volume of ${holder} is not kept`);
 
   await runDocCommands("operations/on-call.md#roll-back", terminalOf(suite));
   await watcher.waitFor(

@@ -1,9 +1,10 @@
 /** Receives alerts from Prometheus in place of an Alertmanager, and lets the suite wait for them. */
+import { once } from "node:events";
+import { subscribeTo, waitForCondition } from "../wait.ts";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { z } from "zod";
-import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 
 export interface FakeAlertmanager {
   /** `host:port`, for `alertmanagers`. */
@@ -38,9 +39,7 @@ export async function startFakeAlertmanager(): Promise<FakeAlertmanager> {
     response.end();
     for (const listener of [...listeners]) listener();
   });
-  const listening = Promise.withResolvers<void>();
-  server.listen(0, "127.0.0.1", listening.resolve);
-  await listening.promise;
+  await once(server.listen(0, "127.0.0.1"), "listening");
   const firing = () => [...new Set([...active.values()].map(({ alertname }) => alertname ?? ""))].toSorted();
   return {
     address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
@@ -51,14 +50,9 @@ export async function startFakeAlertmanager(): Promise<FakeAlertmanager> {
       return before;
     },
     async waitForFiring(names, ms) {
-      const started = performance.now();
-      const { promise, resolve } = Promise.withResolvers<void>();
-      const check = () => firing().join() === names.toSorted().join() && resolve();
-      listeners.add(check);
-      check();
-      const late = () => `[${names}] fire. Now: [${firing()}]`;
-      await withScaledTimeout(ms, late, promise).finally(() => listeners.delete(check));
-      return Math.round((performance.now() - started) / 1_000);
+      const matches = () => firing().join() === names.toSorted().join();
+      const describe = () => `[${names}] fire. Now: [${firing()}]`;
+      return Math.round((await waitForCondition(subscribeTo(listeners), matches, ms, describe)) / 1_000);
     },
     close() {
       const closed = Promise.withResolvers<void>();

@@ -33,8 +33,8 @@ export const faults: readonly Fault[] = [
     alerts: ["SwarmOneFailureFromStopping"],
     async inject(devnet) {
       const region = devnet.view.seats.at(-1)!.region;
-      await createObject(devnet, configMaps, links, { data: { [`any.${region}`]: "cut", [`${region}.any`]: "cut" } });
-      return () => deleteObject(devnet, configMaps, links);
+      await createObject(devnet.cluster, configMaps, links, { data: { [`any.${region}`]: "cut", [`${region}.any`]: "cut" } });
+      return () => deleteObject(devnet.cluster, configMaps, links);
     },
   },
   {

@@ -2,13 +2,12 @@
  * `npm run e2e:monitoring`: a real Prometheus watches a swarm with the shipped rules and dashboards. Every panel has to
  * have data, and real faults have to cause exactly the right alerts.
  */
+import { startQuickstart } from "../rollouts/harness.ts";
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe } from "vitest";
-import { type Devnet, startDevnet } from "../../devnet/devnet.ts";
+import { type Devnet } from "../../devnet/devnet.ts";
 import { startLoad } from "../../devnet/load/load-generator.ts";
-import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { startProbes } from "../../operator/kube/probes.ts";
 import { scenario, useCleanup, useLogDirectory } from "../fixtures.ts";
 import { buildPrograms } from "../programs/build.ts";
@@ -23,7 +22,6 @@ import { startCanaryAndCheckpoint, waitUntilReconciled } from "./routine-changes
 const portBase = 22_400;
 const prometheusPort = 23_900;
 const loadIntervalMs = 250;
-const root = join(import.meta.dirname, "../..");
 
 const directory = useLogDirectory("swarm-monitoring-");
 let binaries: Readonly<Record<"prometheus" | "promtool", string>>;
@@ -42,11 +40,7 @@ let pager: Awaited<ReturnType<typeof startFakeAlertmanager>>;
 let prometheus: Awaited<ReturnType<typeof startPrometheus>>;
 
 async function startMonitoredSwarm(): Promise<void> {
-  const manifest = parseValidatorSwarm(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
-  if (manifest.kind !== "ok") throw new Error("manifests/quickstart.yaml is not valid");
-  const started = await startDevnet(manifest.swarm, { portBase, directory, signal: new AbortController().signal });
-  if (started.kind === "failed") throw new Error(started.reason);
-  devnet = started.devnet;
+  devnet = await startQuickstart({ portBase, directory });
   defer(() => devnet.close());
   const { metrics } = devnet.cluster;
   const alwaysHealthy = () => "";

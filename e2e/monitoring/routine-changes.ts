@@ -1,6 +1,6 @@
 /** Normal changes of a swarm, which must cause no alert. */
+import { isSteady, waitForStatus } from "../rollouts/harness.ts";
 import type { Devnet } from "../../devnet/devnet.ts";
-import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
 import { createObject } from "./api-objects.ts";
 
@@ -8,26 +8,18 @@ const reconcileTimeoutMs = 90_000;
 
 /** Waits until the status says that every seat votes and nothing is under way. */
 export async function waitUntilReconciled(devnet: Devnet): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const check = () => {
-    const status = devnet.status();
-    const is = (type: string, value: string) =>
-      status?.conditions.some((each) => each.type === type && each.status === value);
-    if (is("Ready", "True") && is("Progressing", "False") && !status?.disruptionLock && !status?.canary) resolve();
-  };
-  const stop = devnet.watch(check);
-  check();
-  await withScaledTimeout(
+  await waitForStatus(
+    devnet,
+    "reconciled",
+    (status) => isSteady(status) && !status.disruptionLock && !status.canary,
     reconcileTimeoutMs,
-    () => `reconciled. ${JSON.stringify(devnet.status()?.conditions)}`,
-    promise,
-  ).finally(stop);
+  );
 }
 
 /** Gives one seat another timeout policy, and requests a checkpoint; the returned function reverts the canary. */
 export async function startCanaryAndCheckpoint(devnet: Devnet): Promise<() => Promise<void>> {
   const spec = { swarm: "quickstart", destination: { pvc: { size: "1Gi" } } };
-  await createObject(devnet, swarmCheckpoints, "by-hand", { spec });
+  await createObject(devnet.cluster, swarmCheckpoints, "by-hand", { spec });
   const overrides = { timeoutPolicy: "learned" };
   const analysis = [{ metric: "ViewTimeouts" }];
   await devnet.patchSpec({ canary: { seats: 1, durationSeconds: 3_600, overrides, analysis } });

@@ -1,4 +1,6 @@
 /** Requirements on every object store: one regression case for each way a checkpoint was once lost. */
+import assert from "node:assert/strict";
+import { expect } from "vitest";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { createServer, request } from "node:http";
@@ -33,18 +35,14 @@ async function testLockAndLegalHold({ client, createBucket, optionsFor, versions
   await store.put("locked", Buffer.from("a"));
   const [{ VersionId } = {}] = await versionsOf(Bucket, "locked");
   const forced = new DeleteObjectCommand({ Bucket, Key: "locked", VersionId, BypassGovernanceRetention: true });
-  const deleted = await client.send(forced).then(
-    () => true,
-    () => false,
-  );
-  assertThat(!deleted, "a locked version was deleted");
+  await expect(client.send(forced), "a locked version was deleted").rejects.toThrow();
   const { kind, until = 0 } = (await store.remove("locked")) as { readonly kind: string; readonly until?: number };
-  assertThat(kind === "held" && until > Date.now(), `pruning says ${kind} until ${until}`);
+  assert(kind === "held" && until > Date.now(), `pruning says ${kind} until ${until}`);
 
   await client.send(new PutObjectCommand({ Bucket, Key: "hold", Body: "a" }));
   await client.send(new PutObjectLegalHoldCommand({ Bucket, Key: "hold", LegalHold: { Status: "ON" } }));
-  assertThat((await store.remove("hold")).kind === "held", "pruning says that an object under legal hold is gone");
-  assertThat((await versionsOf(Bucket, "hold")).length === 1, "an object under legal hold was deleted");
+  assert((await store.remove("hold")).kind === "held", "pruning says that an object under legal hold is gone");
+  assert((await versionsOf(Bucket, "hold")).length === 1, "an object under legal hold was deleted");
   return "locked objects cannot be deleted, and pruning continues";
 }
 
@@ -55,22 +53,17 @@ async function testClockSkew({ createBucket, optionsFor, versionsOf, lockOf }: S
     const store = openS3Store({ ...optionsFor(bucket, locked()), now: () => Date.now() + skewMs });
     errors.push(await expectStoreError(store.put("a", Buffer.from("a")), "ClockWrong"));
   }
-  assertThat((await versionsOf(bucket, "a")).length === 0, "something was written");
+  assert((await versionsOf(bucket, "a")).length === 0, "something was written");
   // A clock that is two minutes wrong is tolerated; the lock's date still follows the store's clock.
   const store = openS3Store({ ...optionsFor(bucket, locked()), now: () => Date.now() - 120_000 });
   await store.put("a", Buffer.from("a"));
   const { until } = await lockOf(bucket, "a");
-  assertThat(Math.abs(until - Date.now() - dayMs) < 30_000, `locked until ${new Date(until).toISOString()}`);
+  assert(Math.abs(until - Date.now() - dayMs) < 30_000, `locked until ${new Date(until).toISOString()}`);
   return errors[0] ?? "";
 }
 
-async function testOverwrittenChunk({
-  client,
-  createBucket,
-  optionsFor,
-  versionsOf,
-  lockOf,
-}: StoreFixture): Promise<string> {
+async function testOverwrittenChunk(fixture: StoreFixture): Promise<string> {
+  const { client, createBucket, optionsFor, versionsOf, lockOf } = fixture;
   const bucket = await createBucket();
   const [good, foreign] = [Buffer.from("the good one"), Buffer.from("another one.")];
   await openS3Store(optionsFor(bucket, locked("Governance", 1))).put("chunk", good);
@@ -83,11 +76,11 @@ async function testOverwrittenChunk({
       ),
     );
   const store = openS3Store(optionsFor(bucket, locked("Governance", 3)));
-  assertThat(await store.retain("chunk", sha256Hex(good), good.length), "the good version was not found");
+  assert(await store.retain("chunk", sha256Hex(good), good.length), "the good version was not found");
   const { until } = await lockOf(bucket, "chunk", first);
-  assertThat(until > Date.now() + 2 * dayMs, `the good version is held until ${new Date(until).toISOString()} only`);
-  assertThat(await store.ensure("chunk", good), "the foreign bytes were taken for the good ones");
-  assertThat(sha256Hex((await store.get("chunk", 100)) ?? Buffer.of()) === sha256Hex(good), "it was not written again");
+  assert(until > Date.now() + 2 * dayMs, `the good version is held until ${new Date(until).toISOString()} only`);
+  assert(await store.ensure("chunk", good), "the foreign bytes were taken for the good ones");
+  assert(sha256Hex((await store.get("chunk", 100)) ?? Buffer.of()) === sha256Hex(good), "it was not written again");
   return "the version whose digest was read is held longer, and the next run writes the chunk again";
 }
 
@@ -96,11 +89,11 @@ async function testLockModeUpgrade({ createBucket, optionsFor, versionsOf, lockO
   const bytes = Buffer.from("chunk");
   await openS3Store(optionsFor(bucket, locked("Governance", 1))).put("chunk", bytes);
   const store = openS3Store(optionsFor(bucket, locked("Compliance", 1)));
-  assertThat(await store.retain("chunk", sha256Hex(bytes), bytes.length), "it was not found");
+  assert(await store.retain("chunk", sha256Hex(bytes), bytes.length), "it was not found");
   const modes = await Promise.all(
     (await versionsOf(bucket, "chunk")).map(async ({ VersionId }) => (await lockOf(bucket, "chunk", VersionId)).mode),
   );
-  assertThat(modes.includes("COMPLIANCE"), `held in ${modes.join(", ")}`);
+  assert(modes.includes("COMPLIANCE"), `held in ${modes.join(", ")}`);
   return `from Governance to ${modes.join(" and ")}`;
 }
 
@@ -134,14 +127,8 @@ async function testDroppedLocks({ endpoint, createBucket, optionsFor }: StoreFix
 }
 
 /** The shipped program has to exit within its time limit with the reason, and to work again when the store does. */
-async function testUnresponsiveStore({
-  endpoint,
-  region,
-  credentials,
-  createBucket,
-  signal,
-  directory,
-}: StoreFixture): Promise<string> {
+async function testUnresponsiveStore(fixture: StoreFixture): Promise<string> {
+  const { endpoint, region, credentials, createBucket, signal, directory } = fixture;
   if (!signal) return "skipped: this external store cannot be suspended";
   const bucket = await createBucket();
   const keys = join(directory, "keys");
@@ -159,11 +146,11 @@ async function testUnresponsiveStore({
   const began = performance.now();
   const stalled = await list().finally(() => signal("SIGCONT"));
   const took = Math.round(performance.now() - began);
-  assertThat(
+  assert(
     stalled.code === 1 && /did not answer/.test(stalled.stderr),
     `ended with ${stalled.code}: ${stalled.stderr}`,
   );
-  assertThat((await list()).code === 0, "it did not go on");
+  assert((await list()).code === 0, "it did not go on");
   return `ended after ${took} ms, and went on`;
 }
 
@@ -177,24 +164,20 @@ async function testConcurrentPruning({ createBucket, optionsFor }: StoreFixture)
   const listed = (await Array.fromAsync(store.list("chunks/")))[0]?.modified ?? 0;
   await new Promise((resolve) => setTimeout(resolve, 1_100));
   await store.put(key, bytes);
-  assertThat((await store.remove(key, listed)).kind === "held", "it was deleted");
+  assert((await store.remove(key, listed)).kind === "held", "it was deleted");
   const pruned = await pruneCheckpoints(store, {
     chainId: "ab".repeat(32),
     keep: 1,
     drop: [],
     now: Date.now() + pruneGraceMs / 2,
   });
-  assertThat(pruned.kind === "pruned" && pruned.chunks === 0, "a chunk of today was pruned");
-  assertThat((await store.get(key, 64)) !== undefined, "it is gone");
+  assert(pruned.kind === "pruned" && pruned.chunks === 0, "a chunk of today was pruned");
+  assert((await store.get(key, 64)) !== undefined, "it is gone");
   return "a chunk reused by another swarm is kept";
 }
 
-async function testMissingBucketOrPermission({
-  createBucket,
-  optionsFor,
-  credentials,
-  withoutList,
-}: StoreFixture): Promise<string> {
+async function testMissingBucketOrPermission(fixture: StoreFixture): Promise<string> {
+  const { createBucket, optionsFor, credentials, withoutList } = fixture;
   const plain = await createBucket(false);
   const errors = [
     await expectStoreError(openS3Store(optionsFor(plain, locked())).put("a", Buffer.from("a")), "NotLocked"),
@@ -207,9 +190,9 @@ async function testMissingBucketOrPermission({
   if (withoutList) {
     const blind = openS3Store({ ...optionsFor(plain), credentials: withoutList });
     errors.push(await expectStoreError(blind.get("a", 1), "StoreUnavailable"));
-    assertThat(/s3:ListBucket/.test(errors.at(-1) ?? ""), errors.at(-1) ?? "");
+    assert(/s3:ListBucket/.test(errors.at(-1) ?? ""), errors.at(-1) ?? "");
   }
-  assertThat(!errors.some((text) => text.includes("Unknown")), errors.join("\n"));
+  assert(!errors.some((text) => text.includes("Unknown")), errors.join("\n"));
   return `\n    ${errors.join("\n    ")}`;
 }
 
@@ -218,10 +201,7 @@ async function expectStoreError(work: Promise<unknown>, reason: StoreError["reas
     () => undefined,
     (caught: unknown) => caught,
   );
-  assertThat(error instanceof StoreError && error.reason === reason, `instead of ${reason}: ${error}`);
+  assert(error instanceof StoreError && error.reason === reason, `instead of ${reason}: ${error}`);
   return (error as StoreError).message;
 }
 
-function assertThat(condition: boolean, message: string): void {
-  if (!condition) throw new Error(message);
-}

@@ -65,14 +65,8 @@ export interface StoreProcessOptions {
 }
 
 /** Starts a store's program. Resolves once it answers. */
-export async function startStoreProcess({
-  directory,
-  program,
-  args,
-  env,
-  port,
-  credentials,
-}: StoreProcessOptions): Promise<ObjectStoreServer> {
+export async function startStoreProcess(options: StoreProcessOptions): Promise<ObjectStoreServer> {
+  const { directory, program, args, env, port, credentials } = options;
   const log = openSync(join(directory, "log"), "a");
   const server = spawn(program, args, { env: { PATH: process.env["PATH"], ...env }, stdio: ["ignore", log, log] });
   closeSync(log);

@@ -1,4 +1,5 @@
 /** Lets a scenario start, kill and restart the devnet (`npm start`) at any moment. */
+import { subscribeTo, waitForCondition } from "../wait.ts";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -6,13 +7,13 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parse, stringify } from "yaml";
 import { readPidFile } from "../../devnet/pid-files.ts";
-import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
+import { scaledNow } from "../../lib/testing/scaled-clock.ts";
 import { type ApiClient, createApiClient } from "../../operator/kube/api-client.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { persistentVolumeClaims, pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { KubeConfig } from "../../operator/kube/kube-config.ts";
 import { type ListWatch, startListWatch } from "../../operator/kube/list-watch.ts";
-import { type Kind, type KubeObject, pathOf, type StoredObject } from "../../operator/kube/objects.ts";
+import { type Kind, pathOf, type StoredObject } from "../../operator/kube/objects.ts";
 
 export const swarm = "quickstart";
 export const namespace = "default";
@@ -39,7 +40,6 @@ export interface RunningDevnet {
    */
   readonly waitFor: (what: string, ms: number, holds: (seen: ObservedState) => boolean) => Promise<number>;
   readonly patchSpec: (spec: Readonly<Record<string, unknown>>) => Promise<void>;
-  readonly create: (kind: Kind, object: KubeObject) => Promise<void>;
   readonly remove: () => Promise<void>;
   /** Sends SIGKILL, so that neither the process nor its children can clean up. */
   readonly kill: () => Promise<void>;
@@ -165,31 +165,14 @@ function attachToDevnet(child: ChildProcess, kubeconfig: string): RunningDevnet 
     api,
     observe,
     async waitFor(what, ms, holds) {
-      const started = performance.now();
-      const { promise, resolve } = Promise.withResolvers<void>();
-      const check = () => {
-        if (holds(observe())) resolve();
-      };
-      checks.add(check);
-      check();
-      await withScaledTimeout(ms, () => `${what}. ${describeState(observe())}`, promise).finally(() =>
-        checks.delete(check),
-      );
-      return Math.round(performance.now() - started);
+      const describe = () => `${what}. ${describeState(observe())}`;
+      return waitForCondition(subscribeTo(checks), () => holds(observe()), ms, describe);
     },
     patchSpec: (spec) =>
       send({
         method: "PATCH",
         path,
         body: { type: "application/merge-patch+json", value: { spec } },
-        signal,
-        deadlineMs,
-      }),
-    create: (kind, object) =>
-      send({
-        method: "POST",
-        path: pathOf(kind, namespace),
-        body: { type: "application/json", value: object },
         signal,
         deadlineMs,
       }),

@@ -2,12 +2,13 @@
  * `npm run e2e:operator`: kills the devnet's operator and validators at random moments, and removes volumes. Takes
  * about 5 minutes. `SEED=N` reproduces a run's timing.
  */
+import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
-import { afterAll } from "vitest";
+import { expect, afterAll } from "vitest";
 import { lastVotes, votesAfter } from "../../chaos/runner/vote-log.ts";
 import { createRandom } from "../../lib/random.ts";
 import { scaledNow, scaleInterval, sleepScaled, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
@@ -40,13 +41,11 @@ const lost = new Map<string, { readonly peerKey: string; readonly since: number 
 /** Measured duration of a seat handover, in scaled time. */
 let handoverMs = 0;
 
-function assertThat(holds: boolean, what: string): void {
-  if (!holds) throw new Error(what);
-}
-
 const waitUntilReconciled = (running: RunningDevnet, what: string) =>
   running.waitFor(what, recoveryTimeoutMs, isReconciled);
-const identities = ({ swarm }: ObservedState) => readSwarm(swarm).status.seats.map(({ identity }) => identity);
+const identities = ({ swarm } = running.observe()) => readSwarm(swarm).status.seats.map(({ identity }) => identity);
+const waitForIdentity = (name: string) =>
+  running.waitFor(`${name} votes`, recoveryTimeoutMs, (seen) => isReconciled(seen) && identities(seen).includes(name));
 const condition = ({ swarm }: ObservedState, type: string) =>
   readSwarm(swarm).status.conditions.find((each) => each.type === type);
 const restartsOf = (seen: ObservedState, pod: string) =>
@@ -79,7 +78,8 @@ async function runCli(...words: string[]): Promise<void> {
 const loseVolume = (identity: string) => rmSync(harness.volumeOf(identity), { recursive: true });
 
 console.log(`seed ${seed}, in ${directory}\n`);
-let running: RunningDevnet | undefined;
+/** Set by the first scenario. */
+let running: RunningDevnet;
 
 scenario("the operator is killed eight times while a swarm comes up", async () => {
   const moments: number[] = [];
@@ -92,92 +92,74 @@ scenario("the operator is killed eight times while a swarm comes up", async () =
   }
   running = await harness.start();
   const ms = await waitUntilReconciled(running, "four seats vote");
-  const names = identities(running.observe());
-  assertThat(
-    names.every((name) => name.endsWith("-g1")),
-    `an identity was given up: ${names.join(", ")}`,
-  );
+  const names = identities();
+  for (const name of names) expect(name, "an identity was given up").toMatch(/-g1$/);
   return `killed after ${moments.join(", ")} ms; then ready in ${ms} ms with the first identity of each seat`;
 });
 
 scenario("every process is killed in turn", async () => {
-  assertThat(running !== undefined, "nothing runs");
   const took: number[] = [];
-  for (const pod of [...identities(running!.observe()), "quickstart-gateway-0"]) {
-    const before = restartsOf(running!.observe(), pod);
+  for (const pod of [...identities(), "quickstart-gateway-0"]) {
+    const before = restartsOf(running.observe(), pod);
     killProcess(pod);
     took.push(
-      await running!.waitFor(
+      await running.waitFor(
         `${pod} is back`,
         recoveryTimeoutMs,
         (seen) => restartsOf(seen, pod) > before && isReconciled(seen),
       ),
     );
   }
-  assertThat(
-    identities(running!.observe()).every((name) => name.endsWith("-g1")),
-    "an identity was given up",
-  );
+  for (const name of identities()) expect(name, "an identity was given up").toMatch(/-g1$/);
   return `back and voting after ${took.join(", ")} ms`;
 });
 
 scenario("a volume vanishes under its process", async () => {
-  assertThat(running !== undefined, "nothing runs");
-  const [identity = ""] = identities(running!.observe());
+  const [identity = ""] = identities();
   const seat = identity.replace(/-g\d+$/, "");
-  const peerKey = peerKeyOf(running!, identity);
+  const peerKey = peerKeyOf(running, identity);
   const [at, began] = [Date.now(), scaledNow()];
   loseVolume(identity);
-  const ms = await running!.waitFor(
-    "another identity holds the seat",
-    recoveryTimeoutMs,
-    (seen) => isReconciled(seen) && identities(seen).includes(`${seat}-g2`),
-  );
+  const ms = await waitForIdentity(`${seat}-g2`);
   lost.set(identity, { peerKey, since: Date.now() });
   handoverMs = scaledNow() - began;
   const last = lastVotes(harness.logs(), peerKey);
-  assertThat(last.length >= 2, "no peer has logged a vote of it");
+  assert(last.length >= 2, "no peer has logged a vote of it");
   const silent = Math.max(...last.map(({ time }) => time)) - at;
-  assertThat(silent <= scaleInterval(maxLastVoteDelayMs), `its last vote came ${silent} ms after its volume was gone`);
+  assert(silent <= scaleInterval(maxLastVoteDelayMs), `its last vote came ${silent} ms after its volume was gone`);
   return `its last vote came ${silent} ms after; a new identity voted after ${ms} ms`;
 });
 
 scenario("an administrator replaces a voting identity", async () => {
-  assertThat(running !== undefined, "nothing runs");
-  const identity = identities(running!.observe()).at(-1) ?? "";
+  const identity = identities().at(-1) ?? "";
   const seat = identity.replace(/-g\d+$/, "");
-  const { epoch } = readSwarm(running!.observe().swarm).status;
-  const peerKey = peerKeyOf(running!, identity);
+  const { epoch } = readSwarm(running.observe().swarm).status;
+  const peerKey = peerKeyOf(running, identity);
   await runCli("replace", seat);
-  const ms = await running!.waitFor(
-    "another identity holds the seat",
-    recoveryTimeoutMs,
-    (seen) => isReconciled(seen) && identities(seen).includes(`${seat}-g2`),
-  );
+  const ms = await waitForIdentity(`${seat}-g2`);
   lost.set(identity, { peerKey, since: Date.now() });
-  assertThat(readSwarm(running!.observe().swarm).status.epoch > epoch, "the seat did not change hands on chain");
+  assert(readSwarm(running.observe().swarm).status.epoch > epoch, "the seat did not change hands on chain");
   return `a new identity voted after ${ms} ms`;
 });
 
 scenario("a seat whose key equivocated has no power until an administrator replaces it", async () => {
-  assertThat(running !== undefined, "nothing runs");
-  const before = identities(running!.observe());
+  const before = identities();
   const identity = before[2] ?? "";
   const seat = identity.replace(/-g\d+$/, "");
   const seatNow = ({ swarm }: ObservedState) => readSwarm(swarm).status.seats.find(({ name }) => name === seat);
-  const power = seatNow(running!.observe())?.power;
-  const peerKey = peerKeyOf(running!, identity);
-  const evidence = await equivocate(harness.volumeOf(identity), readSwarm(running!.observe().swarm).status.chainId);
-  const witness = running!.observe().pods.find(({ metadata }) => metadata.name === before[0]);
+  const power = seatNow(running.observe())?.power;
+  const peerKey = peerKeyOf(running, identity);
+  const evidence = await equivocate(harness.volumeOf(identity), readSwarm(running.observe().swarm).status.chainId);
+  const witness = running.observe().pods.find(({ metadata }) => metadata.name === before[0]);
   await withScaledTimeout(recoveryTimeoutMs, () => "the evidence is executed", submitEvidence(witness!, evidence));
   // An offender loses its power with the epoch, which a new parameter ends.
-  await running!.patchSpec({ consensus: { checkpointInterval: 201 } });
-  const reportedMs = await running!.waitFor("the status requests manual intervention", recoveryTimeoutMs, (seen) =>
+  await running.patchSpec({ consensus: { checkpointInterval: 201 } });
+  const reportedMs = await running.waitFor("the status requests manual intervention", recoveryTimeoutMs, (seen) =>
     ["Ready", "Degraded", "Progressing"].every((type) => condition(seen, type)?.reason === "SeatConvicted"),
   );
-  assertThat(seatNow(running!.observe())?.power === 0, "the key has power");
+  assert(seatNow(running.observe())?.power === 0, "the key has power");
   await runCli("replace", seat);
-  const ms = await running!.waitFor(
+  const ms = await running.waitFor(
     "another identity holds the seat, with its power",
     recoveryTimeoutMs,
     (seen) => isReconciled(seen) && seatNow(seen)?.identity !== identity && seatNow(seen)?.power === power,
@@ -187,46 +169,40 @@ scenario("a seat whose key equivocated has no power until an administrator repla
 });
 
 scenario("a swarm hibernates and resumes from its volumes", async () => {
-  assertThat(running !== undefined, "nothing runs");
-  const before = identities(running!.observe());
+  const before = identities();
   await runCli("hibernate", swarm);
-  const asleep = await running!.waitFor("every pod has ended", recoveryTimeoutMs, ({ pods }) =>
+  const asleep = await running.waitFor("every pod has ended", recoveryTimeoutMs, ({ pods }) =>
     pods.every(({ metadata }) => !before.includes(metadata.name)),
   );
   await runCli("wake", swarm);
-  const awake = await waitUntilReconciled(running!, "every seat votes again");
-  assertThat(
-    JSON.stringify(identities(running!.observe())) === JSON.stringify(before),
-    "other identities hold the seats",
-  );
+  const awake = await waitUntilReconciled(running, "every seat votes again");
+  expect(identities()).toEqual(before);
   return `asleep after ${asleep} ms, awake after ${awake} ms`;
 });
 
 scenario("the operator is killed six times while seats are added and removed", async () => {
-  assertThat(running !== undefined, "nothing runs");
   const took: number[] = [];
   for (const replicas of [7, 4]) {
-    await running!.patchSpec({ replicas });
+    await running.patchSpec({ replicas });
     const started = performance.now();
     for (let i = 0; i < 3; i++) {
       await delay(500 + random() * 6_000);
-      await running!.kill();
+      await running.kill();
       running = await harness.start();
     }
-    await waitUntilReconciled(running!, `${replicas} seats vote`);
+    await waitUntilReconciled(running, `${replicas} seats vote`);
     took.push(Math.round(performance.now() - started));
   }
   return `seven seats after ${took[0]} ms, four after ${took[1]} ms`;
 });
 
 scenario("a volume vanishes and the operator is killed at that moment", async () => {
-  assertThat(running !== undefined, "nothing runs");
-  const identity = identities(running!.observe())[1] ?? "";
+  const identity = identities()[1] ?? "";
   const seat = identity.replace(/-g\d+$/, "");
-  const peerKey = peerKeyOf(running!, identity);
+  const peerKey = peerKeyOf(running, identity);
   loseVolume(identity);
   await delay(random() * 1_500);
-  await running!.kill();
+  await running.kill();
   running = await harness.start();
   const ms = await running.waitFor(
     "another identity holds the seat",
@@ -241,62 +217,51 @@ scenario("a volume vanishes and the operator is killed at that moment", async ()
 });
 
 scenario("a swarm is deleted and recreated from its retained volumes", async () => {
-  assertThat(running !== undefined, "nothing runs");
-  const kept = running!.observe().volumes.map(({ metadata }) => metadata.name);
-  const { epoch } = readSwarm(running!.observe().swarm).status;
-  await running!.remove();
-  const gone = await running!.waitFor(
+  const kept = running.observe().volumes.map(({ metadata }) => metadata.name);
+  const { epoch } = readSwarm(running.observe().swarm).status;
+  await running.remove();
+  const gone = await running.waitFor(
     "it is gone",
     recoveryTimeoutMs,
     ({ swarm, pods }) => swarm === undefined && pods.length === 0,
   );
-  const left = running!.observe().volumes.map(({ metadata }) => metadata.name);
-  assertThat(
-    kept.every((name) => left.includes(name)),
-    `volumes went with it: ${kept.filter((name) => !left.includes(name)).join(", ")}`,
-  );
-  assertThat((await running!.stop()) === 0, "the devnet did not exit cleanly");
+  const left = running.observe().volumes.map(({ metadata }) => metadata.name);
+  expect(left).toEqual(expect.arrayContaining(kept));
+  assert((await running.stop()) === 0, "the devnet did not exit cleanly");
   running = await harness.start();
   const ms = await waitUntilReconciled(running, "the same seats vote again");
-  assertThat(
-    kept.every((name) => identities(running!.observe()).includes(name)),
-    "another identity holds a seat",
-  );
-  assertThat(readSwarm(running.observe().swarm).status.epoch >= epoch, "the chain did not go on");
+  expect(identities()).toEqual(expect.arrayContaining(kept));
+  assert(readSwarm(running.observe().swarm).status.epoch >= epoch, "the chain did not go on");
   return `gone after ${gone} ms; the same chain with the same identities after ${ms} ms`;
 });
 
 scenario("more power than F is lost at once", async () => {
-  assertThat(running !== undefined, "nothing runs");
-  const { epoch } = readSwarm(running!.observe().swarm).status;
-  const two = identities(running!.observe())
+  const { epoch } = readSwarm(running.observe().swarm).status;
+  const two = identities()
     .slice(0, 2)
-    .map((identity) => ({ identity, peerKey: peerKeyOf(running!, identity) }));
+    .map((identity) => ({ identity, peerKey: peerKeyOf(running, identity) }));
   for (const { identity } of two) loseVolume(identity);
-  const ms = await running!.waitFor(
+  const ms = await running.waitFor(
     "disaster recovery is named",
     recoveryTimeoutMs,
     (seen) => condition(seen, "QuorumAvailable")?.message.includes("spec.restoreFrom") === true,
   );
-  assertThat(handoverMs > 0, "no seat has changed hands before");
+  assert(handoverMs > 0, "no seat has changed hands before");
   await sleepScaled(handoverMs);
   for (const { identity, peerKey } of two) lost.set(identity, { peerKey, since: Date.now() });
   await sleepScaled(handoverMs);
-  assertThat(readSwarm(running!.observe().swarm).status.epoch === epoch, "the set changed without a quorum");
-  assertThat(
-    condition(running!.observe(), "QuorumAvailable")?.message.includes("spec.restoreFrom") === true,
-    "the condition no longer mentions spec.restoreFrom",
-  );
-  return `reported after ${ms} ms: ${condition(running!.observe(), "QuorumAvailable")?.message}`;
+  assert(readSwarm(running.observe().swarm).status.epoch === epoch, "the set changed without a quorum");
+  expect(condition(running.observe(), "QuorumAvailable")?.message).toContain("spec.restoreFrom");
+  return `reported after ${ms} ms: ${condition(running.observe(), "QuorumAvailable")?.message}`;
 });
 
 scenario("no lost identity signed again", async () => {
-  assertThat(lost.size > 0, "none was lost");
+  assert(lost.size > 0, "none was lost");
   const logs = harness.logs();
   const found = [...lost].flatMap(([identity, { peerKey, since }]) =>
     votesAfter(logs, peerKey, since).map((vote) => `${identity}: ${JSON.stringify(vote)}`),
   );
-  assertThat(found.length === 0, `${found.length} votes, first ${found[0]}`);
+  assert(found.length === 0, `${found.length} votes, first ${found[0]}`);
   return `${[...lost.keys()].join(", ")}: no vote in the logs of ${logs.size} processes`;
 });
 

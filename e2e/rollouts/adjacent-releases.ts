@@ -1,11 +1,11 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { isSteady, quickstart, startSwarm, type Workspace, waitForStatus } from "./harness.ts";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { parse, stringify } from "yaml";
-import { type Devnet, startDevnet } from "../../devnet/devnet.ts";
+import { stringify } from "yaml";
+import { type Devnet } from "../../devnet/devnet.ts";
 import { startLoad } from "../../devnet/load/load-generator.ts";
 import { runProcess } from "../../lib/testing/run-process.ts";
 import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
-import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { readSeed } from "../../operator/apply/keys.ts";
 import { type BuiltRelease, buildReleaseImage, laterRelease, type Release, release } from "./release-builds.ts";
 
@@ -20,31 +20,13 @@ const founder = "09".repeat(32);
 
 export const adjacent = { name: "adjacent", run };
 
-async function run({
-  directory,
-  portBase,
-}: {
-  readonly directory: string;
-  readonly portBase: number;
-}): Promise<string> {
+async function run({ directory, portBase }: Workspace): Promise<string> {
   const releases = [laterRelease, release];
   const bundles = new Map<string, BuiltRelease>();
   for (const each of releases) bundles.set(each.name, await buildReleaseImage(each, directory));
   const imageOf = ({ name }: Release) => bundles.get(name)?.image;
-  const document = parse(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
-  document.spec.gateway = { replicas: 0 };
-  document.spec.image = imageOf(laterRelease);
-  document.spec.genesis.governance = { threshold: 1, keys: [readSeed(founder)?.publicKey] };
-  const manifest = parseValidatorSwarm(stringify(document));
-  if (manifest.kind !== "ok") throw new Error("the manifest is not valid");
-  const started = await startDevnet(manifest.swarm, {
-    portBase,
-    directory,
-    direct: true,
-    signal: new AbortController().signal,
-  });
-  if (started.kind === "failed") throw new Error(started.reason);
-  const { devnet } = started;
+  const genesis = { ...quickstart.spec.genesis, governance: { threshold: 1, keys: [readSeed(founder)?.publicKey] } };
+  const devnet = await startSwarm({ directory, portBase }, { image: imageOf(laterRelease), genesis });
   try {
     const load = await startLoad(devnet, loadIntervalMs, paymentsPerMessage);
     const took: string[] = [];
@@ -97,18 +79,12 @@ async function applySpecChange(devnet: Devnet, name: string, spec: Readonly<Reco
   const began = performance.now();
   const generation = devnet.status()?.observedGeneration ?? 0;
   await devnet.patchSpec(spec);
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const check = () => {
-    const status = devnet.status();
-    const is = (type: string, wanted: string) =>
-      status?.conditions.find((each) => each.type === type)?.status === wanted;
-    const done = (status?.observedGeneration ?? 0) > generation && status?.disruptionLock === undefined;
-    if (done && is("Ready", "True") && is("Progressing", "False")) resolve();
-  };
-  const stop = devnet.watch(check);
-  check();
-  const late = () => `${name} is everywhere. ${JSON.stringify(devnet.status())}`;
-  await withScaledTimeout(rolloutTimeoutMs, late, promise).finally(stop);
+  await waitForStatus(
+    devnet,
+    `${name} is everywhere`,
+    (status) => (status.observedGeneration ?? 0) > generation && !status.disruptionLock && isSteady(status),
+    rolloutTimeoutMs,
+  );
   return Math.round(performance.now() - began);
 }
 

@@ -1,5 +1,6 @@
 /** Rolls a new release out to seven seats under load with a green fleet, and rolls it back on request. */
 
+import assert from "node:assert/strict";
 import { findDoubleVotes } from "../../chaos/runner/vote-log.ts";
 import type { Devnet } from "../../devnet/devnet.ts";
 import { watchGaps } from "../../devnet/load/commit-gaps.ts";
@@ -7,17 +8,7 @@ import { startLoad } from "../../devnet/load/load-generator.ts";
 import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
 import { scaledNow } from "../../lib/testing/scaled-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
-import {
-  assertThat,
-  findCondition,
-  maxCommitGapMs,
-  minPaymentsPerSecond,
-  readValidatorLogs,
-  sendRolloutOrder,
-  startSwarm,
-  type Workspace,
-  waitForStatus,
-} from "./harness.ts";
+import { inStage, findCondition, maxCommitGapMs, minPaymentsPerSecond, readValidatorLogs, sendRolloutOrder, startSwarm, type Workspace, waitForStatus } from "./harness.ts";
 import { buildReleaseImage, nextRelease } from "./release-builds.ts";
 
 /** Few large files: on two cores 14 validators spend their time on messages, not on payments. */
@@ -44,11 +35,11 @@ async function run(workspace: Workspace): Promise<string> {
     const promoted = await waitForStatus(
       devnet,
       "every seat is green's",
-      (status) => stage(status) === "Promoted",
+      inStage("Promoted"),
       rolloutTimeoutMs,
     );
     const { revision = "", updatedSeats } = devnet.status()?.rollout ?? {};
-    assertThat(updatedSeats === seats, `${updatedSeats} of ${seats} seats have moved`);
+    assert(updatedSeats === seats, `${updatedSeats} of ${seats} seats have moved`);
     const forward = gaps.commit();
     const forwardEpochs = epochs();
     await sendRolloutOrder(devnet, "rollback", revision);
@@ -65,9 +56,9 @@ async function run(workspace: Workspace): Promise<string> {
       `${seats} of ${seats} seats green after ${promoted} ms in ${forwardEpochs} epoch changes, longest commit gap ${forward} ms`,
       `back after ${back} ms in ${changes} epoch changes: ${Math.round(back / changes)} ms each; longest commit gap ${commit} ms`,
     ].join("\n        ");
-    assertThat(conflicts.length === 0, `${conflicts.length} double votes, first ${conflicts[0]}`);
-    assertThat(commit <= maxCommitGapMs, `commits stalled for more than ${maxCommitGapMs} ms. ${summary}`);
-    assertThat(
+    assert(conflicts.length === 0, `${conflicts.length} double votes, first ${conflicts[0]}`);
+    assert(commit <= maxCommitGapMs, `commits stalled for more than ${maxCommitGapMs} ms. ${summary}`);
+    assert(
       rate >= minPaymentsPerSecond,
       `less than ${Math.round(minPaymentsPerSecond)} payments/s were acknowledged. ${summary}`,
     );
@@ -77,9 +68,8 @@ async function run(workspace: Workspace): Promise<string> {
   }
 }
 
-const stage = ({ rollout }: ValidatorSwarmStatus) => rollout?.stage;
 const isRolledBack = (status: ValidatorSwarmStatus) =>
-  stage(status) === "Idle" && findCondition(status, "Ready")?.status === "True";
+  inStage("Idle")(status) && findCondition(status, "Ready")?.status === "True";
 
 /** Returns a function that counts the epochs since now. */
 function watchEpochs(devnet: Devnet): () => number {

@@ -3,6 +3,7 @@
  * leader's proposal can arrive is aborted, with its statistics; later the `learned` policy is promoted to every seat.
  */
 
+import assert from "node:assert/strict";
 import type { Devnet } from "../../devnet/devnet.ts";
 import { startLoad } from "../../devnet/load/load-generator.ts";
 import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
@@ -10,15 +11,7 @@ import { scaledNow } from "../../lib/testing/scaled-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { configMaps, pods } from "../../operator/kube/kinds.ts";
 import { arrayAt, isRecord, pathOf, textAt } from "../../operator/kube/objects.ts";
-import {
-  assertThat,
-  findCondition,
-  minPaymentsPerSecond,
-  startSwarm,
-  swarm,
-  type Workspace,
-  waitForStatus,
-} from "./harness.ts";
+import { isSteady, findCondition, minPaymentsPerSecond, startSwarm, swarm, type Workspace, waitForStatus } from "./harness.ts";
 
 /** The far region; the others are near each other. */
 const region = "us-east";
@@ -59,7 +52,7 @@ async function run(workspace: Workspace): Promise<string> {
     await load.stop();
     const rate = (load.acknowledged.size * paymentsPerMessage) / seconds;
     await assertAllSettled(devnet, load);
-    assertThat(
+    assert(
       rate >= minPaymentsPerSecond,
       `${Math.round(rate)} payments/s were acknowledged, less than ${Math.round(minPaymentsPerSecond)}`,
     );
@@ -94,18 +87,13 @@ async function testEagerPolicyAborted(devnet: Devnet): Promise<string> {
   );
   const { seats = [], analysis = [], message = "" } = devnet.status()?.canary ?? {};
   const worse = analysis.find(({ verdict }) => verdict === "Worse");
-  assertThat(
+  assert(
     worse !== undefined && worse.p <= 0.05 && worse.changedValue > worse.othersValue,
     `no numbers: ${message}`,
   );
-  await waitForStatus(
-    devnet,
-    "the canary is reverted",
-    () => isReconciled(devnet) && isHealthy(devnet, "CanaryAborted"),
-    reconcileTimeoutMs,
-  );
+  await waitForOutcome(devnet, "CanaryAborted", reconcileTimeoutMs);
   const after = await podsOf(devnet);
-  assertThat(
+  assert(
     before.every(({ seat, revision, uid }) => {
       const now = after.find((each) => each.seat === seat);
       return now?.revision === revision && (now.uid === uid) !== seats.includes(seat);
@@ -127,28 +115,18 @@ async function testLearnedPolicyPromoted(devnet: Devnet): Promise<string> {
     verdictTimeoutMs,
   );
   const message = devnet.status()?.canary?.message ?? "";
-  assertThat(stage(devnet) === "Promoted", `it was not promoted: ${message}`);
-  await waitForStatus(
-    devnet,
-    "it is everywhere",
-    () => isReconciled(devnet) && isHealthy(devnet, "CanaryPromoted"),
-    verdictTimeoutMs,
-  );
+  assert(stage(devnet) === "Promoted", `it was not promoted: ${message}`);
+  await waitForOutcome(devnet, "CanaryPromoted", verdictTimeoutMs);
   const promoted = await podsOf(devnet);
-  assertThat(new Set(promoted.map(({ revision }) => revision)).size === 1, "every pod has the same revision");
-  assertThat(
+  assert(new Set(promoted.map(({ revision }) => revision)).size === 1, "every pod has the same revision");
+  assert(
     (await readTimeoutPolicies(devnet)).every((policy) => policy === "learned"),
     "every seat has the policy in its configuration",
   );
 
   await devnet.patchSpec({ consensus: { timeoutPolicy: "learned", minTimeout: 2_000 }, canary: null });
-  await waitForStatus(
-    devnet,
-    "the spec says so too",
-    () => isReconciled(devnet) && isHealthy(devnet, "UpToDate"),
-    reconcileTimeoutMs,
-  );
-  assertThat(
+  await waitForOutcome(devnet, "UpToDate", reconcileTimeoutMs);
+  assert(
     JSON.stringify(await podsOf(devnet)) === JSON.stringify(promoted),
     "adopting the promoted settings restarts no pod",
   );
@@ -158,12 +136,12 @@ async function testLearnedPolicyPromoted(devnet: Devnet): Promise<string> {
 const stage = (devnet: Devnet): NonNullable<ValidatorSwarmStatus["canary"]>["stage"] | undefined =>
   devnet.status()?.canary?.stage;
 const hasVerdict = (devnet: Devnet) => ["Promoted", "Aborted", "Inconclusive"].includes(stage(devnet) ?? "");
-const conditionOf = (devnet: Devnet, type: string) => findCondition(devnet.status()!, type);
-const isHealthy = (devnet: Devnet, reason: string) => conditionOf(devnet, "RolloutHealthy")?.reason === reason;
-const isReconciled = (devnet: Devnet) =>
-  conditionOf(devnet, "Ready")?.status === "True" &&
-  conditionOf(devnet, "Progressing")?.status === "False" &&
-  devnet.status()?.disruptionLock === undefined;
+
+function waitForOutcome(devnet: Devnet, reason: string, timeoutMs: number): Promise<number> {
+  const holds = (status: ValidatorSwarmStatus) =>
+    isSteady(status) && !status.disruptionLock && findCondition(status, "RolloutHealthy")?.reason === reason;
+  return waitForStatus(devnet, `reconciled with ${reason}`, holds, timeoutMs);
+}
 
 async function setLinkConditions(
   devnet: Devnet,
@@ -173,7 +151,7 @@ async function setLinkConditions(
   const { namespace } = devnet.cluster;
   const name = `${swarm}-links`;
   const created = { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace }, data };
-  const answer = await devnet.cluster.api("weather").request({
+  const answer = await devnet.cluster.api("e2e").request({
     method,
     path: method === "POST" ? pathOf(configMaps, namespace) : pathOf(configMaps, namespace, name),
     body:

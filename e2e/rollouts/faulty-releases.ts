@@ -3,13 +3,13 @@
  * while it holds at most F power. The last one crashes everywhere at once when it holds every seat: the swarm stops,
  * and continues with the previous release on the same volumes.
  */
+import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Devnet } from "../../devnet/devnet.ts";
 import { startLoad } from "../../devnet/load/load-generator.ts";
 import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
-import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
-import { assertThat, findCondition, startSwarm, type Workspace, waitForStatus } from "./harness.ts";
+import { inStage, isIdle, findCondition, startSwarm, type Workspace, waitForStatus } from "./harness.ts";
 import { brokenReleases, buildReleaseImage, type Release } from "./release-builds.ts";
 
 /** Few large files: on two cores eight validators spend their time on messages, not on payments. */
@@ -50,7 +50,7 @@ export const faultyReleases = { name: "faulty-releases", run };
 async function run(workspace: Workspace): Promise<string> {
   const devnet = await startSwarm(workspace, {
     rollout: { strategy: "BlueGreen" },
-    resources: { requests: {}, limits: { operatorState: "700Mi" } },
+    resources: { requests: {}, limits: { memory: "700Mi" } },
   });
   try {
     const load = await startLoad(devnet, loadIntervalMs, paymentsPerMessage);
@@ -66,10 +66,6 @@ async function run(workspace: Workspace): Promise<string> {
   }
 }
 
-const stage = ({ rollout }: ValidatorSwarmStatus) => rollout?.stage;
-const isReconciled = (status: ValidatorSwarmStatus) =>
-  stage(status) === "Idle" && findCondition(status, "Ready")?.status === "True" && status.disruptionLock === undefined;
-
 async function testRollback(
   devnet: Devnet,
   workspace: Workspace,
@@ -81,17 +77,17 @@ async function testRollback(
   const found = await waitForStatus(
     devnet,
     `${release.name} is detected`,
-    (status) => stage(status) === "RollingBack",
+    inStage("RollingBack"),
     detectionTimeoutMs,
   );
   const { reason = "", message = "" } = findCondition(devnet.status()!, "RolloutHealthy") ?? {};
   const failure = devnet.status()?.operatorState?.rollout?.failure;
-  assertThat(reasons.includes(reason), `${release.name} was rolled back for ${reason}: ${message}`);
-  assertThat((failure?.moved ?? 0) <= moved, `${failure?.moved} seats had moved to ${release.name}`);
+  assert(reasons.includes(reason), `${release.name} was rolled back for ${reason}: ${message}`);
+  assert((failure?.moved ?? 0) <= moved, `${failure?.moved} seats had moved to ${release.name}`);
   if (release === brokenReleases.wrongRoot)
-    assertThat(/height \d+, expected [0-9a-f]{64}, computed [0-9a-f]{64}/.test(message), `no roots: ${message}`);
+    assert(/height \d+, expected [0-9a-f]{64}, computed [0-9a-f]{64}/.test(message), `no roots: ${message}`);
   const epoch = devnet.status()?.epoch ?? 0;
-  const back = await waitForStatus(devnet, `${release.name} is gone`, isReconciled, rollbackTimeoutMs);
+  const back = await waitForStatus(devnet, `${release.name} is gone`, isIdle, rollbackTimeoutMs);
   return `${release.name}: ${reason} after ${found} ms with ${failure?.moved} seats moved (epochs ${before} to ${epoch}); every blue voted ${back} ms later. ${message}`;
 }
 
@@ -100,17 +96,17 @@ async function testAllGreensCrash(devnet: Devnet, workspace: Workspace, check: (
   const { image } = await buildReleaseImage(brokenReleases.diesWith(crashTrigger), workspace.directory);
   await devnet.patchSpec({ image, rollout: { shadow: { ...short, minBlocks: 50 } } });
   // The greens follow the chain, so the blues hold all seats again.
-  await waitForStatus(devnet, "it is shadowed", (status) => stage(status) === "Shadowing", detectionTimeoutMs);
+  await waitForStatus(devnet, "it is shadowed", inStage("Shadowing"), detectionTimeoutMs);
   await check();
-  await waitForStatus(devnet, "every seat is a green's", (status) => stage(status) === "Promoted", detectionTimeoutMs);
+  await waitForStatus(devnet, "every seat is a green's", inStage("Promoted"), detectionTimeoutMs);
   writeFileSync(crashTrigger, "");
-  await waitForStatus(devnet, "all of them died", (status) => stage(status) === "Recovering", detectionTimeoutMs);
+  await waitForStatus(devnet, "all of them died", inStage("Recovering"), detectionTimeoutMs);
   const { reason, message = "" } = findCondition(devnet.status()!, "RolloutHealthy") ?? {};
-  assertThat(reason === "GreenFleetCrashed", `the status says ${reason}: ${message}`);
+  assert(reason === "GreenFleetCrashed", `the status says ${reason}: ${message}`);
   const back = await waitForStatus(
     devnet,
     "the former release votes on their volumes",
-    isReconciled,
+    isIdle,
     rollbackTimeoutMs,
   );
   return `all four died at once; the former release voted on their volumes ${back} ms after that was seen. ${message}`;

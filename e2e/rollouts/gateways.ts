@@ -3,21 +3,14 @@
  * that accept payments. A good one replaces them once it is promoted, and is replaced again by a rollback.
  */
 
+import assert from "node:assert/strict";
 import type { Devnet } from "../../devnet/devnet.ts";
 import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { deployments, statefulSets } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
 import { gatewayName, greenGatewayName } from "../../operator/objects/names.ts";
-import {
-  assertThat,
-  findCondition,
-  sendRolloutOrder,
-  startSwarm,
-  swarm,
-  type Workspace,
-  waitForStatus,
-} from "./harness.ts";
+import { inStage, isIdle, findCondition, sendRolloutOrder, startSwarm, swarm, type Workspace, waitForStatus } from "./harness.ts";
 import { brokenReleases, buildReleaseImage, nextRelease } from "./release-builds.ts";
 
 const timeoutMs = 120_000;
@@ -37,7 +30,7 @@ async function run(workspace: Workspace): Promise<string> {
     const unserved = watchUnserved(devnet);
 
     await devnet.patchSpec({ image: missingImage });
-    await waitForStatus(devnet, "the rollout began", (status) => stage(status) === "Starting", timeoutMs);
+    await waitForStatus(devnet, "the rollout began", inStage("Starting"), timeoutMs);
     await waitForGatewayImages(devnet, [sourcesImage, missingImage]);
     await sendRolloutOrder(devnet, "rollback", devnet.status()?.rollout?.revision ?? "");
     await waitForStatus(devnet, "the former release is back", isIdle, timeoutMs);
@@ -51,18 +44,18 @@ async function run(workspace: Workspace): Promise<string> {
       timeoutMs,
     );
     await waitForStatus(devnet, "the former release is back", isIdle, timeoutMs);
-    assertThat(
+    assert(
       gatewayPid(devnet) === pid,
       "the gateway that takes payments was replaced by one that was never promoted",
     );
-    assertThat(unserved() === 0, `the status said ${unserved()} times that no gateway takes payments`);
+    assert(unserved() === 0, `the status said ${unserved()} times that no gateway takes payments`);
 
     const { image } = await buildReleaseImage(nextRelease, workspace.directory, programs);
     await devnet.patchSpec({ image });
     const promotionMs = await waitForStatus(
       devnet,
       "it is promoted",
-      (status) => stage(status) === "Promoted",
+      inStage("Promoted"),
       timeoutMs,
     );
     await waitForGatewayImages(devnet, [image]);
@@ -77,15 +70,13 @@ async function run(workspace: Workspace): Promise<string> {
 }
 
 const sourcesImage = "validator-swarm:sources";
-const stage = ({ rollout }: ValidatorSwarmStatus) => rollout?.stage;
 const reason = (status: ValidatorSwarmStatus) => findCondition(status, "RolloutHealthy")?.reason;
 const isServed = (status: ValidatorSwarmStatus) => findCondition(status, "GatewaysAvailable")?.status === "True";
-const isIdle = (status: ValidatorSwarmStatus) =>
-  stage(status) === "Idle" && findCondition(status, "Ready")?.status === "True" && status.disruptionLock === undefined;
+
 
 function gatewayPid(devnet: Devnet): number {
   const pid = devnet.pidOf(`${gatewayName(swarm)}-0`);
-  assertThat(pid !== undefined, "no gateway runs");
+  assert(pid !== undefined, "no gateway runs");
   return pid!;
 }
 

@@ -1,9 +1,9 @@
-/** Common parts of the rollout scenarios: a swarm under constant load, and waits for its status. */
+/** Starts a devnet in the process of a suite, and waits for its status. */
+import { waitForCondition } from "../wait.ts";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { type Devnet, type DevnetOptions, startDevnet } from "../../devnet/devnet.ts";
-import { withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import { parseValidatorSwarm, type ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { pathOf } from "../../operator/kube/objects.ts";
@@ -11,6 +11,7 @@ import { formatRolloutCommand, rolloutAnnotation } from "../../operator/objects/
 import type { RolloutCommand } from "../../operator/plan/desired-state.ts";
 
 const root = join(import.meta.dirname, "../..");
+export const quickstart = parse(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
 export const swarm = "quickstart";
 const deadlineMs = 10_000;
 
@@ -25,20 +26,18 @@ export interface Workspace {
   readonly portBase: number;
 }
 
-/** Starts the quickstart with these fields of its spec replaced, and without a gateway. */
-export async function startSwarm(
-  { directory, portBase }: Workspace,
-  spec: Readonly<Record<string, unknown>>,
-  options: Pick<DevnetOptions, "direct" | "operated" | "prepare"> = {},
-): Promise<Devnet> {
-  const document = parse(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
-  document.spec = { ...document.spec, gateway: { replicas: 0 }, ...spec };
-  const manifest = parseValidatorSwarm(stringify(document));
+/** Starts the quickstart with these fields of its spec replaced. */
+export async function startQuickstart(options: Workspace & Partial<DevnetOptions>, spec = {}): Promise<Devnet> {
+  const manifest = parseValidatorSwarm(stringify({ ...quickstart, spec: { ...quickstart.spec, ...spec } }));
   if (manifest.kind !== "ok") throw new Error(`the manifest is not valid: ${JSON.stringify(manifest.problems)}`);
-  const { signal } = new AbortController();
-  const started = await startDevnet(manifest.swarm, { portBase, directory, direct: true, signal, ...options });
+  const started = await startDevnet(manifest.swarm, { signal: new AbortController().signal, ...options });
   if (started.kind === "failed") throw new Error(started.reason);
   return started.devnet;
+}
+
+/** Like `startQuickstart`, but by default with direct links and without a gateway. */
+export function startSwarm(workspace: Workspace, spec: object, options: Partial<DevnetOptions> = {}): Promise<Devnet> {
+  return startQuickstart({ ...workspace, direct: true, ...options }, { gateway: { replicas: 0 }, ...spec });
 }
 
 /** Sets the rollout annotation for a revision, as an administrator would. */
@@ -55,10 +54,6 @@ export async function sendRolloutOrder(devnet: Devnet, word: RolloutCommand["wor
   if (answer.kind === "failed") throw new Error(answer.failure.message);
 }
 
-export function assertThat(holds: boolean, what: string): void {
-  if (!holds) throw new Error(what);
-}
-
 /** Waits at most `ms` of scaled time for a matching status; returns the elapsed milliseconds. */
 export async function waitForStatus(
   devnet: Devnet,
@@ -66,20 +61,21 @@ export async function waitForStatus(
   holds: (status: ValidatorSwarmStatus) => boolean,
   ms: number,
 ): Promise<number> {
-  const started = performance.now();
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const check = () => {
-    const status = devnet.status();
-    if (status && holds(status)) resolve();
-  };
-  const stop = devnet.watch(check);
-  check();
-  await withScaledTimeout(ms, () => `${what}. ${JSON.stringify(devnet.status())}`, promise).finally(stop);
-  return Math.round(performance.now() - started);
+  const matches = (status = devnet.status()) => status !== undefined && holds(status);
+  return waitForCondition(devnet.watch, matches, ms, () => `${what}. ${JSON.stringify(devnet.status())}`);
 }
 
 export const findCondition = (status: ValidatorSwarmStatus, type: string) =>
   status.conditions.find((each) => each.type === type);
+
+export const isSteady = (status: ValidatorSwarmStatus) =>
+  findCondition(status, "Ready")?.status === "True" && findCondition(status, "Progressing")?.status === "False";
+
+export const inStage = (stage: RolloutStage) => (status: ValidatorSwarmStatus) => status.rollout?.stage === stage;
+type RolloutStage = NonNullable<ValidatorSwarmStatus["rollout"]>["stage"];
+
+export const isIdle = (status: ValidatorSwarmStatus) =>
+  inStage("Idle")(status) && findCondition(status, "Ready")?.status === "True" && status.disruptionLock === undefined;
 
 /** Every line of every validator's log, by identity. */
 export function readValidatorLogs({ directory }: Workspace): ReadonlyMap<string, readonly string[]> {

@@ -2,6 +2,7 @@
  * Kills the operator after every single write that a plan depends on, through a whole promotion and its rollback: both
  * have to finish, and the chain must never stop.
  */
+import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { constants, setPriority } from "node:os";
@@ -14,17 +15,7 @@ import { assertAllSettled } from "../../devnet/load/settlement-check.ts";
 import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/validator-swarm.ts";
 import { bundleInto } from "../../tools/image/bundle.ts";
-import {
-  assertThat,
-  findCondition,
-  maxCommitGapMs,
-  readValidatorLogs,
-  sendRolloutOrder,
-  startSwarm,
-  swarm,
-  type Workspace,
-  waitForStatus,
-} from "./harness.ts";
+import { isSteady, maxCommitGapMs, readValidatorLogs, sendRolloutOrder, startSwarm, swarm, type Workspace, waitForStatus } from "./harness.ts";
 import { buildReleaseImage, nextRelease } from "./release-builds.ts";
 
 const loadIntervalMs = 800;
@@ -62,8 +53,8 @@ async function run(workspace: Workspace): Promise<string> {
     },
     {
       operated: false,
-      prepare: async (world) => {
-        ({ kubeconfig } = world);
+      prepare: async (cluster) => {
+        ({ kubeconfig } = cluster);
         launch("immortal");
       },
     },
@@ -88,7 +79,7 @@ async function run(workspace: Workspace): Promise<string> {
     const ms = await waitForStatus(
       devnet,
       "every seat votes and nothing is left to do",
-      isReconciled,
+      isSteady,
       reconcileTimeoutMs,
     );
     const commit = gaps.commit();
@@ -96,18 +87,15 @@ async function run(workspace: Workspace): Promise<string> {
     await load.stop();
     await assertAllSettled(devnet, load);
     const conflicts = findDoubleVotes(readValidatorLogs(workspace));
-    assertThat(conflicts.length === 0, `${conflicts.length} double votes, first ${conflicts[0]}`);
+    assert(conflicts.length === 0, `${conflicts.length} double votes, first ${conflicts[0]}`);
     const summary = `killed after ${promotionWrites.length} writes of a promotion and ${rollbackWrites.length} of a rollback; settled ${ms} ms later; longest commit gap ${commit} ms`;
-    assertThat(commit <= maxCommitGapMs, `commits stalled for more than ${maxCommitGapMs} ms. ${summary}`);
+    assert(commit <= maxCommitGapMs, `commits stalled for more than ${maxCommitGapMs} ms. ${summary}`);
     return summary;
   } finally {
     await killOperator(operator);
     await devnet.close();
   }
 }
-
-const isReconciled = (status: ValidatorSwarmStatus) =>
-  findCondition(status, "Ready")?.status === "True" && findCondition(status, "Progressing")?.status === "False";
 
 async function killOperator(operator: ChildProcess | undefined): Promise<void> {
   if (!operator || operator.exitCode !== null || operator.signalCode !== null) return;

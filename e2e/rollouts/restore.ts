@@ -3,21 +3,21 @@
  * from the last verified checkpoint: the root has to be the same, and no payment may be made twice or lost. Corrupted,
  * truncated, forged and stale checkpoints have to be refused with their reasons.
  */
+import assert from "node:assert/strict";
+import { createObject } from "../monitoring/api-objects.ts";
 import { execFile } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { DeleteObjectCommand, ListObjectVersionsCommand, S3Client } from "@aws-sdk/client-s3";
-import { parse, stringify } from "yaml";
-import { type Devnet, startDevnet } from "../../devnet/devnet.ts";
+import { type Devnet } from "../../devnet/devnet.ts";
 import type { EmbeddedCluster } from "../../devnet/embedded-cluster.ts";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
 import { scaledNow, sleepScaled } from "../../lib/testing/scaled-clock.ts";
 import { checkpointStatus, type SwarmCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
-import { parseValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { configMaps, secrets, swarmCheckpoints } from "../../operator/kube/kinds.ts";
-import { type Kind, pathOf, textAt } from "../../operator/kube/objects.ts";
+import { pathOf, textAt } from "../../operator/kube/objects.ts";
 import { genesisName, institutionKeys, operatorKeySecret } from "../../operator/objects/names.ts";
 import { trustGenesis, verifyOffline } from "../../operator/proof-verification.ts";
 import {
@@ -35,7 +35,7 @@ import { openDirectoryStore } from "../../validator/checkpoint/directory-store.t
 import type { ObjectStore } from "../../validator/checkpoint/object-store.ts";
 import { openS3Store } from "../../validator/checkpoint/s3-store.ts";
 import { type ObjectStoreServer, startObjectStore } from "../object-store/server.ts";
-import { minPaymentsPerSecond } from "./harness.ts";
+import { isSteady, quickstart, startSwarm, type Workspace, waitForStatus, minPaymentsPerSecond } from "./harness.ts";
 import {
   fetchDirectory,
   openPayer,
@@ -48,7 +48,7 @@ import {
 const root = join(import.meta.dirname, "../..");
 const swarm = "quickstart";
 const bucket = "ledger";
-const name = "before-the-fire";
+const name = "before-disaster";
 /** Slightly more than 1,000 payments/s. */
 const loadIntervalMs = 300;
 const loadMs = 10_000;
@@ -58,14 +58,9 @@ const joinTimeoutMs = 120_000;
 const deadlineMs = 10_000;
 const signal = new AbortController().signal;
 
-export interface RestoreContext {
-  readonly directory: string;
-  readonly portBase: number;
-}
-
 export const restore = { name: "restore", run };
 
-async function run({ directory, portBase }: RestoreContext): Promise<string> {
+async function run({ directory, portBase }: Workspace): Promise<string> {
   const server = await startObjectStore(join(directory, "store"), portBase + 990, console.log);
   try {
     await server.createBucket(bucket);
@@ -96,8 +91,8 @@ interface BackupState {
 }
 
 async function backUpUnderLoad(server: ObjectStoreServer, directory: string, portBase: number): Promise<BackupState> {
-  const devnet = await startQuickstart(directory, portBase, {}, async (world) =>
-    createSecret(world, "store-keys", storeKeys(server)),
+  const devnet = await startQuickstart(directory, portBase, {}, async (cluster) =>
+    createSecret(cluster, "store-keys", storeKeys(server)),
   );
   try {
     const seeds = await devnet.seeds();
@@ -108,10 +103,7 @@ async function backUpUnderLoad(server: ObjectStoreServer, directory: string, por
     const began = scaledNow();
     await sleepScaled(loadMs);
     const requestedAt = performance.now();
-    await createObject(devnet.cluster, swarmCheckpoints, {
-      apiVersion: "validatorswarm.io/v1alpha1",
-      kind: "SwarmCheckpoint",
-      metadata: { name },
+    await createObject(devnet.cluster, swarmCheckpoints, name, {
       spec: {
         swarm,
         destination: { s3: { ...bucketOf(server), objectLock: { mode: "Compliance", days: 1 } } },
@@ -124,7 +116,7 @@ async function backUpUnderLoad(server: ObjectStoreServer, directory: string, por
     await sleepScaled(5_000);
     const rate = Math.round((load.acknowledged() * paymentsPerMessage * 1_000) / (scaledNow() - began));
     const messages = await load.stop();
-    assertThat(rate >= minPaymentsPerSecond, `${rate} payments/s were acknowledged`);
+    assert(rate >= minPaymentsPerSecond, `${rate} payments/s were acknowledged`);
     const settledHeight = Math.max(...devnet.view.state.seats().map(({ status: seat }) => seat?.settledHeight ?? 0));
     const genesis = await genesisOf(devnet.cluster);
     const { height, bytes = 0, chunks, verification: proven } = status;
@@ -157,7 +149,7 @@ async function testDamagedCheckpoints(
     await store.put(manifestKey, (await source.get(manifestKey, maxManifestBytes)) ?? new Uint8Array());
     const { key = manifestKey, config = {} } = await damage(store, folder);
     const outcome = await runCheckpointVerify(folder, { chainId: status.chainId, manifest: key, ...config });
-    assertThat(outcome === wanted, `a ${what} checkpoint: ${outcome}, not ${wanted}`);
+    assert(outcome === wanted, `a ${what} checkpoint: ${outcome}, not ${wanted}`);
     reasons.push(`${what}: ${outcome}`);
   };
   const state = manifest.state[0]!;
@@ -189,7 +181,7 @@ async function testDamagedCheckpoints(
   await attempt("another chain's", "AnotherChain", async () => ({ config: { chainId: "ab".repeat(32) } }));
 
   const held = await source.remove(chunkKey(state.digest));
-  assertThat(held.kind === "held", "the program would delete what the lock holds");
+  assert(held.kind === "held", "the program would delete what the lock holds");
   const { endpoint, region, credentials } = server;
   const client = new S3Client({ endpoint, region, credentials: { ...credentials }, forcePathStyle: true });
   const listed = await client.send(new ListObjectVersionsCommand({ Bucket: bucket, Prefix: chunkKey(state.digest) }));
@@ -212,7 +204,7 @@ async function testDamagedCheckpoints(
   await source.put(chunkKey(state.digest), Buffer.from("spoilt"));
   await client.send(new DeleteObjectCommand({ Bucket: bucket, Key: chunkKey(hidden.digest) }));
   client.destroy();
-  assertThat(deleted !== "deleted", "the store deletes what its lock holds");
+  assert(deleted !== "deleted", "the store deletes what its lock holds");
   return `refused: ${reasons.slice(1).join(", ")}; a delete under Object Lock: ${deleted}; one chunk overwritten and one hidden with the store's credentials`;
 }
 
@@ -230,28 +222,27 @@ async function restoreFromBackup(
     { key: 0, sign: ed25519Signer(Buffer.from(governor, "hex")).sign },
   ]);
   const began = performance.now();
-  const { objectLock: _, ...location } = { objectLock: undefined, ...bucketOf(server) };
   const devnet = await startQuickstart(
     directory,
     portBase,
-    { restoreFrom: { s3: { ...location, manifest }, recoverySecret: "recovery" } },
-    async (world) => {
-      await createSecret(world, "store-keys", storeKeys(server));
-      await createSecret(world, "recovery", { recovery: JSON.stringify(recovery) });
-      await createSecret(world, operatorKeySecret(swarm), { key: governor });
+    { restoreFrom: { s3: { ...bucketOf(server), manifest }, recoverySecret: "recovery" } },
+    async (cluster) => {
+      await createSecret(cluster, "store-keys", storeKeys(server));
+      await createSecret(cluster, "recovery", { recovery: JSON.stringify(recovery) });
+      await createSecret(cluster, operatorKeySecret(swarm), { key: governor });
       const files = [...seeds].filter(([bic]) => bic !== "").map(([bic, seed]) => [`${bic}.hex`, seed] as const);
-      await createSecret(world, institutionKeys(swarm), Object.fromEntries(files));
+      await createSecret(cluster, institutionKeys(swarm), Object.fromEntries(files));
     },
   );
   try {
     const up = Math.round(performance.now() - began);
     const roots = restoredRoots(directory);
-    assertThat(
+    assert(
       roots.length === 4 && roots.every((each) => each === stateRoot),
       `the roots restored are ${roots.join(", ")}`,
     );
     const { chainId: newId } = await fetchDirectory(devnet);
-    assertThat(Buffer.from(newId).toString("hex") !== chainId, "the restored chain has the old one's id");
+    assert(Buffer.from(newId).toString("hex") !== chainId, "the restored chain has the old one's id");
 
     const payer = await openPayer(devnet, seeds.get(backup.payer) ?? "");
     const atStart = await balanceOf(devnet, payer.debtor);
@@ -266,14 +257,14 @@ async function restoreFromBackup(
       await waitUntilAllPaid(devnet, backup, payer);
     }
     const duplicates = codes.get("DU01") ?? 0;
-    assertThat(duplicates === already, `${duplicates} messages were refused as duplicates, ${already} had settled`);
+    assert(duplicates === already, `${duplicates} messages were refused as duplicates, ${already} had settled`);
     const wanted = backup.opening - BigInt(backup.messages * paymentsPerMessage);
     const balance = await balanceOf(devnet, payer.debtor);
-    assertThat(balance === wanted, `the payer has ${balance}, not ${wanted}: a payment was lost or made twice`);
+    assert(balance === wanted, `the payer has ${balance}, not ${wanted}: a payment was lost or made twice`);
     const joined = await testJoinAfterRestore(devnet, directory);
     const trusted = trustGenesis(Buffer.from(backup.genesis).toString("utf8"));
     const verdict = trusted.kind === "trusted" ? verifyOffline(backup.proof, trusted.genesis) : trusted;
-    assertThat(verdict.kind === "settled", "the proof of a payment below the checkpoint does not verify any more");
+    assert(verdict.kind === "settled", "the proof of a payment below the checkpoint does not verify any more");
     return `restored in ${up} ms on 4 new validators, root ${stateRoot.slice(0, 16)}… on each; ${duplicates} messages refused as duplicates, ${backup.messages - duplicates} settled again, once; ${joined}; an old proof still verifies`;
   } finally {
     await devnet.close();
@@ -302,36 +293,19 @@ async function testJoinAfterRestore(devnet: Devnet, directory: string): Promise<
   const [one = ""] = podsOf(directory);
   devnet.killAndHold([one])();
   await devnet.patchSpec({ replicas: 5 });
-  const until = scaledNow() + joinTimeoutMs;
-  const holds = (type: string, wanted: string) =>
-    devnet.status()?.conditions.some((each) => each.type === type && each.status === wanted) ?? false;
-  while (scaledNow() < until) {
-    if (holds("Ready", "True") && holds("Progressing", "False") && devnet.status()?.seats.length === 5)
-      return `${one} killed and a fifth seat joined in ${Math.round(performance.now() - began)} ms`;
-    await delay(200);
-  }
-  throw new Error(`no fifth seat after ${joinTimeoutMs} ms: ${JSON.stringify(devnet.status()?.conditions)}`);
+  await waitForStatus(devnet, "a fifth seat", (status) => isSteady(status) && status.seats.length === 5, joinTimeoutMs);
+  return `${one} killed and a fifth seat joined in ${Math.round(performance.now() - began)} ms`;
 }
-
-const assertThat = (holds: boolean, what: string): void => {
-  if (!holds) throw new Error(what);
-};
 
 async function startQuickstart(
   directory: string,
   portBase: number,
   spec: object,
-  prepare: (world: EmbeddedCluster) => Promise<void>,
+  prepare: (cluster: EmbeddedCluster) => Promise<void>,
 ): Promise<Devnet> {
-  const document = parse(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
-  document.spec = { ...document.spec, ...spec, gateway: { replicas: 0 } };
-  document.spec.consensus.checkpointInterval = 20;
-  const manifest = parseValidatorSwarm(stringify(document));
-  if (manifest.kind !== "ok") throw new Error(`the manifest is not valid: ${JSON.stringify(manifest)}`);
   mkdirSync(directory, { recursive: true });
-  const started = await startDevnet(manifest.swarm, { portBase, directory, direct: true, prepare, signal });
-  if (started.kind === "failed") throw new Error(started.reason);
-  return started.devnet;
+  const consensus = { ...quickstart.spec.consensus, checkpointInterval: 20 };
+  return startSwarm({ directory, portBase }, { ...spec, consensus }, { prepare });
 }
 
 const bucketOf = ({ endpoint, region }: ObjectStoreServer) => ({
@@ -350,28 +324,11 @@ function storeOf({ endpoint, region, credentials }: ObjectStoreServer): ObjectSt
   return openS3Store({ bucket, prefix: "", endpoint, region, credentials, now: Date.now });
 }
 
-async function createObject(
-  world: EmbeddedCluster,
-  kind: Kind,
-  value: Readonly<Record<string, unknown>>,
-): Promise<void> {
-  const body = { type: "application/json", value } as const;
-  const path = pathOf(kind, world.namespace);
-  const answer = await world.api("e2e").request({ method: "POST", path, body, signal, deadlineMs });
-  if (answer.kind === "failed") throw new Error(answer.failure.message);
-}
-
-function createSecret(world: EmbeddedCluster, secret: string, texts: Readonly<Record<string, string>>): Promise<void> {
+function createSecret(cluster: EmbeddedCluster, secret: string, texts: Readonly<Record<string, string>>): Promise<void> {
   const data = Object.fromEntries(
     Object.entries(texts).map(([key, text]) => [key, Buffer.from(text).toString("base64")]),
   );
-  return createObject(world, secrets, {
-    apiVersion: "v1",
-    kind: "Secret",
-    metadata: { name: secret },
-    type: "Opaque",
-    data,
-  });
+  return createObject(cluster, secrets, secret, { type: "Opaque", data });
 }
 
 /** Resolves with the checkpoint's status once it is verified. */
@@ -389,9 +346,9 @@ async function waitForVerifiedCheckpoint(devnet: Devnet): Promise<SwarmCheckpoin
   throw new Error(`not verified after ${verifyTimeoutMs} ms: ${JSON.stringify(last)}`);
 }
 
-async function genesisOf(world: EmbeddedCluster): Promise<Uint8Array> {
-  const path = pathOf(configMaps, world.namespace, genesisName(swarm));
-  const answer = await world.api("e2e").request({ method: "GET", path, signal, deadlineMs });
+async function genesisOf(cluster: EmbeddedCluster): Promise<Uint8Array> {
+  const path = pathOf(configMaps, cluster.namespace, genesisName(swarm));
+  const answer = await cluster.api("e2e").request({ method: "GET", path, signal, deadlineMs });
   if (answer.kind === "failed") throw new Error(answer.failure.message);
   return Buffer.from(textAt(answer.body["data"], "genesis.json"), "utf8");
 }
@@ -427,12 +384,8 @@ async function runCheckpointVerify(folder: string, config: object): Promise<stri
     file,
     JSON.stringify({ destination: { directory: folder }, scratch: `${folder}.scratch`, result, ...config }),
   );
-  await promisify(execFile)(process.execPath, [
-    join(root, "validator/checkpoint/main.ts"),
-    "verify",
-    "--config",
-    file,
-  ]).catch(() => {});
+  const args = [join(root, "validator/checkpoint/main.ts"), "verify", "--config", file];
+  await promisify(execFile)(process.execPath, args).catch(() => {});
   const outcome: unknown = JSON.parse(readFileSync(result, "utf8"));
   const failure = typeof outcome === "object" && outcome !== null && "failure" in outcome ? outcome.failure : undefined;
   return failure === undefined ? "verified" : textAt(failure, "reason");

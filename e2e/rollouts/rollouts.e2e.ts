@@ -15,13 +15,7 @@ import { restore } from "./restore.ts";
 import { shadow } from "./shadow-execution.ts";
 
 /** Each scenario has its own directory and ports, so that none disturbs another. */
-interface Scenario {
-  readonly name: string;
-  /** Resolves with a summary; rejects with the failed assertion. */
-  readonly run: (workspace: { readonly directory: string; readonly portBase: number }) => Promise<string>;
-}
-
-const scenarios: readonly Scenario[] = [
+const scenarios = [
   restore,
   canary,
   shadow,

@@ -3,13 +3,14 @@
  * release rejects one payment in 10,000 is detected, with the height and both roots, and stops executing.
  */
 
+import assert from "node:assert/strict";
 import { watchGaps } from "../../devnet/load/commit-gaps.ts";
 import { findUnsettled, startLoad } from "../../devnet/load/load-generator.ts";
 import { scaledNow, withScaledTimeout } from "../../lib/testing/scaled-clock.ts";
 import type { Report, Shadow } from "../../operator/plan/snapshot.ts";
 import type { Transaction } from "../../operator/plan/transactions.ts";
 import { type ReportedFleet, startReportedFleet } from "../operator/testing/real-validators.ts";
-import { maxCommitGapMs, minPaymentsPerSecond } from "./harness.ts";
+import { type Workspace, maxCommitGapMs, minPaymentsPerSecond } from "./harness.ts";
 import { brokenReleases, buildReleaseImage, nextRelease } from "./release-builds.ts";
 
 const loadIntervalMs = 200;
@@ -22,13 +23,7 @@ const seats = ["quickstart-eu-west-0", "quickstart-us-east-0"] as const;
 
 export const shadow = { name: "shadow", run };
 
-async function run({
-  directory,
-  portBase,
-}: {
-  readonly directory: string;
-  readonly portBase: number;
-}): Promise<string> {
+async function run({ directory, portBase }: Workspace): Promise<string> {
   const [good, bad] = [
     await buildReleaseImage(nextRelease, directory),
     await buildReleaseImage(brokenReleases.wrongRoot, directory),
@@ -48,12 +43,12 @@ async function run({
     });
     const detected = Math.round(performance.now() - faultyBegan);
     const faultyReport = swarm.report(`${seats[1]}-g2`);
-    assertThat(faultyReport.role === "quarantined" && !faultyReport.voting, "it does not vote");
+    assert(faultyReport.role === "quarantined" && !faultyReport.voting, "it does not vote");
     const compared = await waitForReport(swarm, `${minPayments} payments are compared`, () => {
       const value = shadowOf(swarm, `${seats[0]}-g2`);
       return value && value.payments >= minPayments ? value : undefined;
     });
-    assertThat(compared.mismatch === undefined && compared.height > 0, "the harmless release finds every root equal");
+    assert(compared.mismatch === undefined && compared.height > 0, "the harmless release finds every root equal");
     const commit = gaps.commit();
     gaps.stop();
     await load.stop();
@@ -61,7 +56,7 @@ async function run({
     for (const link of swarm.fleet.view.links) {
       let missing = await findUnsettled(link, [...load.acknowledged.values()]);
       for (const end = scaledNow() + settleTimeoutMs; missing.length > 0; missing = await findUnsettled(link, missing))
-        assertThat(scaledNow() < end, `${missing.length} acknowledged messages are not settled`);
+        assert(scaledNow() < end, `${missing.length} acknowledged messages are not settled`);
     }
     const { height, expected, computed } = mismatch;
     const summary = [
@@ -69,8 +64,8 @@ async function run({
       `mismatch ${detected} ms after its process began: height ${height}, expected ${expected}, computed ${computed}`,
       `harmless release: ${compared.blocks} blocks, ${compared.payments} payments with equal roots`,
     ].join("\n        ");
-    assertThat(commit <= maxCommitGapMs, `commits stalled for more than ${maxCommitGapMs} ms. ${summary}`);
-    assertThat(
+    assert(commit <= maxCommitGapMs, `commits stalled for more than ${maxCommitGapMs} ms. ${summary}`);
+    assert(
       rate >= minPaymentsPerSecond,
       `less than ${Math.round(minPaymentsPerSecond)} payments/s were acknowledged. ${summary}`,
     );
@@ -105,7 +100,7 @@ async function admitLearner(
     () => verifiedEpoch(swarm.report(`${seats[0]}-g1`)) === epoch || undefined,
   );
   const sent = await swarm.governor.submit(transaction);
-  assertThat(sent.kind === "submitted", `${learner} was not admitted: ${JSON.stringify(sent)}`);
+  assert(sent.kind === "submitted", `${learner} was not admitted: ${JSON.stringify(sent)}`);
   await waitForReport(
     swarm,
     `${learner} is admitted`,
@@ -120,6 +115,3 @@ async function waitForReport<T>(swarm: ReportedFleet, what: string, find: () => 
   return withScaledTimeout(waitTimeoutMs, () => `${what}. ${JSON.stringify(summarize())}`, swarm.until(find));
 }
 
-function assertThat(holds: boolean, what: string): void {
-  if (!holds) throw new Error(what);
-}

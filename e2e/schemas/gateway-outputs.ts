@@ -28,6 +28,8 @@ export async function collectGatewayOutputs(
   const log = pino({ level: "silent" });
   const folder = mkdtempSync(join(tmpdir(), "outputs-"));
   const swarm = await startSwarm();
+  // A late instant payment gets its rejection only once the chain's time has passed its deadline.
+  swarm.pass(NOW);
   const institutions = BANKS.map((bic, at) => {
     writeFileSync(join(folder, bic), createHash("sha256").update(`${at}`).digest("hex"));
     return { bic, keyFile: join(folder, bic) };
@@ -54,7 +56,8 @@ export async function collectGatewayOutputs(
 
   const written = new Map<string, string[]>();
   const collect = (xml: string) => {
-    const name = /xmlns="urn:iso:std:iso:20022:tech:xsd:([^"]+)"/.exec(xml)?.[1] ?? "none";
+    const name = /xmlns="urn:iso:std:iso:20022:tech:xsd:([^"]+)"/.exec(xml)?.[1];
+    if (name === undefined) throw new Error(`the gateway answered with no ISO 20022 message: ${xml}`);
     written.set(name, [...(written.get(name) ?? []), xml]);
   };
   for (const [at, file] of buildInputFiles(random, mutated).entries()) {

@@ -74,17 +74,8 @@ function ensureTlcJar(): string {
   const python = (...args: string[]) =>
     execFileSync("python3", ["-m", ...args], { stdio: ["ignore", "pipe", "inherit"] });
   const requirements = join(import.meta.dirname, "requirements.txt");
-  python(
-    "pip",
-    "download",
-    "--quiet",
-    "--no-deps",
-    "--require-hashes",
-    "--dest",
-    temporary,
-    "--requirement",
-    requirements,
-  );
+  const flags = ["--quiet", "--no-deps", "--require-hashes"];
+  python("pip", "download", ...flags, "--dest", temporary, "--requirement", requirements);
   const wheel = readdirSync(temporary).find((file) => file.endsWith(".whl")) ?? "";
   python("zipfile", "-e", join(temporary, wheel), temporary);
   rmSync(join(temporary, wheel));

@@ -144,10 +144,7 @@ export function readDirectory(response: GetDirectoryResponse): Directory {
     powers: new Map(response.members.map(({ seat, power }) => [seat, Number(power)])),
     zonesOf: new Map(response.members.map(({ seat, zones }) => [seat, zones])),
     faultPower: Number(response.faultPower),
-    restored: response.restored && {
-      chainId: response.restored.chainId,
-      height: Number(response.restored.height),
-    },
+    restored: response.restored && { chainId: response.restored.chainId, height: Number(response.restored.height) },
     institution: (bic) => byBic.get(bic),
     agent: (name) => (name.includes("/") ? findMember(byParty, name) : findBank(byParty, name)),
     account: (institution, currency) => byOwner.get(`${institution}/${currency}`),

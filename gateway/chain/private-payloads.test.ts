@@ -20,10 +20,10 @@ const payments = Array.from({ length: 5 }, (_, amount) => {
 });
 type Payment = (typeof payments)[number];
 
-const asked: number[] = [];
+const requestSizes: number[] = [];
 function validator(seat: string, serve: (held: readonly Payment[]) => readonly Payment[]): Validator {
   const getPrivate = async ({ messages }: { readonly messages: readonly Uint8Array[] }) => {
-    asked.push(messages.length);
+    requestSizes.push(messages.length);
     const served = serve(payments.filter(({ message }) => messages.some((name) => bytesEqual(name, message))));
     if (served.length === 0) throw new ConnectError("none of it here", Code.NotFound);
     return { contents: served.map(({ content }) => content), signed: served.map(({ signed }) => signed) };
@@ -31,19 +31,20 @@ function validator(seat: string, serve: (held: readonly Payment[]) => readonly P
   return { seat, client: { getPrivate: getPrivate as unknown as () => Promise<GetPrivateResponse> } as never };
 }
 
-async function fetched(...validators: readonly Validator[]) {
-  asked.length = 0;
+async function fetchFrom(...validators: readonly Validator[]) {
+  requestSizes.length = 0;
   const { opened, absentAt } = await fetchMessages(validators, payments, 1n, 1_000);
   const contents = payments.map(({ message }) => opened.get(toHex(message))?.items?.[0]?.content);
   return { contents: contents.map((content) => content && Buffer.from(content).toString()), absentAt: [...absentAt] };
 }
+const honest = validator("honest", (held) => held);
 const all = payments.map((_, at) => `payment ${at}`);
 
 test("one request fetches all; messages that do not fit the response are requested again, even one at a time", async () => {
-  expect((await fetched(validator("a", (held) => held))).contents).toEqual(all);
-  expect(asked).toEqual([5]);
-  expect((await fetched(validator("a", (held) => held.slice(-1)))).contents).toEqual(all);
-  expect(asked).toEqual([5, 4, 3, 2, 1]);
+  expect((await fetchFrom(validator("a", (held) => held))).contents).toEqual(all);
+  expect(requestSizes).toEqual([5]);
+  expect((await fetchFrom(validator("a", (held) => held.slice(-1)))).contents).toEqual(all);
+  expect(requestSizes).toEqual([5, 4, 3, 2, 1]);
 });
 
 test("a seat with two validators denies a message only if both do", async () => {
@@ -52,8 +53,8 @@ test("a seat with two validators denies a message only if both do", async () => 
       throw new ConnectError("none of it here", code);
     }),
   );
-  expect((await fetched(away!, empty!)).absentAt).toEqual([]);
-  expect((await fetched(empty!, empty!)).absentAt).toEqual(["a"]);
+  expect((await fetchFrom(away!, empty!)).absentAt).toEqual([]);
+  expect((await fetchFrom(empty!, empty!)).absentAt).toEqual(["a"]);
 });
 
 test("a missing or forged message is fetched from another validator; seats that deny the rest are listed", async () => {
@@ -62,25 +63,16 @@ test("a missing or forged message is fetched from another validator; seats that 
     held.map((one) => (one === first ? { ...one, content: second.content } : one)),
   );
   const lacking = validator("lacking", (held) => held.filter((one) => one !== second && one !== first));
-  expect(await fetched(forging, lacking)).toEqual({ contents: [undefined, ...all.slice(1)], absentAt: ["lacking"] });
-  expect(
-    (
-      await fetched(
-        lacking,
-        forging,
-        validator("honest", (held) => held),
-      )
-    ).contents,
-  ).toEqual(all);
+  expect(await fetchFrom(forging, lacking)).toEqual({ contents: [undefined, ...all.slice(1)], absentAt: ["lacking"] });
+  expect((await fetchFrom(lacking, forging, honest)).contents).toEqual(all);
 });
 
 test("only one request waits for an unresponsive validator: later ones try the others first", async () => {
   const silent = validator("silent", () => {
     throw new ConnectError("no answer", Code.DeadlineExceeded);
   });
-  const honest = validator("honest", (held) => held);
   for (const requests of [2, 1]) {
-    expect((await fetched(silent, honest)).contents).toEqual(all);
-    expect(asked).toHaveLength(requests);
+    expect((await fetchFrom(silent, honest)).contents).toEqual(all);
+    expect(requestSizes).toHaveLength(requests);
   }
 });

@@ -14,12 +14,12 @@ const times = { checkMs: 5, retryMs: 5 };
 
 let folder: string;
 let file: string;
-let said: string[];
+let logged: string[];
 let keys: Keys | undefined;
 const put = (text: string) => writeFileSync(file, text);
-const held = () => keys?.all().map(({ signer }) => signer.publicKey);
+const loadedKeys = () => keys?.all().map(({ signer }) => signer.publicKey);
 const follow = async (keyring: Keyring) => {
-  const log = pino({}, { write: (line: string) => void said.push(line) });
+  const log = pino({}, { write: (line: string) => void logged.push(line) });
   const followed = await watchKeyFile(file, keyring, log, times);
   if (followed.kind === "invalid") throw new Error(followed.message);
   keys = followed.keys;
@@ -28,7 +28,7 @@ const follow = async (keyring: Keyring) => {
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "signing-"));
   file = join(folder, "BANK.hex");
-  said = [];
+  logged = [];
 });
 afterEach(() => {
   keys?.close();
@@ -39,13 +39,13 @@ test("a rotated key is used and the previous one is retained; an invalid key fil
   put(seeds[0]!.toString("hex"));
   await follow(createKeyring());
   put("half of a k");
-  await expect.poll(() => said.length).toBe(1);
-  expect(held()).toEqual([publicKeys[0]]);
+  await expect.poll(() => logged.length).toBe(1);
+  expect(loadedKeys()).toEqual([publicKeys[0]]);
   put(seeds[1]!.toString("hex"));
-  await expect.poll(held).toEqual(publicKeys.toReversed());
+  await expect.poll(loadedKeys).toEqual(publicKeys.toReversed());
   put(seeds[0]!.toString("hex"));
-  await expect.poll(held).toEqual(publicKeys);
-  expect(said.join("")).not.toContain(seeds[1]!.toString("hex"));
+  await expect.poll(loadedKeys).toEqual(publicKeys);
+  expect(logged.join("")).not.toContain(seeds[1]!.toString("hex"));
 });
 
 /** A keyring with one key in AWS KMS, which signs with the given function. */
@@ -58,26 +58,26 @@ const arn = "arn:aws:kms:eu-central-1:111122223333:key/1234abcd";
 
 test("a device's failure and recovery are each detected at once and logged once", async () => {
   put(arn);
-  let away = true;
+  let isDown = true;
   const signer = seedSigner(seeds[0]!);
-  await follow(device(async (bytes) => (away ? { kind: "failed", reason: "it is away" } : signer.sign(bytes))));
-  expect([held(), keys?.usable()]).toEqual([[], false]);
-  await expect.poll(() => said.length).toBe(1);
-  away = false;
+  await follow(device(async (bytes) => (isDown ? { kind: "failed", reason: "it is away" } : signer.sign(bytes))));
+  expect([loadedKeys(), keys?.usable()]).toEqual([[], false]);
+  await expect.poll(() => logged.length).toBe(1);
+  isDown = false;
   await expect.poll(() => keys?.usable()).toBe(true);
-  expect(held()).toEqual([publicKeys[0]]);
-  away = true;
+  expect(loadedKeys()).toEqual([publicKeys[0]]);
+  isDown = true;
   await keys?.all()[0]?.signer.sign(new Uint8Array(32));
   expect(keys?.usable()).toBe(false);
-  expect(said.filter((line) => line.includes("it is away"))).toHaveLength(2);
+  expect(logged.filter((line) => line.includes("it is away"))).toHaveLength(2);
 });
 
 test("a device with non-deterministic signatures is refused, because a retried file would differ", async () => {
   put(arn);
   let time = 0;
   await follow(device(async () => ({ kind: "signed", signature: new Uint8Array(64).fill(time++) })));
-  await expect.poll(() => said.join("")).toContain("RFC 8032");
-  expect([held(), keys?.usable()]).toEqual([[], false]);
+  await expect.poll(() => logged.join("")).toContain("RFC 8032");
+  expect([loadedKeys(), keys?.usable()]).toEqual([[], false]);
 });
 
 test("a check that ends after closing logs nothing", async () => {
@@ -87,5 +87,5 @@ test("a check that ends after closing logs nothing", async () => {
   keys?.close();
   answer.resolve({ kind: "failed", reason: "it is away" });
   await new Promise(setImmediate);
-  expect(said).toEqual([]);
+  expect(logged).toEqual([]);
 });

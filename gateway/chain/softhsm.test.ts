@@ -20,14 +20,10 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
     writeFileSync(join(it.folder, bic), device.uri("bank", "pay"));
   });
   afterEach(() => device.close());
-  const restart = async (more?: Record<string, unknown>) => {
-    await it.stop();
-    await it.start(more);
-  };
   const file = () => writeFile({ creationTime: new Date().toISOString() });
 
   test("while it is unreachable only its institution cannot send, health reports that, and no restart is needed", async () => {
-    await restart();
+    await it.restart();
     expect((await it.post(file())).status).toBe(503);
     const ready = await it.get("/readyz");
     expect([ready.status, await ready.text()]).toEqual([200, expect.stringContaining(`${bic} cannot send`)]);
@@ -51,7 +47,7 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
     device.addKey("bank", "pay", seed);
     const sent = file();
     for (const dataDir of ["one", "other"]) {
-      await restart({ dataDir: join(it.folder, dataDir) });
+      await it.restart({ dataDir: join(it.folder, dataDir) });
       await expect.poll(async () => (await it.post(sent)).status).toBe(202);
     }
     const [first, second, ...more] = it.swarm.submissions;

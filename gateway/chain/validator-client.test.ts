@@ -25,12 +25,9 @@ function swarmOf(...failures: readonly (Code | ConnectError | undefined)[]) {
     };
     return { seat: String(at), client } as unknown as Validator;
   });
+  const [message, payload] = [new Uint8Array(288), new Uint8Array(9)];
   const send = (first: number) =>
-    submitWithFailover(validators, new Uint8Array(288), new Uint8Array(9), {
-      traceparent: "",
-      timeoutMs: 1_000,
-      first,
-    });
+    submitWithFailover(validators, message, payload, { traceparent: "", timeoutMs: 1_000, first });
   return { validators, asked, send };
 }
 

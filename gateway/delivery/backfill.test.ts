@@ -1,11 +1,11 @@
 /** A bank that is added to an existing gateway, or returns to it, misses no payment. */
 import { symlink } from "node:fs/promises";
 import { join } from "node:path";
-import { Code, ConnectError } from "@connectrpc/connect";
+import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import { SubmitResponse_Outcome as Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { parseStoredMessage } from "../testing/fake-ledger.ts";
-import { BANKS } from "../testing/fake-swarm.ts";
+import { failWith, BANKS } from "../testing/fake-swarm.ts";
 import { uetrAt, writeFile } from "../testing/files.ts";
 import { harness, until } from "../testing/harness.ts";
 
@@ -13,9 +13,7 @@ const it = harness();
 const newcomer = "QSWDSESSXXX";
 const others = BANKS.filter((bic) => bic !== newcomer);
 
-const unavailable = () => {
-  throw new ConnectError("not now", Code.Unavailable);
-};
+const unavailable = failWith("not now", Code.Unavailable);
 
 const serve = (bics: readonly string[]) => it.serve(bics, { dataDir: join(it.folder, "other") });
 
@@ -32,10 +30,7 @@ async function pay(height: number): Promise<void> {
 /** Has the new bank send a file that validators accept and no block ever includes. */
 async function sendDroppedFile(): Promise<void> {
   const isTheirs = (message: Uint8Array) => BANKS[parseStoredMessage(message).header.institution] === newcomer;
-  for (const { seat } of it.swarm.validators)
-    it.swarm.scripts.set(seat, {
-      submit: (message) => (isTheirs(message) ? { outcome: Outcome.ACCEPTED, message } : undefined),
-    });
+  it.swarm.scriptAll({ submit: (message) => (isTheirs(message) ? { outcome: Outcome.ACCEPTED, message } : undefined) });
   const payments = [{ uetr: uetrAt(0), debtorAgent: newcomer, creditorAgent: "QSWCSGSGXXX" }];
   const file = writeFile({ messageId: "IN-VAIN", instructingAgent: newcomer, payments });
   expect((await it.post(file, { "x-institution": newcomer })).status).toBe(202);

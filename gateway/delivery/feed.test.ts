@@ -4,7 +4,7 @@ import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { serveFeed } from "../http/feeds.ts";
 import type { Journal } from "../store/journal.ts";
 import { startWebhookServer } from "../testing/webhook-server.ts";
@@ -13,9 +13,15 @@ import { runWebhook } from "./webhook.ts";
 
 const head = { kind: "pacs.008", name: "pacs.008.001.08", messageId: "D", from: "QSWADEFFXXX", settled: "" } as const;
 
+let folder: string;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), "feed-"));
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+const webhookDefaults = { cursorText: String, onResult() {}, onStuck() {}, onLost() {} };
+
 test("a long feed opens without a full scan, appends after its last entry, and finds every entry", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "feed-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
   const add = (feed: Feed, height: number) =>
     feed.add({ ...head, height, position: 0, uetrs: [], xml: ["x".repeat(2 ** 14)] });
   const first = await openFeed(folder, 2 ** 20);
@@ -42,8 +48,6 @@ test("a long feed opens without a full scan, appends after its last entry, and f
 });
 
 test("a reader that is far behind needs few disk reads, also after a restart", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "feed-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
   const first = await openFeed(folder, 2 ** 20);
   for (let height = 1; height <= 800; height++) {
     await first.add({ ...head, height, position: 0, uetrs: [], xml: ["x".repeat(900)] });
@@ -60,8 +64,6 @@ test("a reader that is far behind needs few disk reads, also after a restart", a
 });
 
 test("a feed exceeds its retention size by at most a quarter, however small that is", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "feed-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
   const [kept, entry] = [2 ** 20, 2 ** 16];
   const feed = await openFeed(folder, kept);
   for (let height = 1; height <= (4 * kept) / entry; height++) {
@@ -75,8 +77,6 @@ test("a feed exceeds its retention size by at most a quarter, however small that
 });
 
 test("a client that disconnects before its feed is opened leaks no stream", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "feed-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
   const feed = await openFeed(folder, 2 ** 20);
   const served = Promise.withResolvers<void>();
   const server = createServer(async (_, response) => {
@@ -96,8 +96,6 @@ test("a client that disconnects before its feed is opened leaks no stream", asyn
 });
 
 test("a webhook that times out on an entry gets a longer timeout, and then the next entry", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "feed-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
   const feed = await openFeed(join(folder, "feed"), 2 ** 20);
   for (const height of [1, 2]) await feed.add({ ...head, height, position: 0, uetrs: [], xml: ["<a/>"] });
   await feed.flush();
@@ -106,29 +104,25 @@ test("a webhook that times out on an entry gets a longer timeout, and then the n
     setTimeout(() => response.end(), 20);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
-  const taken: number[] = [];
+  const lags: number[] = [];
   await runWebhook({
+    ...webhookDefaults,
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     feed,
-    cursorText: String,
     last: lastCursorOfBlock(2),
     offsetFile: join(folder, "offset"),
     signal: new AbortController().signal,
     retry: { first: 1, last: 60_000 },
     timeout: 1,
-    onResult: (result, lag) => void (result === "delivered" && taken.push(lag)),
-    onStuck: () => {},
-    onLost: () => {},
+    onResult: (result, lag) => void (result === "delivered" && lags.push(lag)),
   });
-  expect(taken).toEqual([expect.any(Number), 0]);
+  expect(lags).toEqual([expect.any(Number), 0]);
   server.close();
   server.closeAllConnections();
   await feed.close();
 });
 
 test("entries deleted before the webhook acknowledged them are reported", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "feed-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
   const feed = await openFeed(join(folder, "feed"), 2 ** 20);
   for (let height = 1; feed.start === 0; height++) {
     await feed.add({ ...head, height, position: 0, uetrs: [], xml: ["x".repeat(2 ** 16)] });
@@ -138,15 +132,13 @@ test("entries deleted before the webhook acknowledged them are reported", async 
   const lost: number[] = [];
   const stop = new AbortController();
   await runWebhook({
+    ...webhookDefaults,
     url: "",
     feed,
-    cursorText: String,
     offsetFile: join(folder, "offset"),
     signal: stop.signal,
     retry: { first: 1, last: 1 },
     timeout: 1,
-    onResult: () => {},
-    onStuck: () => {},
     onLost(bytes) {
       lost.push(bytes);
       stop.abort();
@@ -158,28 +150,24 @@ test("entries deleted before the webhook acknowledged them are reported", async 
 
 /** Pushes an entry to a webhook at this address; returns the reason if delivery fails. */
 async function push(url: string): Promise<unknown> {
-  const folder = mkdtempSync(join(tmpdir(), "feed-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
   const feed = await openFeed(join(folder, "feed"), 2 ** 20);
   await feed.add({ ...head, height: 1, position: 0, uetrs: [], xml: ["<a/>"] });
   await feed.flush();
   const stop = new AbortController();
   let reason: unknown;
   await runWebhook({
+    ...webhookDefaults,
     url,
     feed,
-    cursorText: String,
     last: lastCursorOfBlock(1),
     offsetFile: join(folder, "offset"),
     signal: stop.signal,
     retry: { first: 1, last: 2 },
     timeout: 10_000,
-    onResult: () => {},
     onStuck(error) {
       reason = error;
       stop.abort();
     },
-    onLost: () => {},
   });
   await feed.close();
   return reason;

@@ -12,6 +12,7 @@ import {
 import { type TestFile, uetrAt, writeFile } from "../testing/files.ts";
 import { harness, until } from "../testing/harness.ts";
 import { startWebhookServer } from "../testing/webhook-server.ts";
+import { failWith } from "../testing/fake-swarm.ts";
 
 const it = harness();
 
@@ -85,8 +86,7 @@ test("a cursor of one gateway is valid at any other, also at one that is behind"
   const all = await it.feedOf("QSWDSESSXXX");
   await it.stop();
   // The other gateway learns of the second block only when a reader waits there for the next entry.
-  for (const { seat } of it.swarm.validators)
-    it.swarm.scripts.set(seat, { report: (block) => (block.height > 1n ? undefined : block) });
+  it.swarm.scriptAll({ report: (block) => (block.height > 1n ? undefined : block) });
   await it.start({ dataDir: join(it.folder, "other") });
   await until(() => it.settledHeight() === 1);
   const waiting = it.feedOf("QSWDSESSXXX", `?from=${all[1]!.cursor}&wait=30`);
@@ -112,25 +112,23 @@ test("a long poll answers when something settles", async () => {
 });
 
 test("a webhook gets each delivery until it acknowledges it, also across a restart", async () => {
-  const taken: string[] = [];
+  const delivered: string[] = [];
   let failures = 2;
   const { url, close } = await startWebhookServer(({ headers }) => {
     if (failures-- > 0) return 500;
-    taken.push(String(headers["x-message-name"]));
+    delivered.push(String(headers["x-message-name"]));
     return 204;
   });
-  await it.stop();
-  await it.start({}, url);
+  await it.restart({}, url);
   await it.post(writeFile());
   it.swarm.settle();
-  await until(() => taken.length === 1);
+  await until(() => delivered.length === 1);
   await until(() => it.settledHeight() === 1);
-  await it.stop();
-  await it.start({}, url);
+  await it.restart({}, url);
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
   it.swarm.settle();
-  await until(() => taken.length === 2);
-  expect(taken).toEqual(["pacs.008.001.08", "pacs.008.001.08"]);
+  await until(() => delivered.length === 2);
+  expect(delivered).toEqual(["pacs.008.001.08", "pacs.008.001.08"]);
   close();
 });
 
@@ -138,8 +136,7 @@ test("unacknowledged entries count as webhook lag, even if the other feed is up 
   const { url, close } = await startWebhookServer(({ headers }) =>
     headers["x-message-name"] === "pacs.002.001.10" ? 204 : 500,
   );
-  await it.stop();
-  await it.start({}, url);
+  await it.restart({}, url);
   await it.post(writeFile());
   const bank = "QSWDSESSXXX";
   const payments = [{ uetr: uetrAt(2), debtorAgent: bank, creditorAgent: "QSWADEFFXXX" }];
@@ -163,13 +160,11 @@ test("a report on one payment of a file is a message of its own, not a repetitio
 
 test("a message that no block includes in time is reported as expired", async () => {
   // Validators accept the message and never order it.
-  for (const { seat } of it.swarm.validators)
-    it.swarm.scripts.set(seat, { submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+  it.swarm.scriptAll({ submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
   expect((await it.post(writeFile())).status).toBe(202);
   it.swarm.scripts.clear();
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACTC" });
   // A block without messages carries a time, too.
   it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
@@ -182,25 +177,23 @@ test("a message that no block includes in time is reported as expired", async ()
 });
 
 test("an unaccepted payment delays no other when it expires, and a retry learns of the expiry", async () => {
-  const submit = () => {
-    throw new ConnectError("full", Code.ResourceExhausted);
-  };
-  let questions = 0;
+  const submit = failWith("full", Code.ResourceExhausted);
+  let lookups = 0;
   const message = () => {
-    questions += 1;
+    lookups += 1;
     return { state: State.UNKNOWN };
   };
-  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { submit, message });
+  it.swarm.scriptAll({ submit, message });
   expect((await it.post(writeFile())).status).toBe(429);
   it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
   await until(() => it.settledHeight() === 1);
-  expect([questions, await it.feedOf("QSWADEFFXXX", "", "reports")]).toEqual([0, []]);
+  expect([lookups, await it.feedOf("QSWADEFFXXX", "", "reports")]).toEqual([0, []]);
   expect(await (await it.post(writeFile())).text()).toContain("<Cd>AB03</Cd>");
 });
 
 test("a payment that is accepted while it expires is reported", async () => {
   const held = Promise.withResolvers<undefined>();
-  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { submit: () => held.promise });
+  it.swarm.scriptAll({ submit: () => held.promise });
   const answer = it.post(writeFile());
   await until(() => it.swarm.submissions.length === 1);
   it.swarm.pass(Date.now() + 2 * 60 * 60 * 1000);
@@ -215,16 +208,13 @@ test("a payment that another gateway has settled is never reported as expired, w
   const file = writeFile({ creationTime: new Date().toISOString() });
   await it.post(file);
   it.swarm.settle();
-  await it.stop();
-  await it.start({ dataDir: join(it.folder, "other") });
+  await it.restart({ dataDir: join(it.folder, "other") });
   await until(() => it.settledHeight() === 1);
-  for (const { seat } of it.swarm.validators)
-    it.swarm.scripts.set(seat, { submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
+  it.swarm.scriptAll({ submit: (message) => ({ outcome: Outcome.ACCEPTED, message }) });
   expect((await it.post(file)).status).toBe(202);
   it.swarm.scripts.clear();
   await it.post(writeFile({ messageId: "FILE-2", payments: [{ uetr: uetrAt(2) }] }));
-  it.swarm.settle(() => 0, Date.now() + 2 * 60 * 60 * 1000);
-  await until(() => it.settledHeight() === 2);
+  await it.settle(() => 0, Date.now() + 2 * 60 * 60 * 1000);
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
 
@@ -240,7 +230,7 @@ test("a payment that settled while the gateway was down never expires, even if v
     if (silent-- > 0) throw new ConnectError("not now", Code.Unavailable);
     return { state: State.SETTLED, height: 1n };
   };
-  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { message });
+  it.swarm.scriptAll({ message });
   await it.start();
   await until(() => it.settledHeight() === 2);
   expect(await it.statusOf()).toMatchObject({
@@ -256,26 +246,22 @@ test("a pruned message is never reported as expired: it may have settled while t
   it.swarm.settle();
   it.swarm.pass(Date.now() + 2 * 24 * 60 * 60 * 1000);
   it.swarm.keptFrom = 2;
-  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { message: () => ({ state: State.UNKNOWN }) });
+  it.swarm.scriptAll({ message: () => ({ state: State.UNKNOWN }) });
   await it.start();
   await until(() => it.settledHeight() === 2);
   const unknown = { status: "ACTC", payments: [{ reason: { message: expect.stringContaining("audit trail") } }] };
   expect(await it.statusOf()).toMatchObject(unknown);
   const xml = await (await it.get("/messages/FILE-1", "QSWADEFFXXX", { accept: "application/xml" })).text();
   expect(xml).toContain("<TxSts>ACTC</TxSts><StsRsnInf>");
-  await it.stop();
-  await it.start();
+  await it.restart();
   expect(await it.statusOf()).toMatchObject(unknown);
   expect(await it.feedOf("QSWADEFFXXX", "", "reports")).toEqual([]);
 });
 
 test("a message whose private payload is lost blocks nothing else", async () => {
-  it.swarm.forgePrivate = () => {
-    throw new ConnectError("none of it here", Code.NotFound);
-  };
+  it.swarm.forgePrivate = failWith("none of it here", Code.NotFound);
   await it.post(writeFile());
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
   expect(await it.feedOf("QSWDSESSXXX")).toEqual([]);
   expect(await (await it.get("/metrics")).text()).toContain('gateway_deliveries_total{kind="undeliverable"} 1');
@@ -308,8 +294,7 @@ test("a bank whose payments cannot be fetched keeps no other waiting, and gets t
 test("old versions without UETR settle under a derived one, the same at every attempt", async () => {
   const file: TestFile = { version: 2 };
   expect((await it.post(writeFile(file))).status).toBe(202);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
   const [delivered] = await it.feedOf("QSWDSESSXXX");
   expect(delivered!.name).toBe("pacs.008.001.02");
   expect(delivered!.xml).not.toContain("UETR");

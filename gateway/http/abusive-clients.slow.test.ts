@@ -25,8 +25,7 @@ test("an invalid path gets a response on every port", async () => {
 });
 
 test("a bank that does not read its responses is throttled, and leaves capacity for the others", async () => {
-  await it.stop();
-  await it.start({ limits: { maxTransactions: 30_000 } });
+  await it.restart({ limits: { maxTransactions: 30_000 } });
   // The kernel buffers about 4 MiB of an unread response.
   const file = LARGE_FILES["payments"]!(18 * 1024 * 1024, "LARGE").toString();
   expect((await it.post(file)).status).toBe(202);
@@ -51,12 +50,11 @@ test("a bank's next large file waits while two others are in memory, and its sin
     const payments = Array.from({ length: 200 }, (_, at) => ({ uetr: uetrAt(1_000 * nth + at) }));
     return writeFile({ messageId: `LARGE-${nth}`, payments });
   };
-  await it.stop();
-  await it.start({ limits: { maxFileBytes: large(1).length }, submitTimeoutMs: 60_000 });
+  await it.restart({ limits: { maxFileBytes: large(1).length }, submitTimeoutMs: 60_000 });
   const held = Promise.withResolvers<undefined>();
   let waiting = 2;
   const submit = (message: Uint8Array) => (message.length > 10_000 && waiting-- > 0 ? held.promise : undefined);
-  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { submit });
+  it.swarm.scriptAll({ submit });
   const first = [1, 2].map((nth) => it.post(large(nth)));
   // Each file is on record before it is submitted.
   for (const name of ["LARGE-1", "LARGE-2"])
@@ -69,8 +67,7 @@ test("a bank's next large file waits while two others are in memory, and its sin
 });
 
 test("a payment that is throttled for too many in flight keeps its connection", async () => {
-  await it.stop();
-  await it.start({ limits: { maxConcurrentFiles: 1 } });
+  await it.restart({ limits: { maxConcurrentFiles: 1 } });
   const slow = request(`${it.base}/iso20022`, { method: "POST", headers: asSender });
   slow.on("error", () => {});
   slow.write("<");

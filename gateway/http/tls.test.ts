@@ -1,16 +1,12 @@
 /** The client certificate decides which institution calls, whatever a header says. */
 
-import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile as writeToDisk } from "node:fs/promises";
-import type { IncomingMessage, Server } from "node:http";
+import type { IncomingMessage } from "node:http";
 import { type RequestOptions, request } from "node:https";
-import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { text } from "node:stream/consumers";
 import { connect, type TLSSocket } from "node:tls";
-import { pino } from "pino";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import {
   type Authority,
@@ -19,17 +15,16 @@ import {
   issueCertificate,
   makeAuthority,
 } from "../../lib/testing/certificates.ts";
-import { type Gateway, openGateway } from "../gateway.ts";
-import { parseConfig } from "../runtime/config.ts";
-import { BANKS, startSwarm, type TestSwarm } from "../testing/fake-swarm.ts";
+import { type Gateway } from "../gateway.ts";
+import { startSwarm, type TestSwarm } from "../testing/fake-swarm.ts";
 import { writeFile } from "../testing/files.ts";
-import { type Contract, parseContract, readCheckedStatus } from "../testing/openapi-client.ts";
-import { createGatewayServer } from "./server.ts";
+import { type Contract, readCheckedStatus } from "../testing/openapi-client.ts";
+import { startTlsGateway, type TlsGateway } from "../testing/tls-gateway.ts";
 
 let folder: string;
 let swarm: TestSwarm;
 let gateway: Gateway;
-let server: Server;
+let served: TlsGateway;
 let root: Authority;
 let contract: Contract;
 
@@ -37,38 +32,18 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "gateway-tls-"));
   swarm = await startSwarm();
   root = await makeAuthority();
-  const own = await issueCertificate(root, "CN=gateway");
-  await writeToDisk(join(folder, "cert"), own.cert);
-  await writeToDisk(join(folder, "key"), own.key);
-  await writeToDisk(join(folder, "ca"), root.cert);
-  await writeToDisk(join(folder, "seed"), createHash("sha256").update("seed").digest("hex"));
-  const config = parseConfig({
-    listen: { port: 0, tls: { cert: join(folder, "cert"), key: join(folder, "key"), ca: join(folder, "ca") } },
-    validators: swarm.validators,
-    institutions: BANKS.map((bic) => ({ bic, keyFile: join(folder, "seed") })),
-    dataDir: join(folder, "data"),
-  });
-  if (config.kind === "invalid") throw new Error(config.message);
-  const opened = await openGateway(config.config, pino({ level: "silent" }));
-  if (opened.kind === "invalid") throw new Error(opened.message);
-  gateway = opened.gateway;
-  ({ server } = await createGatewayServer(gateway, pino({ level: "silent" }), 10));
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  while (gateway.notReady() !== undefined) await new Promise((resolve) => setImmediate(resolve));
-  contract = parseContract(await text(await send({ path: "/openapi.json", ...own })));
+  served = await startTlsGateway(folder, swarm, root, 10);
+  ({ gateway, contract } = served);
 });
 
 afterAll(async () => {
-  server.close();
-  server.closeAllConnections();
-  await gateway.close();
+  await served.close();
   await swarm.close();
   await rm(folder, { recursive: true, force: true });
 });
 
 async function send(options: RequestOptions, body?: string): Promise<IncomingMessage> {
-  const { port } = server.address() as AddressInfo;
+  const { port } = served;
   const call = request({ host: "127.0.0.1", port, ca: root.cert, agent: false, ...options });
   // The gateway may close the connection after an early response.
   call.on("error", () => {});
@@ -143,7 +118,7 @@ test("metrics report when a certificate's renewal is overdue, two days before ex
     return values.map(({ labels, value }) => [labels.file, Math.round((value - Date.now() / 1_000) / 3_600)]);
   };
   const before = await hoursLeft();
-  await writeToDisk(join(folder, "ca"), [root.cert, ...lists].join("\n"));
+  await writeToDisk(join(folder, "ca.pem"), [root.cert, ...lists].join("\n"));
   while (`${await hoursLeft()}` === `${before}`) await new Promise((resolve) => setImmediate(resolve));
   expect([before, await hoursLeft()]).toEqual([
     [
@@ -165,12 +140,12 @@ test("a revoked certificate is refused, and its open connections are closed", as
     issueCertificate(root, "CN=QSWADEFFXXX"),
     issueCertificate(root, "CN=QSWDSESSXXX"),
   ]);
-  const { port } = server.address() as AddressInfo;
+  const { port } = served;
   const connections = [lost, kept].map((issued) => connect({ host: "127.0.0.1", port, ca: root.cert, ...issued }));
   await Promise.all(connections.map((socket) => once(socket, "secureConnect")));
   const [cutOff, open] = connections as [TLSSocket, TLSSocket];
   const ended = once(cutOff, "close");
-  await writeToDisk(join(folder, "ca"), `${root.cert}\n${await createCrl(root, lost)}`);
+  await writeToDisk(join(folder, "ca.pem"), `${root.cert}\n${await createCrl(root, lost)}`);
   await ended;
   expect([await post(lost), await post(kept)]).toEqual(["refused", 422]);
   expect(open.destroyed).toBe(false);

@@ -14,30 +14,10 @@ const seeds = [writeFile(), writeFile({ version: 2 }), writeFile({ payments: [{}
   Buffer.from(text),
 );
 seeds.push(Buffer.from(`\ufeff${writeFile({ head: "" })}`, "utf16le"));
-const tokens = [
-  "<",
-  ">",
-  "&",
-  "]]>",
-  "<!--",
-  "<![CDATA[",
-  "<?x ",
-  "<!DOCTYPE a [",
-  "&#x0;",
-  "&#38;",
-  "</Document>",
-  "<Nm>",
-  'xmlns:p=""',
-  "\u0000",
-  "\ufffe",
-  '"',
-  "'",
-  "=",
-  "CdtTrfTxInf",
-  "-",
-  "9".repeat(40),
-  "\ud800",
-];
+const markup = ["<", ">", "&", "]]>", "<!--", "<![CDATA[", "<?x ", "<!DOCTYPE a [", '"', "'", "=", "-"];
+const names = ["</Document>", "<Nm>", 'xmlns:p=""', "CdtTrfTxInf"];
+const characters = ["&#x0;", "&#38;", "\u0000", "\ufffe", "\ud800"];
+const tokens = [...markup, ...names, ...characters, "9".repeat(40)];
 
 const mutation = fc.oneof(
   fc.record({ kind: fc.constant("byte" as const), at: fc.nat(), value: fc.nat(255) }),

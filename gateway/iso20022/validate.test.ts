@@ -85,7 +85,7 @@ const files: readonly [string, TestFile, string][] = [
   ["message id too long", { messageId: "x".repeat(36) }, "file CH16 GrpHdr/MsgId"],
   ["no day has 25 hours", { creationTime: "2026-11-23T25:00:00Z" }, "file DT01 GrpHdr/CreDtTm"],
   ["another's file", { instructingAgent: "QSWBUS33XXX" }, "file AGNT GrpHdr/InstgAgt/FinInstnId"],
-  ["a sender's BIC that is none", { instructingAgent: "QSW" }, "file RC01 GrpHdr/InstgAgt/FinInstnId/BICFI"],
+  ["an invalid sender BIC", { instructingAgent: "QSW" }, "file RC01 GrpHdr/InstgAgt/FinInstnId/BICFI"],
 ];
 
 test.each(files)("%s refuses the file", (_, file, expected) => {
@@ -100,7 +100,7 @@ const payments: readonly [string, TestPayment, string][] = [
   ["unknown bank", { creditorAgent: "DEUTDEFFXXX" }, "AGNT CdtrAgt/FinInstnId"],
   ["another bank's debtor", { debtorAgent: "QSWBUS33XXX" }, "AGNT DbtrAgt/FinInstnId"],
   ["unknown currency", { currency: "EUX" }, "AM03 IntrBkSttlmAmt/@Ccy"],
-  ["a currency that is none any more", { currency: "BGN" }, "AM03 IntrBkSttlmAmt/@Ccy"],
+  ["a withdrawn currency", { currency: "BGN" }, "AM03 IntrBkSttlmAmt/@Ccy"],
   ["no account in the currency", { currency: "JPY", amount: "100" }, "AM03 IntrBkSttlmAmt/@Ccy"],
   ["finer than a cent", { amount: "1.001" }, "CH20 IntrBkSttlmAmt"],
   ["not an amount", { amount: "12,50" }, "AM12 IntrBkSttlmAmt"],
@@ -109,7 +109,7 @@ const payments: readonly [string, TestPayment, string][] = [
   ["above what can be settled", { amount: "900000000000000000" }, "AM02 IntrBkSttlmAmt"],
   ["no such day", { date: "2026-11-31" }, "DT01 IntrBkSttlmDt"],
   ["no date at all", { date: undefined }, "CH21 IntrBkSttlmDt"],
-  ["UETR that is none", { uetr: "7D3C5A10-0000-4000-8000-000000000001" }, "CH16 PmtId/UETR"],
+  ["an invalid UETR", { uetr: "7D3C5A10-0000-4000-8000-000000000001" }, "CH16 PmtId/UETR"],
   ["neither UETR nor TxId", { uetr: undefined, transactionId: undefined }, "CH21 PmtId/UETR"],
   ["EndToEndId too long", { endToEndId: "e".repeat(36) }, "CH16 PmtId/EndToEndId"],
   ["name too long", { debtorName: "n".repeat(141) }, "CH16 Dbtr/Nm"],
@@ -163,12 +163,8 @@ test.each([
 
 test("a bank pays only for its indirect participants", () => {
   expect(summarizeFindings(writeFile({ payments: [{ debtorAgent: "KLNBDE33XXX" }] }))).toEqual([]);
-  expect(
-    summarizeFindings(
-      writeFile({ instructingAgent: "QSWBUS33XXX", payments: [{ debtorAgent: "KLNBDE33XXX" }] }),
-      "QSWBUS33XXX",
-    ),
-  ).toEqual(["payment 1 AGNT DbtrAgt/FinInstnId"]);
+  const file = writeFile({ instructingAgent: "QSWBUS33XXX", payments: [{ debtorAgent: "KLNBDE33XXX" }] });
+  expect(summarizeFindings(file, "QSWBUS33XXX")).toEqual(["payment 1 AGNT DbtrAgt/FinInstnId"]);
 });
 
 test("an instructed agent that the file names is the one of every payment", () => {
@@ -212,17 +208,13 @@ test("a UETR twice in a file refuses the second", () => {
 });
 
 test("an EndToEndId may be given any number of times", () => {
-  expect(
-    summarizeFindings(writeFile({ payments: [{ endToEndId: "NOTPROVIDED" }, { endToEndId: "NOTPROVIDED" }] })),
-  ).toEqual([]);
+  const file = writeFile({ payments: [{ endToEndId: "NOTPROVIDED" }, { endToEndId: "NOTPROVIDED" }] });
+  expect(summarizeFindings(file)).toEqual([]);
 });
 
 test("sums include refused payments, and are not checked if an amount is unreadable", () => {
-  expect(
-    summarizeFindings(
-      writeFile({ sums: "<CtrlSum>300</CtrlSum>", payments: [{}, { creditorAgent: "DEUTDEFFXXX" }, {}] }),
-    ),
-  ).toEqual(["payment 2 AGNT CdtrAgt/FinInstnId"]);
+  const file = writeFile({ sums: "<CtrlSum>300</CtrlSum>", payments: [{}, { creditorAgent: "DEUTDEFFXXX" }, {}] });
+  expect(summarizeFindings(file)).toEqual(["payment 2 AGNT CdtrAgt/FinInstnId"]);
   expect(summarizeFindings(writeFile({ sums: "<CtrlSum>300</CtrlSum>", payments: [{}, { amount: "x" }, {}] }))).toEqual(
     ["payment 2 AM12 IntrBkSttlmAmt"],
   );

@@ -26,10 +26,10 @@ test("a complete renewal is applied; a partial one is not", async () => {
   const [first, second] = [await issueCertificate(root, "CN=first"), await issueCertificate(root, "CN=second")];
   const files = { cert: put("cert", first.cert), key: put("key", first.key), ca: put("ca", root.cert) };
   const reloaded = Promise.withResolvers<TlsMaterial>();
-  const said: string[] = [];
+  const logged: string[] = [];
   const warned = new EventTarget();
   const write = (line: string) => {
-    said.push(line);
+    logged.push(line);
     warned.dispatchEvent(new Event("line"));
   };
   const log = pino({}, { write });
@@ -38,10 +38,10 @@ test("a complete renewal is applied; a partial one is not", async () => {
     const half = once(warned, "line");
     put("cert", second.cert);
     await half;
-    expect(said[0]).toContain("cannot be used");
+    expect(logged[0]).toContain("cannot be used");
     put("key", second.key);
     expect(await reloaded.promise).toEqual(readTls(files));
-    expect(said.join("")).not.toContain("PRIVATE KEY");
+    expect(logged.join("")).not.toContain("PRIVATE KEY");
   } finally {
     stop();
   }

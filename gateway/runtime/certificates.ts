@@ -28,10 +28,7 @@ export function renewalDeadlines({ cert, ca }: TlsMaterial) {
   const lists = new Map<string, number>();
   for (const { issuer, thisUpdate, nextUpdate } of parseCrls(parseTrustStore(ca)))
     lists.set(issuer, Math.max(lists.get(issuer) ?? 0, overdueAt(thisUpdate, nextUpdate, leadMs.list)));
-  return {
-    certificate: certificateRenewalDeadline(cert),
-    "revocation-list": Math.min(...lists.values()),
-  };
+  return { certificate: certificateRenewalDeadline(cert), "revocation-list": Math.min(...lists.values()) };
 }
 
 /** Returns when a new certificate is overdue, seconds since the Unix epoch. */

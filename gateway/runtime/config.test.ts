@@ -23,9 +23,7 @@ test("the environment overrides ports, and an invalid variable is named", () => 
 
 test("a bank whose BIC begins with digits is served like any other", () => {
   const institutions = [{ bic: "E097AEXX", keyFile: "key" }];
-  expect(parseConfig({ ...good, institutions })).toMatchObject({
-    config: { institutions: [{ bic: "E097AEXXXXX" }] },
-  });
+  expect(parseConfig({ ...good, institutions })).toMatchObject({ config: { institutions: [{ bic: "E097AEXXXXX" }] } });
 });
 
 test("defaults are filled in, an eight-letter BIC is its head office", () => {
@@ -42,12 +40,12 @@ test("defaults are filled in, an eight-letter BIC is its head office", () => {
 
 test.each([
   ["no validators", { ...good, validators: [] }],
-  ["an address that is none", { ...good, validators: [{ seat: "a", url: "127.0.0.1:7000" }] }],
+  ["an invalid address", { ...good, validators: [{ seat: "a", url: "127.0.0.1:7000" }] }],
   ["a power of some seats only", { ...good, validators: [{ ...good.validators[0], power: 4 }, ...good.validators] }],
-  ["a BIC that is none", { ...good, institutions: [{ bic: "nonsense", keyFile: "key" }] }],
+  ["an invalid BIC", { ...good, institutions: [{ bic: "nonsense", keyFile: "key" }] }],
   ["an institution twice", { ...good, institutions: [...good.institutions, { bic: "QSWADEFFXXX", keyFile: "other" }] }],
   ["an unknown field", { ...good, dataDirectory: "x" }],
-  ["a port that is none", { ...good, listen: { port: 70_000 } }],
+  ["an invalid port", { ...good, listen: { port: 70_000 } }],
   ["nothing", undefined],
 ])("%s is refused", (_, value) => {
   expect(parseConfig(value)).toMatchObject({ kind: "invalid", message: expect.stringMatching(/\S/) });

@@ -73,10 +73,7 @@ export const NOT_FOUND = problem(404, "there is nothing here");
 
 /** Returns a temporary problem, with a `retry-after` header. */
 export function retryLater(status: 429 | 503, delayMs: number, detail: string): HttpResponse {
-  return {
-    ...problem(status, detail),
-    headers: { "retry-after": String(Math.max(1, Math.ceil(delayMs / 1000))) },
-  };
+  return { ...problem(status, detail), headers: { "retry-after": String(Math.max(1, Math.ceil(delayMs / 1000))) } };
 }
 
 /** True when the client asks for XML by name. */

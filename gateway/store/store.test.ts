@@ -147,9 +147,9 @@ test("a damaged index is rebuilt, whichever byte changed", async () => {
   await settleSixty();
   const [name = ""] = (await readdir(join(folder, "index"))).filter((one) => one.endsWith(".journal"));
   const path = join(folder, "index", name);
-  const sound = await readFile(path);
-  for (const at of [0, sound.indexOf("\n"), Math.floor(sound.length / 2), sound.length - 1]) {
-    await writeFile(path, sound.with(at, sound[at]! ^ 1));
+  const intact = await readFile(path);
+  for (const at of [0, intact.indexOf("\n"), Math.floor(intact.length / 2), intact.length - 1]) {
+    await writeFile(path, intact.with(at, intact[at]! ^ 1));
     const store = await openStore(folder, 4, 1_000);
     for (const i of [0, 20, 59]) expect((await store.find(0, `M-${i}`))?.parts).toMatchObject([{ height: i + 1 }]);
     await store.close();
@@ -160,8 +160,8 @@ test("a journal that is damaged where it begins prevents the start, also when it
   await settleSixty();
   await rm(join(folder, "index"), { recursive: true });
   const [name = ""] = (await readdir(folder)).filter((one) => one.endsWith(".journal")).sort();
-  const sound = await readFile(join(folder, name));
-  await writeFile(join(folder, name), sound.with(0, sound[0]! ^ 1));
+  const intact = await readFile(join(folder, name));
+  await writeFile(join(folder, name), intact.with(0, intact[0]! ^ 1));
   await expect(openStore(folder, 4, 1_000)).rejects.toThrow(JournalError);
   const open = await Promise.all((await readdir("/dev/fd")).map((fd) => readlink(`/dev/fd/${fd}`).catch(() => "")));
   expect(open.filter((path) => path.startsWith(folder))).toEqual([]);
@@ -223,9 +223,9 @@ const steps = fc.array(
 
 test("a store with a small cache behaves like one that keeps everything in memory", async () => {
   let run = 0;
-  const live = async (maxPayments: number, segmentBytes: number, happened: readonly (readonly [string, number])[]) => {
+  const compare = async (maxPayments: number, segmentBytes: number, happened: readonly (readonly [string, number])[]) => {
     const base = join(folder, String(run++));
-    const keeper = await openStore(join(base, "keeper"), 1_000_000);
+    const reference = await openStore(join(base, "reference"), 1_000_000);
     let starts = 0;
     let store = await openStore(join(base, "0"), maxPayments, segmentBytes);
     let now = 1e12;
@@ -236,7 +236,7 @@ test("a store with a small cache behaves like one that keeps everything in memor
       now += ms;
       const block = { height: blocks.length + 1, time: now, messages };
       blocks.push(block);
-      await processBlock(keeper, block);
+      await processBlock(reference, block);
     };
     /** Restarts from disk, optionally with another index, and applies the blocks that are not recorded. */
     const restart = async (how: string): Promise<void> => {
@@ -253,26 +253,26 @@ test("a store with a small cache behaves like one that keeps everything in memor
     };
 
     for (const [what, i] of happened) {
-      const known = await keeper.find(0, files[i]!.messageId);
+      const known = await reference.find(0, files[i]!.messageId);
       if (what === "send" && known === undefined) {
         const file = fileOf(i, 1 + (i % 3), now);
         files[i] = file;
-        for (const each of [keeper, store]) await each.add(file);
+        for (const each of [reference, store]) await each.add(file);
       } else if ((what === "answer" || what === "refuse") && known?.answered === false) {
         const refusals = what === "answer" ? [] : [{ part: known.parts.length - 1, code: "AG01", message: "" }];
-        for (const each of [keeper, store]) await each.recordResponse(0, known.messageId, refusals);
+        for (const each of [reference, store]) await each.recordResponse(0, known.messageId, refusals);
       } else if (what === "pay" || what === "cut") await settle(settled(files[i]!));
       else if (what === "reject") await settle(settled(files[i]!, 9).slice(0, 1));
       else if (what === "days") await settle([], 72 * HOUR);
       if (what === "cut") store.applyBlock(blocks.length, now, blocks.at(-1)!.messages);
       if (["stop", "kill", "cut", "old", "new"].includes(what)) await restart(what);
       for (const block of blocks) if (block.height > store.appliedHeight) await processBlock(store, block);
-      expect(await describeFile(store, files[i]!)).toEqual(await describeFile(keeper, files[i]!));
+      expect(await describeFile(store, files[i]!)).toEqual(await describeFile(reference, files[i]!));
     }
-    for (const file of files) expect(await describeFile(store, file)).toEqual(await describeFile(keeper, file));
+    for (const file of files) expect(await describeFile(store, file)).toEqual(await describeFile(reference, file));
     const open = (one: Store) => one.findExpired(Number.POSITIVE_INFINITY).map(({ hash }) => hash);
-    expect(open(store)).toEqual(open(keeper));
-    for (const each of [keeper, store]) await each.close();
+    expect(open(store)).toEqual(open(reference));
+    for (const each of [reference, store]) await each.close();
   };
-  await fc.assert(fc.asyncProperty(fc.constantFrom(1, 4), fc.constantFrom(600, 2 ** 20), steps, live), { numRuns: 25 });
+  await fc.assert(fc.asyncProperty(fc.constantFrom(1, 4), fc.constantFrom(600, 2 ** 20), steps, compare), { numRuns: 25 });
 });

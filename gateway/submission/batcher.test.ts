@@ -5,18 +5,18 @@ import { createBatcher } from "./batcher.ts";
 function createFixture(bounds: { readonly maxItems: number; readonly maxBytes: number }) {
   const sent: number[][] = [];
   const answers: (() => void)[] = [];
-  let left = Promise.withResolvers<void>();
-  const gatherer = createBatcher<number, string>({
+  let nextSend = Promise.withResolvers<void>();
+  const batcher = createBatcher<number, string>({
     ...bounds,
     sizeOf: (item) => item,
     send(items) {
       sent.push([...items]);
-      left.resolve();
-      left = Promise.withResolvers();
+      nextSend.resolve();
+      nextSend = Promise.withResolvers();
       return new Promise((resolve) => answers.push(() => resolve(items.map((item) => `answer ${item}`))));
     },
   });
-  return { ...gatherer, sent, answer: (at: number) => answers[at]!(), next: () => left.promise };
+  return { ...batcher, sent, answer: (at: number) => answers[at]!(), next: () => nextSend.promise };
 }
 
 test("a single item is sent at once; items added while it is in flight form the next batch", async () => {

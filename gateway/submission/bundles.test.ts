@@ -1,7 +1,7 @@
 /** Single payments are signed by the key that banks named as their delegate. */
 import { readdir, writeFile as writeToDisk } from "node:fs/promises";
 import { join } from "node:path";
-import { Code, ConnectError } from "@connectrpc/connect";
+import { Code } from "@connectrpc/connect";
 import { beforeEach, expect, test } from "vitest";
 import { verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { seedSigner } from "../../lib/keys/signer.ts";
@@ -20,6 +20,7 @@ import {
 } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type TestFile, uetrAt, writeFile } from "../testing/files.ts";
 import { harness, until } from "../testing/harness.ts";
+import { failWith } from "../testing/fake-swarm.ts";
 
 const it = harness();
 const seed = new Uint8Array(32).fill(7);
@@ -37,7 +38,7 @@ const isBundle = (message: Uint8Array): boolean => {
   const checked = checkMessage(message);
   return checked.kind === "ok" && checked.value.header.kind === creditBundle;
 };
-const notForThem = { outcome: Outcome.REFUSED, reasonCode: "DS0H", reason: "no" };
+const notDelegated = { outcome: Outcome.REFUSED, reasonCode: "DS0H", reason: "no" };
 const usedBefore = { outcome: Outcome.REFUSED, reasonCode: "DU01", reason: "another message has this message id" };
 const submitted = () =>
   it.swarm.submissions.map(({ message }) => {
@@ -69,8 +70,7 @@ test("many banks' payments share one signature, and each is settled, delivered a
     expect(verifyEd25519(publicKey, messageSignedBytes(bytes), header.signature)).toBe(true);
   }
 
-  it.swarm.settle((_, message) => (message === 1 ? receiptCode("insufficient-funds") : 0));
-  await until(() => it.settledHeight() === 1);
+  await it.settle((_, message) => (message === 1 ? receiptCode("insufficient-funds") : 0));
   const delivered = await it.feedOf("QSWDSESSXXX");
   expect(delivered).toHaveLength(2);
   for (const { xml } of delivered) expect(xml).toContain("Erika Mustermann");
@@ -108,21 +108,16 @@ test("a bank's own key signs payments above the delegate's limit, and multi-paym
 });
 
 test("a bundle that no validator accepts falls back to each bank's own key", async () => {
-  for (const { seat } of it.swarm.validators)
-    it.swarm.scripts.set(seat, { submit: (message) => (isBundle(message) ? notForThem : undefined) });
+  it.swarm.scriptAll({ submit: (message) => (isBundle(message) ? notDelegated : undefined) });
   expect((await it.post(writeFile())).status).toBe(202);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
   const bundles = it.swarm.validators.map(() => creditBundle);
   expect(submitted().map(({ header }) => header.kind)).toEqual([...bundles, creditTransfer]);
 });
 
 test("payments are not signed one by one because one validator says that their bundle's id was used, while others are busy", async () => {
-  const busy = () => {
-    throw new ConnectError("full", Code.ResourceExhausted);
-  };
-  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { submit: busy });
+  it.swarm.scriptAll({ submit: failWith("full", Code.ResourceExhausted) });
   it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => usedBefore });
   expect((await it.post(writeFile())).status).toBe(429);
   expect(new Set(submitted().map(({ header }) => header.kind))).toEqual(new Set([creditBundle]));
@@ -134,28 +129,27 @@ test.each([
 ])("no payment of a new bundle is looked up because one validator says that $says", async ({ answer }) => {
   it.swarm.pass(Date.now());
   await until(() => it.settledHeight() === 1);
-  let questions = 0;
+  let lookups = 0;
   const message = () => {
-    questions += 1;
+    lookups += 1;
     return { state: State.UNKNOWN };
   };
-  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { message });
+  it.swarm.scriptAll({ message });
   it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => answer, message });
   expect((await it.post(writeFile())).status).toBe(202);
-  expect([it.swarm.submissions.length, questions]).toEqual([2, 0]);
+  expect([it.swarm.submissions.length, lookups]).toEqual([2, 0]);
 });
 
 test("a bundle that one validator drops, and no other accepts any more, falls back to each bank's own key", async () => {
   const [byzantine, ...others] = it.swarm.validators.map(({ seat }) => seat);
   it.swarm.scripts.set(byzantine!, { submit: () => ({ outcome: Outcome.ACCEPTED }) });
   for (const seat of others)
-    it.swarm.scripts.set(seat, { submit: (message) => (isBundle(message) ? notForThem : undefined) });
+    it.swarm.scripts.set(seat, { submit: (message) => (isBundle(message) ? notDelegated : undefined) });
   expect((await it.post(writeFile())).status).toBe(202);
   it.swarm.scripts.delete(byzantine!);
   it.swarm.pass(Date.now() + 5_000);
   await expect.poll(() => submitted().at(-1)?.header.kind, { timeout: 4_000 }).toBe(creditTransfer);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 2);
+  await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
 });
 
@@ -164,8 +158,7 @@ test("a payment above the delegate's daily limit is paid with the bank's own key
   it.swarm.settle(() => receiptCode("delegate-limit"));
   await until(() => it.swarm.submissions.length === 2);
   expect(submitted().map(({ header }) => header.kind)).toEqual([creditBundle, creditTransfer]);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 2);
+  await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
   const reports = await it.feedOf("QSWADEFFXXX", "", "reports");
   expect(reports.map(({ xml }) => /<GrpSts>(\w+)/.exec(xml)?.[1])).toEqual(["ACSC"]);
@@ -180,8 +173,7 @@ test("after a restart, too, the bank's own key pays what the delegate may not, a
   await start();
   await until(() => it.swarm.submissions.length === 2);
   expect(submitted().map(({ header }) => header.kind)).toEqual([creditBundle, creditTransfer]);
-  it.swarm.settle(() => receiptCode("insufficient-funds"));
-  await until(() => it.settledHeight() === 2);
+  await it.settle(() => receiptCode("insufficient-funds"));
   expect(await it.statusOf()).toMatchObject({ status: "RJCT", payments: [{ reason: { code: "AM04" } }] });
   const [report] = await it.feedOf("QSWADEFFXXX", "", "reports");
   expect(report?.xml).toContain("<Cd>AM04</Cd>");
@@ -196,13 +188,11 @@ test("a payment that another gateway settled long ago gets that outcome, though 
   const other = { dataDir: join(it.folder, "other") };
   await start(other);
   await it.post(writeFile({ messageId: "OWN", payments: [{ uetr: uetrAt(9) }] }));
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 2);
+  await it.settle();
   // From here on the gateway relies on its record of blocks, which has nothing of other gateways' files.
   await it.stop();
   await start(other);
-  for (const { seat } of it.swarm.validators)
-    it.swarm.scripts.set(seat, { submit: (message) => (isBundle(message) ? undefined : usedBefore) });
+  it.swarm.scriptAll({ submit: (message) => (isBundle(message) ? undefined : usedBefore) });
   expect((await it.post(writeFile())).status).toBe(202);
   it.swarm.settle(undefined, Date.now() + 20_000);
   await expect.poll(async () => (await it.statusOf()).status, { timeout: 4_500 }).toBe("ACSC");

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { receiptCode } from "../../protocol/ledger/receipts.ts";
 import { type TestFile, uetrAt, writeFile } from "../testing/files.ts";
-import { asSender, harness, until } from "../testing/harness.ts";
+import { asSender, harness } from "../testing/harness.ts";
 
 const it = harness();
 
@@ -15,7 +15,7 @@ const postDryRun = (file: TestFile, headers: Record<string, string> = inJson, qu
 /** Sets the bank's balance; by default it covers everything. */
 const balance = (amount: bigint, more: object = {}) => {
   const accounts = [{ index: 0, currency: "EUR", balance: amount, ...more }];
-  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { accounts: () => ({ time: 0n, accounts }) });
+  it.swarm.scriptAll({ accounts: () => ({ time: 0n, accounts }) });
 };
 /** Returns everything that the gateway has on disk. */
 const written = () => {
@@ -84,8 +84,7 @@ test("a previously submitted payment is a duplicate, unless it did not settle", 
   const again = { messageId: "FILE-2", payments: [{}, {}, { uetr: uetrAt(3) }] };
   const expected = { payments: [{ reason: { code: "DU03" } }, { reason: { code: "DU03" } }, { status: "ACTC" }] };
   expect(await (await postDryRun(again)).json()).toMatchObject(expected);
-  it.swarm.settle((payment) => (payment === 1 ? receiptCode("insufficient-funds") : 0));
-  await until(() => it.settledHeight() === 1);
+  await it.settle((payment) => (payment === 1 ? receiptCode("insufficient-funds") : 0));
   expect(await (await postDryRun(again)).json()).toMatchObject({
     payments: [{ reason: { code: "DU03" } }, { status: "ACTC" }, { status: "ACTC" }],
   });
@@ -94,8 +93,7 @@ test("a previously submitted payment is a duplicate, unless it did not settle", 
 test("an old, possibly large file is not reread for each duplicate payment", async () => {
   balance(1_000_000n);
   await it.post(writeFile({ payments: [{}, {}] }));
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
   const find = vi.spyOn(it.gateway.store, "find");
   const duplicate = { reason: { code: "DU03" } };
   const again = await postDryRun({ messageId: "FILE-2", payments: [{}, {}] });
@@ -113,8 +111,7 @@ test("a previously submitted file gets its first response, also from another gat
   expect(await other.json()).toMatchObject({ reasons: [{ code: "DU01" }] });
 
   it.swarm.settle();
-  await it.stop();
-  await it.start({ dataDir: join(it.folder, "other") });
+  await it.restart({ dataDir: join(it.folder, "other") });
   const elsewhere = await postDryRun({});
   expect([elsewhere.headers.get("x-repeated"), await elsewhere.json()]).toMatchObject(["true", { status: "ACTC" }]);
   expect(await (await postDryRun({ payments: [{ amount: "1.00" }] })).json()).toMatchObject({

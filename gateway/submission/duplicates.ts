@@ -42,7 +42,7 @@ export async function findDuplicates(
   maxLookups = MAX_LOOKUPS,
   deadlineOf?: (payment: Payment) => number | undefined,
 ): Promise<ReadonlySet<number>> {
-  const { validators, store } = options;
+  const { validators, store, submitTimeoutMs: timeoutMs } = options;
   const executed = new Set<number>();
   const isExecuted = async (payment: Payment, at: number): Promise<boolean> => {
     const { uetr } = payment;
@@ -56,19 +56,12 @@ export async function findDuplicates(
     const bytes = uuidToBytes(uetr);
     const deadline = deadlineOf?.(payment);
     if (deadline !== undefined) {
-      const settled = await readSettledByDeadline(
-        validators,
-        directory,
-        institution,
-        bytes,
-        deadline,
-        options.submitTimeoutMs,
-      );
+      const settled = await readSettledByDeadline(validators, directory, institution, bytes, deadline, timeoutMs);
       if (settled === undefined) throw new OutcomePendingError();
       return settled;
     }
     const hint = await readFromAny(validators, at, ({ client }) =>
-      client.getPayment({ institution, uetr: bytes }, { timeoutMs: options.submitTimeoutMs }),
+      client.getPayment({ institution, uetr: bytes }, { timeoutMs }),
     );
     if (deadlineOf && (hint?.state === State.PENDING || hint?.state === State.ORDERED)) throw new OutcomePendingError();
     // Most payments are new, so one validator is asked first; only a positive answer has to be confirmed by others.

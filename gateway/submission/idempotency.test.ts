@@ -8,29 +8,23 @@ const it = harness();
 
 test("two banks behind one sender are both paid, once, though their payments have one TxId and no UETR", async () => {
   const [date, now] = ["2027-02-01", Date.UTC(2027, 1, 1, 12)];
-  const start = (dataDir: string) => it.start({ dataDir: join(it.folder, dataDir) }, undefined, () => now);
+  const restart = (dataDir: string) => it.restart({ dataDir: join(it.folder, dataDir) }, undefined, () => now);
   const send = async (messageId: string, payments: readonly TestPayment[], version: number) => {
     const file = payments.map((payment) => ({ ...payment, transactionId: "4711", date }));
     return (await it.post(writeFile({ messageId, version, payments: file }))).text();
   };
-  const settle = async () => {
-    const { height } = it.swarm.settle(undefined, now);
-    await until(() => it.settledHeight() === Number(height));
-  };
-  await it.stop();
-  await start("data");
+  await restart("data");
   const banks = [{ debtorAgent: "KLNBDE33XXX" }, { debtorAgent: "QSWFCHZZXXX" }];
   await send("FILE-1", banks, 2);
-  await settle();
+  await it.settle(undefined, now);
   expect(await it.statusOf()).toMatchObject({ payments: [{ status: "ACSC" }, { status: "ACSC" }] });
   await send("FILE-2", banks, 2);
-  await settle();
+  await it.settle(undefined, now);
   const repeated = { reason: { code: "DU03" } };
   expect(await it.statusOf("FILE-2")).toMatchObject({ payments: [repeated, repeated] });
 
   // Another gateway knows them from the chain.
-  await it.stop();
-  await start("other");
+  await restart("other");
   await until(() => it.settledHeight() === 2);
   expect(await send("FILE-3", [{ debtorAgent: "KLNBDE33", uetr: uetrAt(3) }], 8)).toContain("<Cd>DU03</Cd>");
   expect(await send("FILE-4", [{ uetr: uetrAt(4) }], 8)).toContain("<GrpSts>ACTC</GrpSts>");
@@ -38,20 +32,15 @@ test("two banks behind one sender are both paid, once, though their payments hav
 
 test("a payment that was rejected without a UETR is made without one, and a retry that adds one is informed", async () => {
   const send = async (messageId: string, uetr: string | undefined) => {
-    const answer = await it.post(writeFile({ messageId, payments: [{ uetr }] }), {
-      ...asSender,
-      accept: "application/json",
-    });
-    return answer.json();
+    const headers = { ...asSender, accept: "application/json" };
+    return (await it.post(writeFile({ messageId, payments: [{ uetr }] }), headers)).json();
   };
   await send("FILE-1", undefined);
-  it.swarm.settle(() => 9);
-  await until(() => it.settledHeight() === 1);
+  await it.settle(() => 9);
   const message = expect.stringContaining("if it was rejected, send it without one again");
   expect(await send("FILE-2", uetrAt(1))).toMatchObject({ payments: [{ reason: { code: "DU03", message } }] });
   await send("FILE-3", undefined);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 2);
+  await it.settle();
   expect(await it.statusOf("FILE-3")).toMatchObject({ status: "ACSC" });
 });
 

@@ -20,8 +20,7 @@ const statusesIn = (xml: string) =>
 
 /** Starts another gateway of the same banks, whose clock shows `now`. */
 async function startOther(now: number, more: Record<string, unknown> = {}): Promise<void> {
-  await it.stop();
-  await it.start({ dataDir: join(it.folder, `at ${now}`), ...more }, undefined, () => now);
+  await it.restart({ dataDir: join(it.folder, `at ${now}`), ...more }, undefined, () => now);
 }
 
 beforeEach(() => startOther(accepted));

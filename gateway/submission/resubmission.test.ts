@@ -1,6 +1,6 @@
 /** Acceptance is only one validator's claim, so the gateway resubmits until a block includes the message. */
 import { join } from "node:path";
-import { Code, ConnectError } from "@connectrpc/connect";
+import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
 import {
   SubmitResponse_Outcome as Outcome,
@@ -13,6 +13,7 @@ import type { SentMessage } from "../store/outbox.ts";
 import { uetrAt, writeFile } from "../testing/files.ts";
 import { harness, until } from "../testing/harness.ts";
 import { createResubmitter } from "./resubmission.ts";
+import { failWith } from "../testing/fake-swarm.ts";
 
 const it = harness();
 const files = ["ONE", "TWO", "THREE", "FOUR"];
@@ -34,8 +35,7 @@ test.each(["", ", after a restart of the gateway, too"])(
     expect(await postAll()).toEqual([202, 202, 202, 202]);
     if (restart !== "") {
       it.swarm.scripts.clear();
-      await it.stop();
-      await it.start();
+      await it.restart();
     }
     it.swarm.settle(() => 0, Date.now());
     it.swarm.pass(Date.now() + 10_000);
@@ -58,17 +58,13 @@ test("a payment is resubmitted only within its original residency zone, even if 
 });
 
 test("a file that no validator accepted before its bank's residency zone changed is paid in the new zone", async () => {
-  const submit = () => {
-    throw new ConnectError("full", Code.ResourceExhausted);
-  };
-  for (const { seat } of it.swarm.validators) it.swarm.scripts.set(seat, { submit });
+  it.swarm.scriptAll({ submit: failWith("full", Code.ResourceExhausted) });
   expect((await it.post(writeFile())).status).toBe(429);
   it.swarm.scripts.clear();
   await it.serve(["QSWADEFFXXX"], { zone: "EU" });
   expect((await it.post(writeFile())).status).toBe(202);
   expect(it.swarm.submissions.at(-1)?.seat).toBe(it.swarm.validators.at(-1)?.seat);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 1);
+  await it.settle();
   expect(await it.statusOf()).toMatchObject({ status: "ACSC" });
   expect(await it.feedOf("QSWADEFFXXX", "", "reports")).toHaveLength(1);
 });
@@ -81,8 +77,7 @@ test.each([
   await until(() => it.settledHeight() === 1);
   it.swarm.scripts.set(it.swarm.validators[0]!.seat, { submit: () => answer });
   expect(await postAll()).toEqual([202, 202, 202, 202]);
-  it.swarm.settle();
-  await until(() => it.settledHeight() === 2);
+  await it.settle();
   expect(await statuses()).toEqual(["ACSC", "ACSC", "ACSC", "ACSC"]);
 });
 
@@ -155,10 +150,10 @@ test("a message that other validators hold waits for block capacity, and no seat
 test("a message that is accepted repeatedly is tracked once", async () => {
   const { seen, validators, adopt, submit, stop } = createFixture();
   await submit(anything);
-  let looksOfSecond = 0;
-  await submit(anything, { validators, isPending: () => ++looksOfSecond > 0, adopt });
+  let checksOfSecond = 0;
+  await submit(anything, { validators, isPending: () => ++checksOfSecond > 0, adopt });
   const { checks } = seen;
   await until(() => seen.checks > checks + 5);
   stop();
-  expect(looksOfSecond).toBe(0);
+  expect(checksOfSecond).toBe(0);
 });

@@ -253,14 +253,8 @@ async function adoptPriorOutcome(
   isRetry: boolean,
   acceptedHash?: Uint8Array,
 ): Promise<"unknown" | "other" | "settled"> {
-  const prior = await findPriorSubmission(
-    validators,
-    directory,
-    institution,
-    message,
-    options.submitTimeoutMs,
-    acceptedHash,
-  );
+  const { submitTimeoutMs } = options;
+  const prior = await findPriorSubmission(validators, directory, institution, message, submitTimeoutMs, acceptedHash);
   if (prior.kind === "forgotten") {
     const part = isRetry ? await options.store.part(institution, toHex(message.key)) : undefined;
     // Another file's payments may differ from these, so its outcome must not be reported for them.
@@ -369,15 +363,8 @@ function restoreTracking(
     const common = { zone: header.zone, chainId: toHex(header.chainId) as Digest };
     const unsigned = buildUnsigned({ ...own, ...common, privateRoot: merkleRoot(privateLeaf(item, sha256)) }, record);
     const { messageKey: key, count, expiry } = own;
-    const one = {
-      key,
-      count,
-      expiry,
-      paid: paymentsDigest(record, [item]),
-      message: unsigned,
-      privatePayload: encodePrivatePayload([item]),
-      entry,
-    };
+    const paid = paymentsDigest(record, [item]);
+    const one = { key, count, expiry, paid, message: unsigned, privatePayload: encodePrivatePayload([item]), entry };
     return sender && toPendingEntry(sender, one, { traceparent: "", timeoutMs: options.submitTimeoutMs, first: 0 });
   });
 }

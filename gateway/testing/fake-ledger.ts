@@ -7,6 +7,7 @@ import {
   type SettledBlock,
   GetMessageResponse_State as State,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { toHex } from "../../protocol/codec/bytes.ts";
 
 export interface StoredMessage {
   /** The message; a bundle is stored entry by entry. */
@@ -33,10 +34,10 @@ export function executedIn(
 ): ReadonlySet<string> {
   const executed = new Set<string>();
   for (const { institution, message, messageKey, settled, reasons } of blocks.flatMap(({ messages }) => messages)) {
-    const { header, records } = parseStoredMessage(held.get(hex(message))!.message);
-    if (settled > 0) executed.add(`${institution}/${hex(messageKey)}`);
+    const { header, records } = parseStoredMessage(held.get(toHex(message))!.message);
+    if (settled > 0) executed.add(`${institution}/${toHex(messageKey)}`);
     for (let at = 0; at < header.count; at++)
-      if (!reasons[at]) executed.add(`${institution}/${hex(readRecord(records, at).uetr)}`);
+      if (!reasons[at]) executed.add(`${institution}/${toHex(readRecord(records, at).uetr)}`);
   }
   return executed;
 }
@@ -60,10 +61,10 @@ export function findPayment(
   let rejected: MessageInitShape<typeof GetPaymentResponseSchema> | undefined;
   for (const { height, messages } of blocks)
     for (const { institution: sender, message, messageKey, reasons } of messages) {
-      const { header, records } = parseStoredMessage(held.get(hex(message))!.message);
+      const { header, records } = parseStoredMessage(held.get(toHex(message))!.message);
       for (let at = 0; at < header.count; at++) {
         const { uetr: own, creditor } = readRecord(records, at);
-        if (hex(own) !== hex(uetr) || !matches({ sender, receiver: receiverOf(creditor) })) continue;
+        if (toHex(own) !== toHex(uetr) || !matches({ sender, receiver: receiverOf(creditor) })) continue;
         const record = records.slice(64 * at, 64 * at + 64);
         const found = { state: State.SETTLED, height, reason: reasons[at] ?? 0, messageKey, record, sender };
         if (found.reason === 0) return found;
@@ -75,7 +76,7 @@ export function findPayment(
     const { header, records } = parseStoredMessage(message);
     for (let at = 0; !settled && at < header.count; at++) {
       const { uetr: own, creditor } = readRecord(records, at);
-      if (hex(own) === hex(uetr) && matches({ sender: header.institution, receiver: receiverOf(creditor) }))
+      if (toHex(own) === toHex(uetr) && matches({ sender: header.institution, receiver: receiverOf(creditor) }))
         return { state: State.PENDING };
     }
   }
@@ -83,7 +84,3 @@ export function findPayment(
 }
 
 export const receiverOf = (creditor: number): number => Math.floor(creditor / 2);
-
-export function hex(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("hex");
-}

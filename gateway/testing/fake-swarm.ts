@@ -30,15 +30,8 @@ import {
   GetMessageResponse_State as State,
   type SubmitResponseSchema,
 } from "../../protocol/proto/validator/v1/validator_pb.js";
-import {
-  applyPruning,
-  executedIn,
-  findPayment,
-  hex,
-  parseStoredMessage,
-  receiverOf,
-  type StoredMessage,
-} from "./fake-ledger.ts";
+import { applyPruning, executedIn, findPayment, parseStoredMessage, receiverOf, type StoredMessage } from "./fake-ledger.ts";
+import { toHex } from "../../protocol/codec/bytes.ts";
 
 export const BANKS = ["QSWADEFFXXX", "QSWBUS33XXX", "QSWCSGSGXXX", "QSWDSESSXXX"] as const;
 
@@ -62,6 +55,11 @@ interface Script {
   hang?: (signal: AbortSignal) => void;
 }
 
+/** Returns a handler that fails every call. */
+export const failWith = (message: string, code: Code) => (): never => {
+  throw new ConnectError(message, code);
+};
+
 export interface TestSwarm {
   /** Lowest height whose settled block any validator still has. */
   keptFrom: number;
@@ -76,6 +74,8 @@ export interface TestSwarm {
   delegate: Uint8Array | undefined;
   /** Number of further banks, which the directory names first. */
   others: number;
+  /** Gives every validator this script. */
+  scriptAll(script: Script): void;
   /** Settles all pending submissions in one block; `reason` returns a payment's receipt code, 0 by default. */
   settle(reason?: (payment: number, message: number) => number, time?: number): SettledBlock;
   /** Adds a block that takes none of the waiting messages. */
@@ -93,14 +93,14 @@ export interface TestSwarm {
 /** Splits a submission into the parts that settle by themselves, each with its name in settlements. */
 function* partsOf(message: Uint8Array, content: Uint8Array): Generator<readonly [string, StoredMessage]> {
   const { header, records } = parseStoredMessage(message);
-  const own = hex(messageHash(message));
+  const own = toHex(messageHash(message));
   if (header.kind !== creditBundle) return yield [own, { message, content, settled: false, code: 0 }];
   const items = decodePrivatePayload(content);
   if (items.kind === "refused") throw new Error(items.error.reason);
   for (const [i, item] of items.value.entries()) {
     const entry = records.slice(i * entryLength, (i + 1) * entryLength);
     const part = { message: entry, content: encodePrivatePayload([item]), bundle: own, settled: false, code: 0 };
-    yield [hex(hashEntry(entry)), part];
+    yield [toHex(hashEntry(entry)), part];
   }
 }
 
@@ -112,7 +112,7 @@ const notCommitted = {
 
 function idOf(message: Uint8Array): string {
   const { institution, messageKey } = parseStoredMessage(message).header;
-  return `${institution}/${hex(messageKey)}`;
+  return `${institution}/${toHex(messageKey)}`;
 }
 
 const usedBefore = {
@@ -133,10 +133,11 @@ async function listen(routes: (router: ConnectRouter) => void, sessions: Set<Ser
     sessions.add(session);
     session.on("close", () => sessions.delete(session));
   });
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
+  await once(server.listen(0, "127.0.0.1"), "listening");
   return server;
 }
+
+const urlOf = (server: Http2Server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 
 /** Starts four validators with one unit of power each, of which one may be faulty. */
 export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]): Promise<TestSwarm> {
@@ -154,7 +155,7 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
   /** Heights of settled bundles, by hash. */
   const bundles = new Map<string, bigint>();
   const bundleOutcome = (hash: Uint8Array) => {
-    const entries = [...held.values()].filter(({ bundle }) => bundle === hex(hash));
+    const entries = [...held.values()].filter(({ bundle }) => bundle === toHex(hash));
     const reasons = Uint8Array.from(entries, ({ code }) => code);
     return { institution: multipleInstitutions, messageKey: hash, message: hash, reasons };
   };
@@ -178,7 +179,7 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
         if (!isValidSubmission(message, content)) return notCommitted;
         if (executedIn(blocks.slice(0, Math.max(0, swarm.keptFrom - 1)), held).has(idOf(message))) return usedBefore;
         const hash = messageHash(message);
-        const key = hex(hash);
+        const key = toHex(hash);
         for (const [name, one] of partsOf(message, content)) if (!held.has(name)) held.set(name, one);
         return { outcome: Outcome.ACCEPTED, message: hash, height: heights.get(key) ?? 0n };
       },
@@ -198,20 +199,20 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
         }
       },
       getMessage({ institution, messageKey }) {
-        const height = bundles.get(hex(messageKey));
+        const height = bundles.get(toHex(messageKey));
         const scripted = scripts.get(seat)?.message?.();
         if (scripted !== undefined) return scripted;
         if (height !== undefined) return { state: State.SETTLED, height, outcome: bundleOutcome(messageKey) };
         if (institution === multipleInstitutions) return { state: State.UNKNOWN };
         for (const block of blocks.toReversed()) {
           const outcome = block.messages.find(
-            (one) => one.institution === institution && hex(one.messageKey) === hex(messageKey),
+            (one) => one.institution === institution && toHex(one.messageKey) === toHex(messageKey),
           );
           const isKept = block.height >= swarm.keptFrom;
           if (outcome) return { state: State.SETTLED, height: block.height, ...(isKept && { outcome }) };
         }
         for (const { message } of held.values())
-          if (hex(parseStoredMessage(message).header.messageKey) === hex(messageKey))
+          if (toHex(parseStoredMessage(message).header.messageKey) === toHex(messageKey))
             return { state: State.ORDERED, height: BigInt(blocks.length + 1) };
         return { state: State.UNKNOWN };
       },
@@ -221,10 +222,8 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
           hang(signal);
           return new Promise<never>(() => {});
         }
-        return applyPruning(
-          findPayment(blocks, held, uetr, ({ sender }) => sender === institution),
-          swarm.keptFrom,
-        );
+        const found = findPayment(blocks, held, uetr, ({ sender }) => sender === institution);
+        return applyPruning(found, swarm.keptFrom);
       },
       getReceivedPayment({ institution, uetr }) {
         if (scripts.get(seat)?.failsLookups) throw new ConnectError("the lookup failed", Code.Internal);
@@ -232,7 +231,7 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
         return findPayment(kept, held, uetr, ({ receiver }) => receiver === institution);
       },
       getPrivate({ messages }) {
-        const found = messages.flatMap((message) => held.get(hex(message)) ?? []).filter(({ settled }) => settled);
+        const found = messages.flatMap((message) => held.get(toHex(message)) ?? []).filter(({ settled }) => settled);
         if (found.length === 0) throw new ConnectError("not settled", Code.NotFound);
         return {
           contents: found.map(({ content }) => swarm.forgePrivate?.(content) ?? content),
@@ -257,23 +256,20 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
       messages,
     });
     blocks.push(block);
-    for (const { message } of messages) heights.set(hex(message), block.height);
+    for (const { message } of messages) heights.set(toHex(message), block.height);
     grown.resolve();
     grown = Promise.withResolvers();
     return block;
   }
 
   return Object.assign(swarm, {
-    validators: seats.map((seat, at) => ({
-      seat,
-      url: `http://127.0.0.1:${(servers[at]!.address() as AddressInfo).port}`,
-    })),
+    validators: seats.map((seat, at) => ({ seat, url: urlOf(servers[at]!) })),
     settle(reason: (payment: number, message: number) => number = () => 0, time = Date.now()) {
       const waiting = [...held.values()].filter(({ settled }) => !settled);
       const messages = waiting.flatMap((one, at) => {
         one.settled = true;
-        const { institution, messageKey, expiry } = parseStoredMessage(one.message).header;
-        const id = `${institution}/${hex(messageKey)}`;
+        const { expiry } = parseStoredMessage(one.message).header;
+        const id = idOf(one.message);
         if (executed.has(id)) {
           one.code = receiptCode("repeated-message");
           return [];
@@ -294,12 +290,15 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
       });
       return addBlock(messages, time);
     },
+    scriptAll(script: Script) {
+      for (const seat of seats) scripts.set(seat, script);
+    },
     pass: (time: number) => addBlock([], time),
     restore(height: number) {
       swarm.chain = chainAfter(swarm.chain, height);
       swarm.keptFrom = height + 1;
       for (const { messages } of blocks.splice(height))
-        for (const { message } of messages) for (const each of [held, heights]) each.delete(hex(message));
+        for (const { message } of messages) for (const each of [held, heights]) each.delete(toHex(message));
       for (const [name, { settled }] of held) if (!settled) held.delete(name);
       executed.clear();
       for (const id of executedIn(blocks, held)) executed.add(id);
@@ -318,7 +317,7 @@ export async function startSwarm(seats: readonly string[] = ["a", "b", "c", "d"]
 function outcomeOf({ message, bundle }: StoredMessage, reason: (payment: number, key: string) => number) {
   const { header, records } = parseStoredMessage(message);
   const reasons = Uint8Array.from({ length: header.count }, (_, at) =>
-    reason(at, `${header.institution}/${hex(readRecord(records, at).uetr)}`),
+    reason(at, `${header.institution}/${toHex(readRecord(records, at).uetr)}`),
   );
   const settled = reasons.filter((code) => code === 0).length;
   const creditors = new Set<number>();

@@ -1,9 +1,8 @@
 /** A gateway with its HTTP server in front of a small swarm, new for each test. */
 
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile as writeToDisk } from "node:fs/promises";
-import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -37,6 +36,7 @@ export interface Harness {
   readonly base: string;
   start(more?: Record<string, unknown>, webhook?: string, now?: () => number): Promise<void>;
   stop(): Promise<void>;
+  restart: Harness["start"];
   /** Starts the gateway again for these institutions alone, whose payments have to stay in the residency zone. */
   serve(bics: readonly string[], more?: { readonly zone?: string; readonly dataDir?: string }): Promise<void>;
   post(body: string, headers?: Record<string, string>, query?: string): Promise<Response>;
@@ -44,6 +44,8 @@ export interface Harness {
   feedOf(bic: string, query?: string, feed?: "feed" | "reports"): Promise<readonly ReadEntry[]>;
   statusOf(messageId?: string): Promise<ReadStatus>;
   settledHeight(): number;
+  /** Settles the pending submissions in one block, and waits until the gateway has processed it. */
+  settle(...args: Parameters<TestSwarm["settle"]>): Promise<void>;
 }
 
 /** Yields to the event loop until a condition holds; the test's own timeout bounds it. */
@@ -61,30 +63,45 @@ async function awaitReady(gateway: Gateway): Promise<boolean> {
   return !isOutdated;
 }
 
+/** Opens a gateway and serves it on a free port; throws if it cannot start. `renewMs`: see `createGatewayServer`. */
+export async function serveGateway(settings: object, now?: () => number, renewMs?: number) {
+  const log = pino({ level: "silent" });
+  const config = parseConfig(settings);
+  if (config.kind === "invalid") throw new Error(config.message);
+  const opened = await openGateway(config.config, log, now);
+  if (opened.kind === "invalid") throw new Error(opened.message);
+  const { gateway } = opened;
+  const { server } = await createGatewayServer(gateway, log, renewMs);
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  async function close(): Promise<void> {
+    server.close();
+    server.closeAllConnections();
+    await gateway.close();
+  }
+  return { gateway, server, port: (server.address() as AddressInfo).port, close };
+}
+
 /** Registers the setup before each test of the calling file; Stockholm has the webhook. */
 export function harness(): Harness {
-  const log = pino({ level: "silent" });
   let folder: string;
   let swarm: TestSwarm;
-  let gateway: Gateway;
-  let server: Server;
-  let base: string;
+  let served: Awaited<ReturnType<typeof serveGateway>>;
 
   const it: Harness = {
     get swarm() {
       return swarm;
     },
     get gateway() {
-      return gateway;
+      return served.gateway;
     },
     get folder() {
       return folder;
     },
     get base() {
-      return base;
+      return `http://127.0.0.1:${served.port}`;
     },
     async start(more = {}, webhook, now) {
-      const config = parseConfig({
+      const settings = {
         listen: { port: 0 },
         validators: swarm.validators,
         institutions: BANKS.map((bic) => ({
@@ -96,36 +113,22 @@ export function harness(): Harness {
         allowInsecureInstitutionHeader: true,
         submitTimeoutMs: 2000,
         ...more,
-      });
-      if (config.kind === "invalid") throw new Error(config.message);
-      const opened = await openGateway(config.config, log, now);
-      if (opened.kind === "invalid") throw new Error(opened.message);
-      gateway = opened.gateway;
-      ({ server } = await createGatewayServer(gateway, log));
-      server.listen(0, "127.0.0.1");
-      await once(server, "listening");
-      base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-      if (await awaitReady(gateway)) return;
-      await it.stop();
-      await it.start(more, webhook, now);
+      };
+      served = await serveGateway(settings, now);
+      if (!(await awaitReady(it.gateway))) await it.restart(more, webhook, now);
     },
-    async stop() {
-      server.close();
-      server.closeAllConnections();
-      await gateway.close();
-    },
-    async serve(bics, { zone, ...more } = {}) {
-      await it.stop();
-      await it.start({ institutions: bics.map((bic) => ({ bic, keyFile: join(folder, bic), zone })), ...more });
-    },
+    stop: () => served.close(),
+    restart: (...args) => it.stop().then(() => it.start(...args)),
+    serve: (bics, { zone, ...more } = {}) =>
+      it.restart({ institutions: bics.map((bic) => ({ bic, keyFile: join(folder, bic), zone })), ...more }),
     post: (body, headers = asSender, query = "") =>
-      fetchChecked(`${base}/iso20022${query}`, {
+      fetchChecked(`${it.base}/iso20022${query}`, {
         method: "POST",
         body,
         headers: { "content-type": "application/xml", ...headers },
       }),
     get: (path, bic = "QSWADEFFXXX", headers = {}) =>
-      fetchChecked(`${base}${path}`, { headers: { "x-institution": bic, ...headers } }),
+      fetchChecked(`${it.base}${path}`, { headers: { "x-institution": bic, ...headers } }),
     async feedOf(bic, query = "", feed = "feed") {
       const text = await (await it.get(`/institutions/${bic}/${feed}${query}`, bic)).text();
       return text
@@ -133,19 +136,18 @@ export function harness(): Harness {
         .filter(Boolean)
         .map((line): ReadEntry => JSON.parse(line));
     },
-    async statusOf(messageId = "FILE-1") {
-      const status: ReadStatus = JSON.parse(await (await it.get(`/messages/${messageId}`)).text());
-      return status;
+    statusOf: async (messageId = "FILE-1") => JSON.parse(await (await it.get(`/messages/${messageId}`)).text()),
+    settledHeight: () => it.gateway.store.height,
+    async settle(...args) {
+      const { height } = swarm.settle(...args);
+      await until(() => it.settledHeight() === Number(height));
     },
-    settledHeight: () => gateway.store.height,
   };
 
   beforeEach(async () => {
     folder = await mkdtemp(join(tmpdir(), "gateway-"));
     swarm = await startSwarm();
-    await Promise.all(
-      BANKS.map((bic, at) => writeToDisk(join(folder, bic), createHash("sha256").update(String(at)).digest("hex"))),
-    );
+    for (const [at, bic] of BANKS.entries()) await writeToDisk(join(folder, bic), hash("sha256", String(at)));
     await it.start();
   });
   afterEach(async () => {

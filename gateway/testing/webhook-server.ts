@@ -10,8 +10,7 @@ export async function startWebhookServer(answer: (request: IncomingMessage) => n
     response.statusCode = answer(request);
     response.end();
   });
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
+  await once(server.listen(0, "127.0.0.1"), "listening");
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
     close() {

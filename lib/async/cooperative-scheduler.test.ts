@@ -45,9 +45,9 @@ test("no event loop iteration is long, and all work completes", async () => {
       const done = all.map(({ sender, steps }) => runCooperatively({ sender }, work(steps)));
       await run();
       await Promise.all(done);
-      const asked = turns.shift()!;
+      const firstTurn = turns.shift()!;
       // Immediate work is limited to 2 ms per sender, plus the half millisecond that began within them.
-      expect(asked).toBeLessThan(3 * (2 + 0.5 + longestStep));
+      expect(firstTurn).toBeLessThan(3 * (2 + 0.5 + longestStep));
       // Queued work takes at most as long as all other work.
       for (const turn of turns) expect(turn).toBeLessThan(2 * (2 + 0.5 + longestStep));
     }),
@@ -85,11 +85,11 @@ test("long work is not starved by the same sender's short work", async () => {
 test("however many requests come, the earlier ones are not overtaken", async () => {
   const { clock, work, run, turns } = createFixture();
   const runCooperatively = createCooperativeScheduler(clock);
-  const ask = () => runCooperatively({ sender: "a" }, work([0.2]));
-  const first = Array.from({ length: 100 }, ask);
+  const submit = () => runCooperatively({ sender: "a" }, work([0.2]));
+  const first = Array.from({ length: 100 }, submit);
   const later: Promise<number>[] = [];
   const more = () => {
-    later.push(...Array.from({ length: 10 }, ask));
+    later.push(...Array.from({ length: 10 }, submit));
     if (turns.length < 50) void clock.yield().then(more);
   };
   void clock.yield().then(more);

@@ -13,7 +13,7 @@ const pairs = [
 /** One party adds items of these costs, or this many items are served. */
 const event = fc.oneof(
   fc.record({
-    who: fc.constantFrom(...parties),
+    party: fc.constantFrom(...parties),
     items: fc.array(fc.integer({ min: 1, max: longest }), { minLength: 1, maxLength: 50 }),
   }),
   fc.record({ served: fc.integer({ min: 1, max: 30 }) }),
@@ -22,8 +22,8 @@ const event = fc.oneof(
 test("two backlogged parties get equal service, to within one item each", () => {
   fc.assert(
     fc.property(fc.array(event, { maxLength: 60 }), (events) => {
-      const queue = new FairQueue<string, { readonly who: string; readonly work: number }>();
-      const waiting = new Map(parties.map((who) => [who, 0]));
+      const queue = new FairQueue<string, { readonly party: string; readonly work: number }>();
+      const waiting = new Map(parties.map((party) => [party, 0]));
       /** By pair: how much more the first was served than the second while both had items waiting. */
       const ahead = new Map(pairs.map((pair) => [pair, [0]]));
       const served = () => {
@@ -32,21 +32,21 @@ test("two backlogged parties get equal service, to within one item each", () => 
         expect(first).toBe(item);
         expect(item === undefined).toBe(waiting.values().every((count) => count === 0));
         if (item === undefined) return;
-        queue.charge(item.who, item.work);
-        for (const [pair, course] of ahead) {
+        queue.charge(item.party, item.work);
+        for (const [pair, leads] of ahead) {
           const [one, other] = pair;
-          const more = item.who === one ? item.work : item.who === other ? -item.work : 0;
+          const more = item.party === one ? item.work : item.party === other ? -item.work : 0;
           if (waiting.get(one) === 0 || waiting.get(other) === 0) ahead.set(pair, [0]);
-          else course.push(course.at(-1)! + more);
-          expect(Math.max(...course) - Math.min(...course)).toBeLessThanOrEqual(2 * longest);
+          else leads.push(leads.at(-1)! + more);
+          expect(Math.max(...leads) - Math.min(...leads)).toBeLessThanOrEqual(2 * longest);
         }
-        waiting.set(item.who, waiting.get(item.who)! - 1);
+        waiting.set(item.party, waiting.get(item.party)! - 1);
       };
-      for (const happened of events) {
-        if ("served" in happened) for (let i = 0; i < happened.served; i++) served();
+      for (const step of events) {
+        if ("served" in step) for (let i = 0; i < step.served; i++) served();
         else {
-          for (const work of happened.items) queue.add(happened.who, { who: happened.who, work });
-          waiting.set(happened.who, waiting.get(happened.who)! + happened.items.length);
+          for (const work of step.items) queue.add(step.party, { party: step.party, work });
+          waiting.set(step.party, waiting.get(step.party)! + step.items.length);
         }
       }
     }),

@@ -49,7 +49,7 @@ test("a signed payment message: no byte of it can change", () => {
     expiry: 1,
     privateRoot: new Uint8Array(32),
   };
-  const message = buildMessage(fields, new Uint8Array(2 * recordLength), (said) => signer.sign(said));
+  const message = buildMessage(fields, new Uint8Array(2 * recordLength), (bytes) => signer.sign(bytes));
   const genuine = (given: Uint8Array) => {
     const checked = checkMessage(given);
     return (

@@ -14,17 +14,17 @@ const before = variables.map((name) => [name, process.env[name]] as const);
 
 let server: Server;
 let key: KeyObject;
-let asked: unknown[];
+let requests: unknown[];
 let denied: boolean;
 
 beforeEach(async () => {
   key = generateKeyPairSync("ed25519").privateKey;
-  asked = [];
+  requests = [];
   denied = false;
   server = createServer(async (request, response) => {
     const body = (await json(request)) as { readonly Message?: string };
     const call = String(request.headers["x-amz-target"]).replace("TrentService.", "");
-    asked.push({ call, ...body });
+    requests.push({ call, ...body });
     const bytes = {
       GetPublicKey: () => createPublicKey(key).export({ format: "der", type: "spki" }),
       Sign: () => sign(null, Buffer.from(body.Message ?? "", "base64"), key),
@@ -61,7 +61,7 @@ test("a key in AWS KMS signs, by the algorithm that others can verify", async ()
   const signed = await opened.signer.sign(bytes);
   if (signed.kind === "failed") throw new Error(signed.reason);
   expect(verifyEd25519(opened.signer.publicKey, bytes, signed.signature)).toBe(true);
-  expect(asked.at(-1)).toEqual({
+  expect(requests.at(-1)).toEqual({
     call: "Sign",
     KeyId: arn,
     Message: bytes.toString("base64"),

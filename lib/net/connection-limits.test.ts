@@ -23,7 +23,7 @@ async function listen(server: Server | Http2Server, bounds: Partial<ConnectionLi
 }
 
 /** Connects and sends nothing. */
-async function silent(port: number): Promise<Socket> {
+async function connectIdle(port: number): Promise<Socket> {
   const socket = connect(port, "127.0.0.1");
   sockets.add(socket);
   socket.on("error", () => {});
@@ -31,17 +31,17 @@ async function silent(port: number): Promise<Socket> {
   return socket;
 }
 
-const answers: RequestListener = (_, response) => void response.end("alive");
+const respondAlive: RequestListener = (_, response) => void response.end("alive");
 
 test.each(["http", "https"])("%s: idle connections lock out no client", async (scheme) => {
   const authority = await makeAuthority("CN=authority");
   const own = await issueCertificate(authority, "CN=server");
-  const server = scheme === "http" ? createServer(answers) : createTlsServer(own, answers);
+  const server = scheme === "http" ? createServer(respondAlive) : createTlsServer(own, respondAlive);
   const port = await listen(server);
-  for (let i = 0; i < 3 * maxOpen; i++) await silent(port);
+  for (let i = 0; i < 3 * maxOpen; i++) await connectIdle(port);
   const options = { host: "127.0.0.1", port, ca: authority.cert };
-  const asked = scheme === "http" ? requestHttp(options) : requestHttps({ ...options, agent: new TlsAgent() });
-  const [answer] = await once(asked.end(), "response");
+  const request = scheme === "http" ? requestHttp(options) : requestHttps({ ...options, agent: new TlsAgent() });
+  const [answer] = await once(request.end(), "response");
   expect(answer.statusCode).toBe(200);
   answer.resume();
 });
@@ -59,11 +59,11 @@ test.each(["http", "https"])("%s: clients that never read their responses lock o
   const isPlain = scheme === "http";
   const secured = { ...own, ca: authority.cert, requestCert: true };
   const port = await listen(isPlain ? createServer(handle) : createTlsServer(secured, handle));
-  const sendRequest = (path: string, who: object) => {
-    const options = { host: "127.0.0.1", port, path, agent: false as const, ca: authority.cert, ...who };
-    const asked = isPlain ? requestHttp(options) : requestHttps(options);
-    closers.push(() => asked.destroy());
-    return once(asked.on("error", () => {}).end(), "response");
+  const sendRequest = (path: string, identity: object) => {
+    const options = { host: "127.0.0.1", port, path, agent: false as const, ca: authority.cert, ...identity };
+    const request = isPlain ? requestHttp(options) : requestHttps(options);
+    closers.push(() => request.destroy());
+    return once(request.on("error", () => {}).end(), "response");
   };
   const [one, many] = isPlain ? [{}, { localAddress: "127.0.0.2" }] : [client!, attacker!];
   const first = sendRequest("/held", one);
@@ -79,7 +79,7 @@ test("an HTTP/2 session does not count as an idle connection", async () => {
   const session = connectHttp2(`http://127.0.0.1:${port}`);
   closers.push(() => session.destroy());
   await once(session, "remoteSettings");
-  for (let i = 0; i < 3 * maxOpen; i++) await silent(port).catch(() => {});
+  for (let i = 0; i < 3 * maxOpen; i++) await connectIdle(port).catch(() => {});
   const [headers] = await once(session.request({ ":path": "/" }).end(), "response");
   expect(headers[":status"]).toBe(200);
 });
@@ -90,11 +90,11 @@ test("a session that is not admitted is evicted like an idle connection", async 
   closers.push(() => session.destroy());
   await once(session, "remoteSettings");
   const gone = once(session, "close");
-  for (let i = 0; i < maxOpen; i++) await silent(port);
+  for (let i = 0; i < maxOpen; i++) await connectIdle(port);
   await gone;
 });
 
 test("a connection without a request is closed after a timeout", async () => {
-  const port = await listen(createServer(answers), { firstRequestMs: 20 });
-  await once(await silent(port), "close");
+  const port = await listen(createServer(respondAlive), { firstRequestMs: 20 });
+  await once(await connectIdle(port), "close");
 });

@@ -5,12 +5,12 @@ import { lookup } from "./dns-lookup.ts";
 test("concurrent lookups of one name share a single query", async () => {
   const answers: ((error: Error | null, found: LookupAddress[]) => void)[] = [];
   const fakeLookup = (_name: string, _options: object, done: (typeof answers)[number]) => void answers.push(done);
-  const asked = vi.spyOn(dns, "lookup").mockImplementation(fakeLookup as never);
+  const spy = vi.spyOn(dns, "lookup").mockImplementation(fakeLookup as never);
   const find = (name: string, all: boolean) =>
     new Promise((resolve) => lookup(name, { all }, (error, found, family) => resolve(error ?? [found, family])));
   const lost = [find("lost.example", true), find("lost.example", false)];
   const other = find("other.example", true);
-  expect(asked).toHaveBeenCalledTimes(2);
+  expect(spy).toHaveBeenCalledTimes(2);
   const address = { address: "10.0.0.7", family: 4 };
   answers[1]?.(null, [address]);
   expect(await other).toEqual([[address], undefined]);
@@ -24,5 +24,5 @@ test("concurrent lookups of one name share a single query", async () => {
   const again = find("lost.example", true);
   answers[2]?.(gone, []);
   expect(await again).toBe(gone);
-  asked.mockRestore();
+  spy.mockRestore();
 });

@@ -55,9 +55,9 @@ test("the report of 10,000 single payments is sent without waiting for a round t
   const server = createServer();
   await once(server.listen(0, "127.0.0.1"), "listening");
   const session = createSession(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, () => ({}));
-  const asked = once(server, "stream");
+  const request = once(server, "stream");
   const unread = (await session.request("GET", "/", {}, {})).end();
-  const [stream] = await asked;
+  const [stream] = await request;
   stream.respond();
   await once(stream.end(Buffer.alloc(10_000 * 80)), "finish", { signal: AbortSignal.timeout(4_000) });
   await once(unread.resume(), "end");
@@ -72,8 +72,8 @@ test("a session that ends just as it connects does not crash the process", async
   const { port } = server.address() as AddressInfo;
   const socket = connect(port, "127.0.0.1");
   const session = createSession(`http://127.0.0.1:${port}`, () => ({ createConnection: () => socket }));
-  const asked = await session.request("GET", "/", {}, {});
-  const closed = once(asked, "close").catch(() => {});
+  const request = await session.request("GET", "/", {}, {});
+  const closed = once(request, "close").catch(() => {});
   socket.once("connect", () => session.end());
   await closed;
   // An exception in the session's own listener would come in this turn, outside the test.

@@ -10,12 +10,12 @@ afterEach(() => {
 });
 
 /** Sends that many requests at once to a server that answers by hand. */
-async function send(count: number): Promise<{ client: Socket; asked: (string | undefined)[]; open: ServerResponse[] }> {
-  const asked: (string | undefined)[] = [];
+async function send(count: number): Promise<{ client: Socket; urls: (string | undefined)[]; open: ServerResponse[] }> {
+  const urls: (string | undefined)[] = [];
   const open: ServerResponse[] = [];
   const server = createServer(
     limitPipelining(({ url }, response) => {
-      asked.push(url);
+      urls.push(url);
       open.push(response);
     }),
   );
@@ -26,20 +26,20 @@ async function send(count: number): Promise<{ client: Socket; asked: (string | u
     () => server.close(),
   );
   client.write(Array.from({ length: count }, (_, i) => `GET /${i} HTTP/1.1\r\nHost: here\r\n\r\n`).join(""));
-  return { client, asked, open };
+  return { client, urls, open };
 }
 
 test("pipelined requests are served sequentially", async () => {
-  const { client, asked, open } = await send(3);
+  const { client, urls, open } = await send(3);
   client.resume();
   for (const served of [["/0"], ["/0", "/1"], ["/0", "/1", "/2"]]) {
-    await expect.poll(() => asked).toEqual(served);
+    await expect.poll(() => urls).toEqual(served);
     open.at(-1)?.end("done");
   }
 });
 
 test("a thousand requests in one packet cost no more than one, and close the connection", async () => {
-  const { client, asked } = await send(1_000);
+  const { client, urls } = await send(1_000);
   await new Promise((resolve) => client.resume().once("close", resolve));
-  expect(asked).toEqual(["/0"]);
+  expect(urls).toEqual(["/0"]);
 });

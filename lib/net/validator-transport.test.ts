@@ -8,21 +8,21 @@ import { startWorkerServer } from "../testing/worker-server.ts";
 import { createSession } from "./http2-session.ts";
 import { createValidatorTransport } from "./validator-transport.ts";
 
-const largest = 1_000;
-const ends: (() => unknown)[] = [];
-afterAll(() => Promise.all(ends.map((end) => end())));
+const maxBytes = 1_000;
+const closers: (() => unknown)[] = [];
+afterAll(() => Promise.all(closers.map((end) => end())));
 
 function clientOf(url: string) {
   const session = createSession(url, () => ({}));
-  ends.push(session.end);
-  return createClient(AdminService, createValidatorTransport(url, session, largest));
+  closers.push(session.end);
+  return createClient(AdminService, createValidatorTransport(url, session, maxBytes));
 }
 
 /** Calls a server with this answer and returns the outcome. */
 async function callServer(answer: (response: Http2ServerResponse) => void) {
   const server = createServer((_, response) => answer(response));
   await once(server.listen(0, "127.0.0.1"), "listening");
-  ends.push(() => server.close());
+  closers.push(() => server.close());
   return clientOf(`http://127.0.0.1:${(server.address() as AddressInfo).port}`).getStatus({});
 }
 
@@ -37,7 +37,7 @@ test.each<[string, (response: Http2ServerResponse) => void, Code]>([
   ],
   ["a status that is none of the protocol's", (response) => response.writeHead(404).end(), Code.Unimplemented],
   ["a page", (response) => response.writeHead(200, { "content-type": "text/html" }).end("hello"), Code.Unknown],
-  ["too much", (response) => response.writeHead(200, proto).end(Buffer.alloc(largest + 1)), Code.ResourceExhausted],
+  ["too much", (response) => response.writeHead(200, proto).end(Buffer.alloc(maxBytes + 1)), Code.ResourceExhausted],
   ["an end without an answer", (response) => response.stream.close(), Code.Unavailable],
   [
     "a call that is one too many for the connection",
@@ -63,13 +63,13 @@ test("an unreachable server is an error too", async () => {
 
 test("a response that arrived while the event loop was blocked is accepted; without one the call times out", async () => {
   const server = await startWorkerServer("http2", "application/proto", "");
-  ends.push(server.close);
+  closers.push(server.close);
   const client = clientOf(server.url);
   const timeoutMs = 300;
   server.blockAtRequest(2 * timeoutMs);
   expect(await client.getStatus({}, { timeoutMs })).toMatchObject({ notReady: "" });
   const silent = await startWorkerServer("http2", "application/proto", "");
-  ends.push(silent.close);
+  closers.push(silent.close);
   await expect(clientOf(silent.url).getStatus({}, { timeoutMs: 20 })).rejects.toMatchObject({
     code: Code.DeadlineExceeded,
   });
@@ -77,7 +77,7 @@ test("a response that arrived while the event loop was blocked is accepted; with
 
 test("a cancelled call rejects", async () => {
   const silent = await startWorkerServer("http2", "application/proto", "");
-  ends.push(silent.close);
+  closers.push(silent.close);
   const stop = new AbortController();
   const call = clientOf(silent.url).getStatus({}, { signal: stop.signal });
   stop.abort();

@@ -34,11 +34,17 @@ function rates(model: Model, analysis: readonly Analysis[], runs = 400) {
   return { promote, abort };
 }
 
-/** Each seat times out independently; `shake` scales the rates of all seats for a whole window. */
+function expectErrorRateHolds(model: Model, analysis: readonly Analysis[]): void {
+  const { promote, abort } = rates(model, analysis);
+  expect(promote).toBeLessThanOrEqual(0.05);
+  expect(abort).toBeLessThanOrEqual(0.05);
+}
+
+/** Each seat times out independently; `burst` scales the rates of all seats for a whole window. */
 const timingOut =
-  (own: number, rest: number, views = 100, shake: (random: Random) => number = () => 1): Model =>
+  (own: number, rest: number, views = 100, burst: (random: Random) => number = () => 1): Model =>
   (random) => {
-    const factor = shake(random);
+    const factor = burst(random);
     const seat = (name: string, rate: number): SeatWindow => ({
       seat: name,
       timeouts: { trials: views, events: sampleBinomial(random, views, rate * factor) },
@@ -50,7 +56,7 @@ const timingOut =
  * Latencies around 20 ms, multiplied by `scale` for the changed seat; each window has a random factor that all seats
  * share.
  */
-const taking =
+const latencies =
   (scale: number, views = 60): Model =>
   (random) => {
     const load = 0.02 * Math.exp(0.3 * sampleNormal(random));
@@ -71,36 +77,28 @@ describe("at the edge of the margin, where either verdict would be wrong, over 3
     ["a share of none, and a dozen views in a window", timingOut(0.01, 0, 12), timeouts],
     ["a share of none, and forty views in a window", timingOut(0.01, 0, 40), timeouts],
     ["a dozen views in a window", timingOut(0.05 * 1.1 + 0.01, 0.05, 12), timeouts],
-    ["latencies", taking(1.1), latency],
-    ["few latencies", taking(1.1, 12), latency],
+    ["latencies", latencies(1.1), latency],
+    ["few latencies", latencies(1.1, 12), latency],
   ])("%s: each verdict comes in at most one run of twenty", (_, model, analysis) => {
-    const { promote, abort } = rates(model, [analysis]);
-    expect(promote).toBeLessThanOrEqual(0.05);
-    expect(abort).toBeLessThanOrEqual(0.05);
+    expectErrorRateHolds(model, [analysis]);
   });
 
   test("the error rate holds with bursts on the changed seat alone", () => {
     const model: Model = (random) => timingOut((0.05 * 1.1 + 0.01) * bursts(random), 0.05)(random);
-    const { promote, abort } = rates(model, [timeouts]);
-    expect(promote).toBeLessThanOrEqual(0.05);
-    expect(abort).toBeLessThanOrEqual(0.05);
+    expectErrorRateHolds(model, [timeouts]);
   });
 
   test("the error rate holds with bursts on all seats", () => {
-    const { promote, abort } = rates(timingOut(0.1 * 1.1 + 0.01, 0.1, 100, bursts), [timeouts]);
-    expect(promote).toBeLessThanOrEqual(0.05);
-    expect(abort).toBeLessThanOrEqual(0.05);
+    expectErrorRateHolds(timingOut(0.1 * 1.1 + 0.01, 0.1, 100, bursts), [timeouts]);
   });
 
   test("two comparisons at once share the error of an abort", () => {
     const all = [timeouts, latency];
     const both: Model = (random) => {
-      const times = taking(1.1)(random);
+      const times = latencies(1.1)(random);
       return timingOut(0.065, 0.05)(random).map((seat, i) => ({ ...seat, finality: times[i]?.finality }));
     };
-    const { promote, abort } = rates(both, all);
-    expect(promote).toBeLessThanOrEqual(0.05);
-    expect(abort).toBeLessThanOrEqual(0.05);
+    expectErrorRateHolds(both, all);
   });
 });
 
@@ -108,8 +106,8 @@ describe("in 30 windows", () => {
   test.each<[string, Model, Analysis]>([
     ["no timeouts at all", timingOut(0, 0), timeouts],
     ["timeouts as seldom as the others'", timingOut(0.005, 0.005), timeouts],
-    ["latencies as the others'", taking(1), latency],
-    ["shorter latencies", taking(0.8), latency],
+    ["latencies as the others'", latencies(1), latency],
+    ["shorter latencies", latencies(0.8), latency],
   ])("%s: promoted in nearly all of the runs", (_, model, analysis) => {
     const { promote, abort } = rates(model, [analysis], 200);
     expect(promote).toBeGreaterThan(0.95);
@@ -120,7 +118,7 @@ describe("in 30 windows", () => {
     ["one view in ten timed out", timingOut(0.1, 0), timeouts],
     ["one view in sixteen, of a dozen in a window", timingOut(0.06, 0, 12), timeouts],
     ["twice as many timeouts in bursts", timingOut(0.24, 0.1, 100, bursts), timeouts],
-    ["latencies longer by half", taking(1.5), latency],
+    ["latencies longer by half", latencies(1.5), latency],
   ])("%s: aborted in nearly all of the runs", (_, model, analysis) => {
     const { promote, abort } = rates(model, [analysis], 200);
     expect(abort).toBeGreaterThan(0.95);

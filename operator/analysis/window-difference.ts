@@ -105,7 +105,7 @@ function latencyDifference(candidates: Maybe<Histogram>, others: Maybe<Histogram
 
 function sumHistograms(all: readonly Histogram[]): Histogram | undefined {
   const [first, ...rest] = all;
-  return rest.reduce<Histogram | undefined>((so, each) => so && mergeHistograms(so, each), first);
+  return rest.reduce<Histogram | undefined>((sum, each) => sum && mergeHistograms(sum, each), first);
 }
 
 interface Lag {
@@ -124,6 +124,6 @@ function lagDifference(candidates: Maybe<Lag>, others: Maybe<Lag>, analysis: Ana
 }
 
 const meanLag = (lags: readonly Lag[]): GroupStats => ({
-  samples: lags.reduce((so, { views }) => so + views, 0),
-  value: lags.reduce((so, { blocks }) => so + blocks, 0) / lags.length,
+  samples: lags.reduce((sum, { views }) => sum + views, 0),
+  value: lags.reduce((sum, { blocks }) => sum + blocks, 0) / lags.length,
 });

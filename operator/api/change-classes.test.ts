@@ -95,12 +95,12 @@ describe("a change", () => {
   });
 
   test("of a seat's keys stays on the chain, of its address does not", () => {
-    const with_ = (other: object) => ({
+    const withMember = (other: object) => ({
       "spec.members": [{ ...member, ...other }],
       "spec.exposure.type": "LoadBalancer",
     });
-    expect(changed(with_({ blsKey: "d4".repeat(48) }), with_({}))).toEqual(["members[].blsKey: chain-governed"]);
-    expect(changed(with_({ addresses: ["/dns4/other.example.org/tcp/7100"] }), with_({}))).toEqual([
+    expect(changed(withMember({ blsKey: "d4".repeat(48) }), withMember({}))).toEqual(["members[].blsKey: chain-governed"]);
+    expect(changed(withMember({ addresses: ["/dns4/other.example.org/tcp/7100"] }), withMember({}))).toEqual([
       "members[].addresses: rolling",
     ]);
   });

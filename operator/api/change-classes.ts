@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
 import type { ValidatorSwarmSpec } from "./spec/spec.ts";
+import { isObject } from "./common.ts";
 
 /**
  * Effect of a change. `live`: no pod restarts. `rolling`: pods are replaced, one at a time or by a green fleet.
@@ -182,6 +183,3 @@ function diffListEntries(before: readonly unknown[], now: readonly unknown[], pa
     }),
   ];
 }
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);

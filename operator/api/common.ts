@@ -58,3 +58,6 @@ export function withoutNulls(value: unknown, depth = maxDepth): unknown {
       .map(([name, each]) => [name, withoutNulls(each, depth - 1)]),
   );
 }
+
+export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === "object" && value !== null && !Array.isArray(value);

@@ -47,5 +47,6 @@ export function conditionsSchema<Type extends string>(table: Readonly<Record<Typ
     observedGeneration: z.int().min(0).meta({ description: "Generation of the spec that the condition describes." }),
     lastTransitionTime: z.iso.datetime().meta({ description: "When `status` last changed." }),
   });
-  return listMap(condition, ["type"], types.length);
+  const description = types.map((type) => `${type}: ${table[type]}`).join(" ");
+  return listMap(condition, ["type"], types.length).default([]).meta({ description });
 }

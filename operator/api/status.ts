@@ -356,13 +356,7 @@ const governance = z.strictObject({
 /** Schema of the status, which is absent until the first reconcile. */
 export const status = z.strictObject({
   observedGeneration: count().default(0).meta({ description: "Generation of the spec that this status describes." }),
-  conditions: conditionsSchema(swarmConditions)
-    .default([])
-    .meta({
-      description: Object.entries(swarmConditions)
-        .map(([type, meaning]) => `${type}: ${meaning}`)
-        .join(" "),
-    }),
+  conditions: conditionsSchema(swarmConditions),
   replicas: count().default(0).meta({ description: "Number of the operator's seats in the current validator set." }),
   selector: anyText(253).default("").meta({ description: "Label selector of the voting pods, for autoscalers." }),
   chainId: digest().default("").meta({ description: "ID of the swarm's chain, hexadecimal; empty before genesis." }),

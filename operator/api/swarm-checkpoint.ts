@@ -4,17 +4,14 @@ import { apiVersion, metadata, parseStored, withoutNulls } from "./common.ts";
 import { checkpointConditions, conditionsSchema, withoutUnknownConditions } from "./conditions.ts";
 import { checkpointChangeRules, checkpointRules } from "./rules/checkpoint-rules.ts";
 import { evaluateChangeRules, evaluateRules } from "./rules/rule.ts";
-import { anyText, shortName } from "./spec/fields.ts";
+import { integer, anyText, shortName } from "./spec/fields.ts";
 import { destination } from "./spec/storage.ts";
 import { issueToProblems, type Problem } from "./validation-errors.ts";
 
 /** Schema of the spec. */
 export const checkpointSpec = z.strictObject({
   swarm: shortName().meta({ description: "ValidatorSwarm whose checkpoint this is, in the same namespace." }),
-  height: z
-    .int()
-    .min(1)
-    .max(9_007_199_254_740_991)
+  height: integer(1, 9_007_199_254_740_991)
     .optional()
     .meta({ description: "Height of the checkpoint, blocks. Default: the newest when work on it begins." }),
   destination: destination().optional().meta({
@@ -36,13 +33,7 @@ const digest = () => anyText(64);
 /** Schema of the status, which is absent until work on the checkpoint begins. */
 export const checkpointStatus = z.strictObject({
   observedGeneration: count().default(0).meta({ description: "Generation of the spec that this status describes." }),
-  conditions: conditionsSchema(checkpointConditions)
-    .default([])
-    .meta({
-      description: Object.entries(checkpointConditions)
-        .map(([type, meaning]) => `${type}: ${meaning}`)
-        .join(" "),
-    }),
+  conditions: conditionsSchema(checkpointConditions),
   chainId: digest().default("").meta({ description: "ID of the checkpoint's chain, hexadecimal." }),
   height: count().optional().meta({ description: "Height of the checkpoint, blocks." }),
   epoch: count().optional().meta({ description: "Epoch of the checkpoint." }),

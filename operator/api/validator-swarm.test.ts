@@ -1,27 +1,20 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
-import { quickstartText } from "./testing/quickstart.ts";
+import { readQuickstart, quickstartText } from "./testing/quickstart.ts";
 import { faultBudget, parseValidatorSwarm } from "./validator-swarm.ts";
+import { withEdits } from "./testing/invalid-specs.ts";
 
 const quickstart = quickstartText;
 
 /** Problems of the quickstart after one change; `undefined` removes the field. */
 function problemsWith(path: string, value: unknown): readonly string[] {
-  const document = parse(quickstart);
-  const keys = path.split(".");
-  const last = keys.pop()!;
-  const holder = keys.reduce((node, key) => node[key], document);
-  if (value === undefined) delete holder[last];
-  else holder[last] = value;
-  const result = parseValidatorSwarm(stringify(document));
+  const result = parseValidatorSwarm(stringify(withEdits(parse(quickstart), { [path]: value })));
   return result.kind === "ok" ? [] : result.problems.map(({ field, message }) => `${field}: ${message}`);
 }
 
 test("the quickstart's manifest is valid, and any one of its regions may be lost", () => {
-  const result = parseValidatorSwarm(quickstart);
-  if (result.kind !== "ok") throw new Error(JSON.stringify(result.problems));
-  const { spec } = result.swarm;
+  const { spec } = readQuickstart();
   expect(spec.regions.map(({ name }) => name)).toEqual(["eu-west", "us-east", "ap-south", "eu-north"]);
   expect(Object.keys(spec.consensus.coverage.requiredRegions ?? {})).toHaveLength(4);
   expect(faultBudget(48, "Byzantine")).toEqual({ F: 15, Q: 33 });

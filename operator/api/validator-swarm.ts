@@ -6,14 +6,7 @@ import { parse, YAMLParseError } from "yaml";
 import { z } from "zod";
 import { apiVersion, metadata, parseStored, withoutNulls } from "./common.ts";
 import { evaluateChangeRules, evaluateRules } from "./rules/rule.ts";
-import {
-  changeRules,
-  objectChangeRules,
-  objectRules,
-  plannerRules,
-  type SwarmVersion,
-  specRules,
-} from "./rules/swarm-rules.ts";
+import { changeRules, objectChangeRules, objectRules, plannerRules, type SwarmVersion, specRules } from "./rules/swarm-rules.ts";
 import { spec } from "./spec/spec.ts";
 import type { ValidatorSwarmStatus } from "./status.ts";
 import { issueToProblems, type Problem } from "./validation-errors.ts";
@@ -77,7 +70,7 @@ export function checkValidatorSwarm(document: unknown, isStored = false): ParseR
   if (!parsed.success) return { kind: "invalid", problems: parsed.error.issues.flatMap(issueToProblems) };
   const { status: _, ...swarm } = parsed.data;
   const refused = [...evaluateRules(objectRules, swarm, ""), ...evaluateRules(specRules, swarm.spec, "spec")];
-  const problems = refused.length > 0 ? refused : plannerRules.flatMap(({ check }) => check(swarm));
+  const problems = refused.length > 0 ? refused : plannerRules.flatMap((check) => check(swarm));
   return problems.length > 0 ? { kind: "invalid", problems, swarm } : { kind: "ok", swarm };
 }
 

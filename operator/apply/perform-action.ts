@@ -15,8 +15,8 @@ import {
   validatorSwarms,
 } from "../kube/kinds.ts";
 import { buildManifest } from "../kube/manifest.ts";
-import { isRecord, type Kind, type KubeObject, keyOf, type StoredObject } from "../kube/objects.ts";
-import type { RemoveOptions, RemoveResult, WriteResult, Writer } from "../kube/writer.ts";
+import { isRecord, type Kind, type KubeObject, keyOf, type StoredObject, objectKey } from "../kube/objects.ts";
+import type { RemoveOptions, WriteFailure, WriteResult, Writer } from "../kube/writer.ts";
 import { budgetObject } from "../objects/disruption-budget.ts";
 import { genesisName, identityFinalizer, swarmFinalizer, swarmSubject } from "../objects/names.ts";
 import type { Platform } from "../objects/platform.ts";
@@ -25,7 +25,7 @@ import { serviceObject } from "../objects/service.ts";
 import { genesisObject, lockObject } from "../objects/state-config-maps.ts";
 import { scheduledCheckpoint } from "../objects/swarm-checkpoint.ts";
 import { keyRecord, volumeObject } from "../objects/volume.ts";
-import type { Validators } from "../observe/validators.ts";
+import type { CallResult, Validators } from "../observe/validators.ts";
 import type { Action } from "../plan/actions.ts";
 import type { Budget, IdentityLabels, Snapshot } from "../plan/snapshot.ts";
 import type { Expectations } from "./expectations.ts";
@@ -69,7 +69,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
   const { swarm, spec, snapshot, objects, writer, writes, validators, platform } = context;
   const { name, namespace } = swarm.metadata;
   const key = keyOf(swarm);
-  const keyed = (object: string) => (namespace === undefined ? object : `${namespace}/${object}`);
+  const keyed = (object: string) => (objectKey(namespace, object));
 
   async function write(kind: Kind, result: Promise<WriteResult>): Promise<ActionResult> {
     const written = await result;
@@ -77,6 +77,9 @@ export async function performAction(action: Action, context: PerformContext): Pr
     writes.expectWrite(key, kind, written.object);
     return done;
   }
+
+  const create = (kind: Kind, object: KubeObject) => write(kind, writer.create(kind, object));
+  const apply = (kind: Kind, object: KubeObject) => write(kind, writer.apply(kind, object));
 
   /** Deletes an object, if the stores still show the one that the action names. */
   async function remove(kind: Kind, object: string, how: Removal): Promise<ActionResult> {
@@ -100,15 +103,12 @@ export async function performAction(action: Action, context: PerformContext): Pr
         writer.setFinalizer(validatorSwarms, swarm, swarmFinalizer, action.kind === "add-finalizer"),
       );
     case "create-service":
-      return write(services, writer.apply(services, serviceObject(swarm, spec, action.service, action.role)));
+      return apply(services, serviceObject(swarm, spec, action.service, action.role));
     case "delete-service":
       return remove(services, action.service, {});
 
     case "create-volume":
-      return write(
-        persistentVolumeClaims,
-        writer.create(persistentVolumeClaims, volumeObject(swarm, spec, labelsOf(action))),
-      );
+      return create(persistentVolumeClaims, volumeObject(swarm, spec, labelsOf(action)));
     case "delete-volume": {
       // The configuration goes first, because nothing would lead to it once the volume is gone.
       const configured = await remove(configMaps, action.identity, {});
@@ -117,13 +117,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
         : configured;
     }
     case "record-keys":
-      return write(
-        persistentVolumeClaims,
-        writer.apply(
-          persistentVolumeClaims,
-          annotationPatch(swarm, action.identity, action.uid, keyRecord(action.keys)),
-        ),
-      );
+      return apply(persistentVolumeClaims, annotationPatch(swarm, action.identity, action.uid, keyRecord(action.keys)));
 
     case "create-pod": {
       const volume = objects.get(persistentVolumeClaims, keyed(action.identity));
@@ -136,7 +130,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
       const configured = await write(configMaps, applyOwn(context, configMaps, config.object));
       if (configured.kind !== "done") return configured;
       const order = { swarm, spec: config.spec, identity, revision, place, restart };
-      return write(pods, writer.create(pods, podObject(order, platform)));
+      return create(pods, podObject(order, platform));
     }
     case "delete-pod":
       return remove(pods, action.identity, { uid: action.uid, version: action.version });
@@ -169,7 +163,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
         time: context.now(),
       });
       if (made.kind === "invalid") return { kind: "refused", message: made.reason };
-      return write(configMaps, writer.create(configMaps, genesisObject(swarm, made.bytes, { set: action.set })));
+      return create(configMaps, genesisObject(swarm, made.bytes, { set: action.set }));
     }
     case "delete-genesis":
       return remove(configMaps, genesisName(name), {});
@@ -181,10 +175,7 @@ export async function performAction(action: Action, context: PerformContext): Pr
 
     case "request-checkpoint": {
       const verify = spec.checkpoints?.verifyByRestore ?? true;
-      return write(
-        swarmCheckpoints,
-        writer.create(swarmCheckpoints, scheduledCheckpoint(swarm, { name: action.checkpoint, verify })),
-      );
+      return create(swarmCheckpoints, scheduledCheckpoint(swarm, { name: action.checkpoint, verify }));
     }
 
     case "acquire-lock": {
@@ -266,19 +257,9 @@ interface Removal {
   readonly options?: RemoveOptions;
 }
 
-const labelsOf = ({
-  identity,
-  seat,
-  generation,
-}: {
-  identity: string;
-  seat: string;
-  generation: number;
-}): IdentityLabels => ({
-  name: identity,
-  seat,
-  generation,
-});
+function labelsOf(action: { identity: string; seat: string; generation: number }): IdentityLabels {
+  return { name: action.identity, seat: action.seat, generation: action.generation };
+}
 
 /** Sets these annotations alone, on the claim with exactly this uid. */
 function annotationPatch(
@@ -293,7 +274,7 @@ function annotationPatch(
   });
 }
 
-function fromCallResult(result: Awaited<ReturnType<Validators["submit"]>>): ActionResult {
+function fromCallResult(result: CallResult): ActionResult {
   switch (result.kind) {
     case "done":
       return done;
@@ -304,11 +285,7 @@ function fromCallResult(result: Awaited<ReturnType<Validators["submit"]>>): Acti
   }
 }
 
-type Failure =
-  | Exclude<WriteResult, { readonly kind: "applied" | "unchanged" }>
-  | Exclude<RemoveResult, { readonly kind: "applied" }>;
-
-function fromWriteFailure(failure: Failure): ActionResult {
+function fromWriteFailure(failure: WriteFailure): ActionResult {
   switch (failure.kind) {
     case "conflict":
       return failure.conflict.kind === "fields"

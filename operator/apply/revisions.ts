@@ -5,7 +5,7 @@
 import type { ValidatorSwarmSpec, ValidatorSwarmStatus } from "../api/validator-swarm.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps, deployments, pods, statefulSets } from "../kube/kinds.ts";
-import { keyOf, type StoredObject } from "../kube/objects.ts";
+import { keyOf, type StoredObject, objectKey } from "../kube/objects.ts";
 import type { Writer } from "../kube/writer.ts";
 import { revisionAnnotation, revisionName } from "../objects/names.ts";
 import { readRevision, revisionObject } from "../objects/state-config-maps.ts";
@@ -48,7 +48,7 @@ export function resolveRevision(
 ): ResolvedRevision | Extract<EnsureResult, { kind: "refused" }> {
   const { name, namespace } = swarm.metadata;
   const record = revisionName(name, revision);
-  const kept = objects.get(configMaps, namespace === undefined ? record : `${namespace}/${record}`);
+  const kept = objects.get(configMaps, objectKey(namespace, record));
   const own = specOfRevision(spec, revision, readRevision(kept));
   return own
     ? { kind: "resolved", revision, spec: own }

@@ -46,12 +46,8 @@ async function updatePod({ spec, writer }: RunningPodsContext, pod: StoredObject
   const wanted = resourcesOf(spec);
   let has = annotations[resourcesAnnotation] ?? "";
   if (has !== wanted && has !== refusedResources(wanted)) {
-    const resized = await writer.merge(
-      pods,
-      pod,
-      { spec: { containers: withResources(pod, spec) } },
-      { subresource: "resize" },
-    );
+    const resize = { spec: { containers: withResources(pod, spec) } };
+    const resized = await writer.merge(pods, pod, resize, { subresource: "resize" });
     if (resized.kind === "unavailable" || resized.kind === "conflict") return resized;
     has = resized.kind === "applied" || resized.kind === "unchanged" ? wanted : refusedResources(wanted);
   }

@@ -12,7 +12,7 @@ import { isSmaller, sizeOf } from "../apply/volumes.ts";
 import type { EventRecorder } from "../kube/event-recorder.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { persistentVolumeClaims, pods, swarmCheckpoints } from "../kube/kinds.ts";
-import { type Kind, type KubeObject, keyOf, type ObjectKey, type StoredObject } from "../kube/objects.ts";
+import { type Kind, type KubeObject, keyOf, type ObjectKey, type StoredObject, objectKey } from "../kube/objects.ts";
 import type { WriteResult, Writer } from "../kube/writer.ts";
 import { isAbandoned, runName, runObjects } from "../objects/checkpoint-run.ts";
 import { checkpointLabel, checkpointVolume } from "../objects/names.ts";
@@ -182,11 +182,7 @@ export async function reconcileCheckpoints(context: CheckpointsContext): Promise
   }
 
   async function remove(kind: Kind, name: string, uid: string): Promise<EnsureResult> {
-    const { namespace } = order.swarm.metadata;
-    const found = order.objects.get(
-      kind,
-      keyOf({ metadata: { name, ...(namespace === undefined ? {} : { namespace }) } }),
-    );
+    const found = order.objects.get(kind, objectKey(order.swarm.metadata.namespace, name));
     if (found?.metadata.uid !== uid) return ensured;
     const options = { propagation: "Background", ...(isAbandoned(found) && { gracePeriodSeconds: 0 }) } as const;
     return removeObject({ writer, writes, key }, kind, found, options);

@@ -10,7 +10,7 @@ import type { Expectations } from "../apply/expectations.ts";
 import { removeObject } from "../apply/remove-object.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
-import { keyOf, type ObjectKey, type StoredObject, textAt } from "../kube/objects.ts";
+import { keyOf, type ObjectKey, type StoredObject, textAt, objectKey } from "../kube/objects.ts";
 import type { Writer } from "../kube/writer.ts";
 import { type Destination, isAbandoned, readTermination, runName, runObjects } from "../objects/checkpoint-run.ts";
 import { checkpointVolume, restoreLabel } from "../objects/names.ts";
@@ -134,7 +134,7 @@ function sourceOf(
     return { manifest, manifestDigest: undefined, destination: { s3: bucket }, claim: "" };
   }
   const { namespace } = swarm.metadata;
-  const keyed = (of: string) => keyOf({ metadata: { name: of, ...(namespace === undefined ? {} : { namespace }) } });
+  const keyed = (of: string) => objectKey(namespace, of);
   const object = objects.get(swarmCheckpoints, keyed(name ?? ""));
   const parsed = object && checkSwarmCheckpoint(object, true);
   if (parsed?.kind !== "ok") return `spec.restoreFrom.checkpoint: there is no SwarmCheckpoint ${name}.`;

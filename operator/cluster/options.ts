@@ -64,68 +64,52 @@ interface Flags {
 export function operatorCommand(): Command {
   const codes = Object.values(exitCodes).map(({ code, meaning }) => `  ${code}  ${meaning}`);
   const option = (flags: string, description: string, variable: string) => new Option(flags, description).env(variable);
-  return new Command("operator")
-    .description("Runs swarms of validators: reconciles the ValidatorSwarm objects of a cluster until SIGTERM.")
-    .addOption(
-      option("--namespace <name>", "namespace to watch; may be repeated, or a list with commas", "SWARM_NAMESPACES")
+  const options = [
+    option("--namespace <name>", "namespace to watch; may be repeated, or a list with commas", "SWARM_NAMESPACES")
         .argParser(parseNamespaces)
         .default([], "all namespaces"),
-    )
-    .addOption(option("--lease-namespace <name>", "namespace of the Lease; default: the pod's own", "POD_NAMESPACE"))
-    .addOption(
-      option("--lease-name <name>", "name of the Lease that the leader holds", "SWARM_LEASE_NAME").default(
+    option("--lease-namespace <name>", "namespace of the Lease; default: the pod's own", "POD_NAMESPACE"),
+    option("--lease-name <name>", "name of the Lease that the leader holds", "SWARM_LEASE_NAME").default(
         operatorName,
       ),
-    )
-    .addOption(
-      option(
+    option(
         "--image <image>",
         "image of validators and gateways whose spec names none",
         "SWARM_IMAGE",
       ).makeOptionMandatory(),
-    )
-    .addOption(
-      option("--health-address <host:port>", "address of /healthz, /readyz and /metrics", "SWARM_HEALTH_ADDRESS")
+    option("--health-address <host:port>", "address of /healthz, /readyz and /metrics", "SWARM_HEALTH_ADDRESS")
         .argParser(parseAddress)
         .default({ host: "0.0.0.0", port: 8081 }, "0.0.0.0:8081"),
-    )
-    .addOption(
-      option(
+    option(
         "--metrics-address <host:port>",
         "second address of /metrics, only for Prometheus",
         "SWARM_METRICS_ADDRESS",
       ).argParser(parseAddress),
-    )
-    .addOption(
-      option("--log-level <level>", "lowest level that is written to standard output", "SWARM_LOG_LEVEL")
+    option("--log-level <level>", "lowest level that is written to standard output", "SWARM_LOG_LEVEL")
         .choices(levels)
         .default("info"),
-    )
-    .addOption(
-      option(
+    option(
         "--kubeconfig <file>",
         "kubeconfig with the API server and credentials; default: the pod's service account",
         "KUBECONFIG",
       ),
-    )
-    .addOption(
-      option(
+    option(
         "--validator-ca <file>",
         "PEM file with the authority that issues validators' certificates; default: the operator's own. All three files are reread when they change",
         "SWARM_VALIDATOR_CA",
       ),
-    )
-    .addOption(
-      option(
+    option(
         "--validator-cert <file>",
         "PEM file with the certificate that the operator shows to validators",
         "SWARM_VALIDATOR_CERT",
       ),
-    )
-    .addOption(
-      option("--validator-key <file>", "PEM file with the private key of that certificate", "SWARM_VALIDATOR_KEY"),
-    )
+    option("--validator-key <file>", "PEM file with the private key of that certificate", "SWARM_VALIDATOR_KEY"),
+  ];
+  const command = new Command("operator")
+    .description("Runs swarms of validators: reconciles the ValidatorSwarm objects of a cluster until SIGTERM.")
     .addHelpText("after", `\nExit codes:\n${codes.join("\n")}`);
+  for (const each of options) command.addOption(each);
+  return command;
 }
 
 /** Parses `args` without the program's name. Writes help to standard output and errors to standard error. */

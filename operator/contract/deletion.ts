@@ -1,7 +1,7 @@
 /** Deletion: preconditions, finalizers, and garbage collection by owner. */
 import { expect, test } from "vitest";
 import { configMaps, pods, secrets } from "../kube/kinds.ts";
-import { type JsonRecord, textAt } from "../kube/objects.ts";
+import { type JsonRecord, textAt, arrayAt } from "../kube/objects.ts";
 import { bodyOf, failureOf, recordAt, type Session, uidOf, versionOf } from "./session.ts";
 
 const isGone = (object: unknown) => object === undefined;
@@ -13,10 +13,8 @@ export function testDeletion(session: () => Session): void {
     const name = uniqueName("map");
     const made = await create(configMaps, name, {});
     const uid = "00000000-0000-4000-8000-000000000000";
-    expect(failureOf(await remove(configMaps, name, { preconditions: { uid } }))).toMatchObject({
-      status: 409,
-      reason: "Conflict",
-    });
+    const foreign = failureOf(await remove(configMaps, name, { preconditions: { uid } }));
+    expect(foreign).toMatchObject({ status: 409, reason: "Conflict" });
     bodyOf(await merge(configMaps, name, { data: { a: "1" } }));
     const stale = { uid: uidOf(made), resourceVersion: versionOf(made) };
     expect(failureOf(await remove(configMaps, name, { preconditions: stale })).status).toBe(409);
@@ -57,6 +55,10 @@ export function testDeletion(session: () => Session): void {
     expect(await get(pods, name)).toBeUndefined();
   });
 
+  testGarbageCollection(session);
+}
+
+function testGarbageCollection(session: () => Session): void {
   test("an object is garbage-collected only once all its owners are gone", async () => {
     const { uniqueName, create, get, remove, until } = session();
     const [first, second] = [uniqueName("owner"), uniqueName("owner")];
@@ -80,12 +82,8 @@ export function testDeletion(session: () => Session): void {
     const [waiting, leaving] = [uniqueName("owner"), uniqueName("owner")];
     const owner = await create(configMaps, waiting, {});
     const owned = uniqueName("owned");
-    await create(secrets, owned, {
-      metadata: {
-        ownerReferences: [{ ...referenceTo(owner), blockOwnerDeletion: true }],
-        finalizers: ["example.org/held"],
-      },
-    });
+    const ownerReferences = [{ ...referenceTo(owner), blockOwnerDeletion: true }];
+    await create(secrets, owned, { metadata: { ownerReferences, finalizers: ["example.org/held"] } });
     bodyOf(await remove(configMaps, waiting, { propagationPolicy: "Foreground" }));
     await until(secrets, owned, (object) => deletionOf(object) !== "");
     expect(await get(configMaps, waiting)).toBeDefined();
@@ -113,15 +111,9 @@ export function testDeletion(session: () => Session): void {
 }
 
 function referenceTo(owner: JsonRecord): JsonRecord {
-  return {
-    apiVersion: "v1",
-    kind: "ConfigMap",
-    name: textAt(recordAt(owner, "metadata"), "name"),
-    uid: uidOf(owner),
-  };
+  return { apiVersion: "v1", kind: "ConfigMap", name: textAt(owner["metadata"], "name"), uid: uidOf(owner) };
 }
 
 function ownersOf(object: unknown): readonly string[] {
-  const owners = recordAt(object, "metadata")["ownerReferences"];
-  return (Array.isArray(owners) ? owners : []).map((owner) => textAt(owner, "uid"));
+  return arrayAt(recordAt(object, "metadata"), "ownerReferences").map((owner) => textAt(owner, "uid"));
 }

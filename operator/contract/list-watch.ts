@@ -4,11 +4,10 @@
  */
 import { expect, test } from "vitest";
 import { configMaps, pods } from "../kube/kinds.ts";
-import { arrayAt, type JsonRecord, textAt } from "../kube/objects.ts";
+import { arrayAt, textAt } from "../kube/objects.ts";
 import { bodyOf, failureOf, recordAt, type Session, versionOf, type WatchedEvent, watchEvents } from "./session.ts";
 
 const nameOf = (object: unknown) => textAt(recordAt(object, "metadata"), "name");
-const listVersion = (list: JsonRecord) => textAt(list["metadata"], "resourceVersion");
 
 export function testListAndWatch(session: () => Session): void {
   test("selectors choose by labels, names and fields", async () => {
@@ -63,21 +62,22 @@ export function testListAndWatch(session: () => Session): void {
     const items = pages.flatMap((each) => arrayAt(each, "items"));
     expect(items.map(nameOf)).toEqual(names);
     expect(items.map((item) => recordAt(item, "data")["at"])).toEqual(names.map(() => "first"));
-    expect(new Set(pages.map(listVersion)).size).toBe(1);
+    expect(new Set(pages.map(versionOf)).size).toBe(1);
     const now = bodyOf(await send("GET", configMaps, undefined, { query: { labelSelector } }));
     expect(arrayAt(now, "items").map(nameOf)).toEqual([...names.filter((_, at) => at !== 3), `${set}-f`]);
     expect(failureOf(await send("GET", configMaps, undefined, { query: { continue: "nonsense" } })).status).toBe(400);
   });
 
+  testWatch(session);
+  testWatchExpiry(session);
+}
+
+function testWatch(session: () => Session): void {
   test("a watch delivers every change once and in order", async () => {
     const { uniqueName, create, merge, remove, send, server } = session();
-    const stop = new AbortController();
     const list = bodyOf(await send("GET", configMaps, undefined, {}));
     const [first, second] = [uniqueName("map"), uniqueName("map")];
-    const received = collectEvents(
-      watchEvents(server, configMaps, { resourceVersion: listVersion(list) }, stop.signal),
-      5,
-    );
+    const received = collectEvents(server, { resourceVersion: versionOf(list) }, 5);
     const made = await create(configMaps, first, { data: { a: "1" } });
     const changed = bodyOf(await merge(configMaps, first, { data: { a: "2" } }));
     bodyOf(await merge(configMaps, first, { data: { a: "2" } }));
@@ -85,7 +85,6 @@ export function testListAndWatch(session: () => Session): void {
     bodyOf(await remove(configMaps, first));
     bodyOf(await merge(configMaps, second, { data: { b: "1" } }));
     const found = await received;
-    stop.abort();
     expect(found.map(({ type, object }) => [type, nameOf(object)])).toEqual([
       ["ADDED", first],
       ["MODIFIED", first],
@@ -99,10 +98,7 @@ export function testListAndWatch(session: () => Session): void {
     expect(versionOf(found[1]?.object)).toBe(versionOf(changed));
     expect(found[0]?.object).toMatchObject({ apiVersion: "v1", kind: "ConfigMap", data: { a: "1" } });
     // A watch from an earlier version replays the same events.
-    const replayed = await collectEvents(
-      watchEvents(server, configMaps, { resourceVersion: versionOf(made) }, AbortSignal.timeout(20_000)),
-      4,
-    );
+    const replayed = await collectEvents(server, { resourceVersion: versionOf(made) }, 4);
     expect(replayed.map(({ type, object }) => [type, versionOf(object)])).toEqual(
       found.slice(1).map(({ type, object }) => [type, versionOf(object)]),
     );
@@ -113,18 +109,13 @@ export function testListAndWatch(session: () => Session): void {
     const set = uniqueName("set");
     const query = { labelSelector: `set=${set}` };
     const list = bodyOf(await send("GET", configMaps, undefined, { query }));
-    const stop = new AbortController();
-    const received = collectEvents(
-      watchEvents(server, configMaps, { ...query, resourceVersion: listVersion(list) }, stop.signal),
-      3,
-    );
+    const received = collectEvents(server, { ...query, resourceVersion: versionOf(list) }, 3);
     const name = uniqueName("map");
     await create(configMaps, name, {});
     bodyOf(await merge(configMaps, name, { metadata: { labels: { set } } }));
     bodyOf(await merge(configMaps, name, { data: { a: "1" } }));
     bodyOf(await merge(configMaps, name, { metadata: { labels: { set: null } } }));
     expect((await received).map(({ type }) => type)).toEqual(["ADDED", "MODIFIED", "DELETED"]);
-    stop.abort();
   });
 
   test("a watch without a version starts with the existing objects", async () => {
@@ -132,21 +123,21 @@ export function testListAndWatch(session: () => Session): void {
     const set = uniqueName("set");
     const name = uniqueName("map");
     await create(configMaps, name, { metadata: { labels: { set } } });
-    const stop = new AbortController();
-    const received = collectEvents(watchEvents(server, configMaps, { labelSelector: `set=${set}` }, stop.signal), 2);
+    const received = collectEvents(server, { labelSelector: `set=${set}` }, 2);
     await create(configMaps, `${name}-later`, { metadata: { labels: { set } } });
     expect((await received).map(({ type, object }) => [type, nameOf(object)])).toEqual([
       ["ADDED", name],
       ["ADDED", `${name}-later`],
     ]);
-    stop.abort();
   });
+}
 
+function testWatchExpiry(session: () => Session): void {
   test("a watch ends after its timeout", async () => {
     const { send, server } = session();
     const list = bodyOf(await send("GET", configMaps, undefined, {}));
-    const query = { resourceVersion: listVersion(list), timeoutSeconds: 1, labelSelector: "matches=nothing" };
-    const found = await collectEvents(watchEvents(server, configMaps, query, AbortSignal.timeout(20_000)), 1);
+    const query = { resourceVersion: versionOf(list), timeoutSeconds: 1, labelSelector: "matches=nothing" };
+    const found = await collectEvents(server, query, 1);
     expect(found).toEqual([]);
   });
 
@@ -159,23 +150,20 @@ export function testListAndWatch(session: () => Session): void {
     const first = bodyOf(await send("GET", configMaps, undefined, { query: { limit: 1 } }));
     bodyOf(await merge(configMaps, name, { data: { a: "1" } }));
     await server.compact();
-    const [event] = await collectEvents(
-      watchEvents(server, configMaps, { resourceVersion: versionOf(made) }, AbortSignal.timeout(20_000)),
-      1,
-    );
+    const [event] = await collectEvents(server, { resourceVersion: versionOf(made) }, 1);
     expect(event).toMatchObject({ type: "ERROR", object: { kind: "Status", code: 410, reason: "Expired" } });
     const query = { limit: 1, continue: textAt(first["metadata"], "continue") };
-    expect(failureOf(await send("GET", configMaps, undefined, { query }))).toMatchObject({
-      status: 410,
-      reason: "Expired",
-    });
+    const expired = failureOf(await send("GET", configMaps, undefined, { query }));
+    expect(expired).toMatchObject({ status: 410, reason: "Expired" });
   });
 }
 
-/** Collects the first `count` events; fewer when the watch ends earlier. */
-async function collectEvents(source: AsyncIterable<WatchedEvent>, count: number): Promise<readonly WatchedEvent[]> {
+type Query = Parameters<typeof watchEvents>[2];
+
+/** Collects the first `count` events of config maps; fewer when the watch ends earlier. */
+async function collectEvents(server: Session["server"], query: Query, count: number) {
   const found: WatchedEvent[] = [];
-  for await (const event of source) {
+  for await (const event of watchEvents(server, configMaps, query, AbortSignal.timeout(20_000))) {
     if (event.type === "BOOKMARK") continue;
     found.push(event);
     if (found.length === count) break;

@@ -16,10 +16,8 @@ export function testObjects(session: () => Session): void {
     expect(recordAt(await get(configMaps, name), "data")).toEqual({ a: "1" });
     const again = failureOf(await send("POST", configMaps, undefined, { body: { metadata: { name } } }));
     expect(again).toMatchObject({ status: 409, reason: "AlreadyExists" });
-    expect(failureOf(await send("GET", configMaps, uniqueName("absent")))).toMatchObject({
-      status: 404,
-      reason: "NotFound",
-    });
+    const absent = failureOf(await send("GET", configMaps, uniqueName("absent")));
+    expect(absent).toMatchObject({ status: 404, reason: "NotFound" });
   });
 
   test("the server completes a generateName prefix", async () => {
@@ -53,6 +51,11 @@ export function testObjects(session: () => Session): void {
     bodyOf(await remove(validatorSwarms, name));
   });
 
+  testPatches(session);
+  testValidation(session);
+}
+
+function testPatches(session: () => Session): void {
   test("a merge patch sets, replaces lists and removes; its uid and version are preconditions", async () => {
     const { uniqueName, create, merge } = session();
     const name = uniqueName("map");
@@ -103,7 +106,9 @@ export function testObjects(session: () => Session): void {
     expect(generation(bodyOf(await merge(deployments, name, status, { subresource: "status" })))).toBe(1);
     expect(generation(bodyOf(await merge(deployments, name, { spec: { paused: true } })))).toBe(2);
   });
+}
 
+function testValidation(session: () => Session): void {
   test("an immutable config map and secret keep their data", async () => {
     const { uniqueName, create, merge, remove } = session();
     for (const [kind, value] of [

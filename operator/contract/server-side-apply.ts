@@ -6,6 +6,8 @@ import { classifyFailure } from "../kube/writer.ts";
 import { quickstart } from "./quickstart.ts";
 import { bodyOf, failureOf, recordAt, type Session, versionOf } from "./session.ts";
 
+const { metadata: _, ...swarm } = quickstart;
+
 export function testServerSideApply(session: () => Session): void {
   testRequests(session);
   testOwnership(session);
@@ -32,12 +34,7 @@ function testRequests(session: () => Session): void {
     const name = uniqueName("map");
     const first = bodyOf(await apply(configMaps, name, { data: { a: "1" } }));
     bodyOf(await apply(configMaps, name, { data: { a: "2" } }));
-    const stale = await apply(
-      configMaps,
-      name,
-      { data: { a: "3" } },
-      { metadata: { resourceVersion: versionOf(first) } },
-    );
+    const stale = await apply(configMaps, name, { data: { a: "3" } }, atVersionOf(first));
     expect(failureOf(stale)).toMatchObject({ status: 409, reason: "Conflict" });
     const uid = "00000000-0000-4000-8000-000000000000";
     const foreign = failureOf(await apply(configMaps, name, { data: { a: "3" } }, { metadata: { uid } }));
@@ -115,17 +112,17 @@ function testOwnership(session: () => Session): void {
     const name = uniqueName("map");
     const made = await create(configMaps, name, {});
     const taken = bodyOf(
-      await apply(configMaps, name, { data: { lock: "1" } }, { metadata: { resourceVersion: versionOf(made) } }),
+      await apply(configMaps, name, { data: { lock: "1" } }, atVersionOf(made)),
     );
     expect(taken["data"]).toEqual({ lock: "1" });
     const late = await apply(
       configMaps,
       name,
       { data: { lock: "2" } },
-      { metadata: { resourceVersion: versionOf(made) } },
+      atVersionOf(made),
     );
     expect(failureOf(late)).toMatchObject({ status: 409, reason: "Conflict" });
-    const free = await apply(configMaps, name, { data: {} }, { metadata: { resourceVersion: versionOf(taken) } });
+    const free = await apply(configMaps, name, { data: {} }, atVersionOf(taken));
     expect(recordAt(bodyOf(free), "data")["lock"]).toBeUndefined();
   });
 }
@@ -136,9 +133,9 @@ function testLists(session: () => Session): void {
     const { apply, uniqueName, merge, remove } = session();
     const name = uniqueName("map");
     const finalizers = (object: unknown) => [...arrayAt(recordAt(object, "metadata"), "finalizers")].sort();
-    const with_ = (...each: readonly string[]) => ({ metadata: { finalizers: each } });
-    bodyOf(await apply(configMaps, name, {}, { manager: "first", ...with_("example.org/one") }));
-    const both = bodyOf(await apply(configMaps, name, {}, { manager: "second", ...with_("example.org/two") }));
+    const heldBy = (...each: readonly string[]) => ({ metadata: { finalizers: each } });
+    bodyOf(await apply(configMaps, name, {}, { manager: "first", ...heldBy("example.org/one") }));
+    const both = bodyOf(await apply(configMaps, name, {}, { manager: "second", ...heldBy("example.org/two") }));
     expect(finalizers(both)).toEqual(["example.org/one", "example.org/two"]);
     const one = bodyOf(await apply(configMaps, name, {}, { manager: "second" }));
     expect(finalizers(one)).toEqual(["example.org/one"]);
@@ -171,8 +168,7 @@ function testLists(session: () => Session): void {
   test("a list whose last entry goes is an empty one", async () => {
     const { apply, uniqueName, create, remove } = session();
     const name = uniqueName("vsw");
-    const { metadata: _, ...spec } = quickstart;
-    await create(validatorSwarms, name, spec);
+    await create(validatorSwarms, name, swarm);
     const missed = { identity: "quickstart-0-g1", since: "2026-01-01T00:00:00Z", reason: "node-unreachable" };
     const seat = { seat: "quickstart-0", generation: 1, volumeSeen: true };
     const lost = async (entries: readonly object[]) => {
@@ -185,6 +181,8 @@ function testLists(session: () => Session): void {
     bodyOf(await remove(validatorSwarms, name));
   });
 }
+
+const atVersionOf = (object: Parameters<typeof versionOf>[0]) => ({ metadata: { resourceVersion: versionOf(object) } });
 
 const condition = (type: string, status: string) => ({
   type,
@@ -200,40 +198,25 @@ function testConditions(session: () => Session): void {
   test("keyed entries follow the order of the latest apply", async () => {
     const { apply, uniqueName, create, remove } = session();
     const name = uniqueName("vsw");
-    const { metadata: _, ...spec } = quickstart;
-    await create(validatorSwarms, name, spec);
+    await create(validatorSwarms, name, swarm);
     const applied = async (types: readonly string[], manager = "first") => {
       const status = { conditions: types.map((type) => condition(type, "True")) };
       const body = bodyOf(await apply(validatorSwarms, name, { status }, { manager, subresource: "status" }));
       return arrayAt(recordAt(body, "status"), "conditions").map((each) => textAt(each, "type"));
     };
     await applied(["Ready", "RolloutHealthy"]);
-    expect(await applied(["Ready", "Progressing", "Degraded", "RolloutHealthy"])).toEqual([
-      "Ready",
-      "Progressing",
-      "Degraded",
-      "RolloutHealthy",
-    ]);
-    expect(await applied(["RolloutHealthy", "Progressing"], "second")).toEqual([
-      "Ready",
-      "Degraded",
-      "RolloutHealthy",
-      "Progressing",
-    ]);
-    expect(await applied(["RolloutHealthy", "Degraded", "Progressing", "Ready"])).toEqual([
-      "RolloutHealthy",
-      "Degraded",
-      "Progressing",
-      "Ready",
-    ]);
+    const all = ["Ready", "Progressing", "Degraded", "RolloutHealthy"];
+    expect(await applied(all)).toEqual(all);
+    const shared = ["RolloutHealthy", "Progressing"];
+    expect(await applied(shared, "second")).toEqual(["Ready", "Degraded", ...shared]);
+    expect(await applied(all.toReversed())).toEqual(all.toReversed());
     bodyOf(await remove(validatorSwarms, name));
   });
 
   test("a status is applied by itself, its conditions one by one", async () => {
     const { apply, uniqueName, create, get, remove } = session();
     const name = uniqueName("vsw");
-    const { metadata: _, ...spec } = quickstart;
-    const made = await create(validatorSwarms, name, { ...spec, status: { replicas: 99 } });
+    const made = await create(validatorSwarms, name, { ...swarm, status: { replicas: 99 } });
     expect(made["status"]).toBeUndefined();
     const report = (conditions: readonly object[], manager: string) =>
       apply(validatorSwarms, name, { status: { conditions } }, { manager, subresource: "status" });
@@ -246,7 +229,7 @@ function testConditions(session: () => Session): void {
     expect(refused.causes.map(({ field }) => field)).toEqual(['.status.conditions[type="Ready"].status']);
     expect(refused.causes[0]?.message).toContain('"first" with subresource "status"');
     // An apply to the status subresource ignores the spec.
-    const ignored = { spec: { ...recordAt(spec, "spec"), paused: true }, status: { conditions: [] } };
+    const ignored = { spec: { ...recordAt(swarm, "spec"), paused: true }, status: { conditions: [] } };
     bodyOf(await apply(validatorSwarms, name, ignored, { manager: "first", subresource: "status" }));
     const stored = await get(validatorSwarms, name);
     expect(recordAt(stored, "spec")["paused"]).toBe(false);

@@ -1,7 +1,7 @@
 /** An API server that the contract runs over, with a namespace in it. */
 import { randomBytes } from "node:crypto";
 import type { ApiClient, ApiFailure, ApiRequest, ApiResponse, ContentType } from "../kube/api-client.ts";
-import { isRecord, type JsonRecord, type Kind, pathOf, textAt } from "../kube/objects.ts";
+import { isRecord, type JsonRecord, type Kind, pathOf, textAt, apiVersionOf } from "../kube/objects.ts";
 
 export interface ContractServer {
   readonly api: ApiClient;
@@ -59,10 +59,7 @@ export function createSession(server: ContractServer): Session {
   const { api, namespace } = server;
   const path = (kind: Kind, name: string | undefined, subresource?: string) =>
     `${pathOf(kind, kind.namespaced ? namespace : undefined, name)}${subresource === undefined ? "" : `/${subresource}`}`;
-  const typed = (kind: Kind) => ({
-    apiVersion: kind.group === "" ? kind.version : `${kind.group}/${kind.version}`,
-    kind: kind.kind,
-  });
+  const typed = (kind: Kind) => ({ apiVersion: apiVersionOf(kind), kind: kind.kind });
 
   const send: Session["send"] = (method, kind, name, { body, type = "application/json", query, subresource } = {}) =>
     api.request({
@@ -106,15 +103,8 @@ export function createSession(server: ContractServer): Session {
       const list = bodyOf(await send("GET", kind, undefined, { query }));
       const found = (Array.isArray(list["items"]) ? list["items"] : [])[0] as JsonRecord | undefined;
       if (fits(found)) return found;
-      for await (const { type, object } of watchEvents(
-        server,
-        kind,
-        {
-          ...query,
-          resourceVersion: textAt(list["metadata"], "resourceVersion"),
-        },
-        signal,
-      )) {
+      const resourceVersion = textAt(list["metadata"], "resourceVersion");
+      for await (const { type, object } of watchEvents(server, kind, { ...query, resourceVersion }, signal)) {
         if (type === "REFUSED") throw new Error(JSON.stringify(object));
         const now = type === "DELETED" ? undefined : object;
         if (fits(now)) return now;

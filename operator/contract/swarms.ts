@@ -31,6 +31,24 @@ export function testSwarms(session: () => Session): void {
     expect(recordAt(made, "spec", "security")).toEqual({ fsGroup: null, networkPolicy: true });
   });
 
+  test("a checkpoint's swarm is immutable", async () => {
+    const { uniqueName, create, merge, remove } = session();
+    const name = uniqueName("swcp");
+    const made = await create(swarmCheckpoints, name, { spec: { swarm: "quickstart" } });
+    expect(made["spec"]).toMatchObject({ swarm: "quickstart", verifyByRestore: true, deletionPolicy: "Retain" });
+    const refused = failureOf(await merge(swarmCheckpoints, name, { spec: { swarm: "another" } }));
+    expect(refused).toMatchObject({ status: 422 });
+    expect(refused.causes.map(({ field, message }) => [field, message])).toEqual([
+      ["spec.swarm", expect.stringContaining("Create another SwarmCheckpoint.")],
+    ]);
+    bodyOf(await remove(swarmCheckpoints, name));
+  });
+
+  testValidation(session);
+  testScale(session);
+}
+
+function testValidation(session: () => Session): void {
   test.each(invalidSpecs.filter(({ layer }) => layer === "schema").map((each) => [each.name, each] as const))(
     "refused: %s",
     async (_, each) => {
@@ -79,7 +97,9 @@ export function testSwarms(session: () => Session): void {
     const dropped = bodyOf(await send("POST", validatorSwarms, undefined, { body, query }));
     expect(recordAt(dropped, "spec")["colour"]).toBeUndefined();
   });
+}
 
+function testScale(session: () => Session): void {
   test("the scale subresource reads and sets the seats, checked like any other change", async () => {
     const { uniqueName, create, get, merge, remove, send } = session();
     const name = uniqueName("vsw");
@@ -94,10 +114,8 @@ export function testSwarms(session: () => Session): void {
       spec: { replicas: 5 },
     });
     expect(failureOf(await send("PUT", validatorSwarms, name, { subresource, body: put })).status).toBe(409);
-    expect(bodyOf(await merge(validatorSwarms, name, { spec: { replicas: 6 } }, { subresource }))).toMatchObject({
-      kind: "Scale",
-      spec: { replicas: 6 },
-    });
+    const patched = bodyOf(await merge(validatorSwarms, name, { spec: { replicas: 6 } }, { subresource }));
+    expect(patched).toMatchObject({ kind: "Scale", spec: { replicas: 6 } });
     expect(failureOf(await merge(validatorSwarms, name, { spec: { replicas: 3 } }, { subresource })).status).toBe(422);
     const stored = await get(validatorSwarms, name);
     expect(recordAt(stored, "spec")["replicas"]).toBe(6);
@@ -119,23 +137,6 @@ export function testSwarms(session: () => Session): void {
     expect(refused.causes.map(({ field }) => field)).toEqual([".spec.replicas"]);
     expect(refused.causes[0]?.message).toContain('conflict with "scaler" with subresource "scale"');
     bodyOf(await remove(validatorSwarms, name));
-  });
-
-  test("a checkpoint's swarm is immutable", async () => {
-    const { uniqueName, create, merge, remove } = session();
-    const name = uniqueName("swcp");
-    const made = await create(swarmCheckpoints, name, { spec: { swarm: "quickstart" } });
-    expect(recordAt(made, "spec")).toMatchObject({
-      swarm: "quickstart",
-      verifyByRestore: true,
-      deletionPolicy: "Retain",
-    });
-    const refused = failureOf(await merge(swarmCheckpoints, name, { spec: { swarm: "another" } }));
-    expect(refused).toMatchObject({ status: 422 });
-    expect(refused.causes.map(({ field, message }) => [field, message])).toEqual([
-      ["spec.swarm", expect.stringContaining("Create another SwarmCheckpoint.")],
-    ]);
-    bodyOf(await remove(swarmCheckpoints, name));
   });
 }
 

@@ -90,9 +90,9 @@ describe("a fork", () => {
     expect(uncounted).toEqual([{ name: "behind", reason: "shows no block of that height" }]);
     // The search bisects instead of reading every block.
     expect(asked.length).toBeLessThan(24);
-    const guilt = findDoubleSigners(fork.sides);
-    expect(guilt).toMatchObject({ power: 2, fault: 1, proven: true });
-    expect(guilt.members.map(({ id }) => id)).toEqual(["seat-1", "seat-2"]);
+    const doubleSigners = findDoubleSigners(fork.sides);
+    expect(doubleSigners).toMatchObject({ power: 2, fault: 1, proven: true });
+    expect(doubleSigners.members.map(({ id }) => id)).toEqual(["seat-1", "seat-2"]);
   });
 
   test("of different views proves nothing against a single member", async () => {

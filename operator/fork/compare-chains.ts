@@ -1,5 +1,6 @@
 /** Compares the proven final blocks of members with each other and with those of checkpoints. */
 
+import { tryParseJson } from "../kube/objects.ts";
 import type { TrustAnchor } from "../../protocol/ledger/proof.ts";
 import { type Finality, verifyFinality } from "../../protocol/ledger/proof-finality.ts";
 import { fetchText } from "../observe/samples/source.ts";
@@ -83,11 +84,9 @@ export function createHttpMember(name: string, url: string, signal: AbortSignal)
     async show(height) {
       const fetched = await fetchText(`${url}/final-block?height=${height}`, {}, signal);
       if (fetched.kind === "failed") return fetched;
-      try {
-        return { kind: "shown", document: JSON.parse(fetched.text) };
-      } catch {
-        return { kind: "failed", reason: "answers with something else than a final block" };
-      }
+      const document = tryParseJson(fetched.text);
+      if (document === undefined) return { kind: "failed", reason: "answers with something else than a final block" };
+      return { kind: "shown", document };
     },
   };
 }

@@ -1,18 +1,19 @@
-import { createServer } from "node:net";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { once } from "node:events";
+import { createServer, type AddressInfo } from "node:net";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { startWorkerServer } from "../../lib/testing/worker-server.ts";
 import { type ApiRequest, createApiClient } from "./api-client.ts";
-import { systemClock } from "./clock.ts";
+import { systemClock, sleep } from "./clock.ts";
 import { KubeConfig } from "./kube-config.ts";
 import { listPages } from "./list-pages.ts";
 import { configMaps, createFixture, type Fixture, putConfigMap } from "./testing/fixture.ts";
 import { createManualTime } from "./testing/manual-clock.ts";
 
-let world: Fixture;
+let fixture: Fixture;
 beforeEach(async () => {
-  world = await createFixture();
+  fixture = await createFixture();
 });
-afterEach(() => world[Symbol.asyncDispose]());
+afterEach(() => fixture[Symbol.asyncDispose]());
 
 const get = (signal: AbortSignal): ApiRequest => ({
   method: "GET",
@@ -35,18 +36,17 @@ test("a response that arrived while the event loop was stalled is not a timeout"
   config.loadFromClusterAndUser({ name: "test", server: server.url, skipTLSVerify: true }, { name: "tester" });
   const api = createApiClient({ config, clock: systemClock, userAgent: "test" });
   server.blockAtRequest(600);
-  expect(await api.request({ ...get(world.stop.signal), deadlineMs: 300 })).toMatchObject({ kind: "ok" });
+  expect(await api.request({ ...get(fixture.stop.signal), deadlineMs: 300 })).toMatchObject({ kind: "ok" });
   api.close();
   await server.close();
 });
 
 test("reports a host that refuses connections on every address", async () => {
   const listener = createServer().listen(0, "127.0.0.1");
-  await new Promise((resolve) => listener.once("listening", resolve));
-  const address = listener.address();
-  const port = typeof address === "object" ? address?.port : 0;
+  await once(listener, "listening");
+  const { port } = listener.address() as AddressInfo;
   await new Promise((resolve) => listener.close(resolve));
-  const answer = await clientOf(`http://localhost:${port}`).api.request(get(world.stop.signal));
+  const answer = await clientOf(`http://localhost:${port}`).api.request(get(fixture.stop.signal));
   expect(answer).toMatchObject({ kind: "failed", failure: { kind: "unreachable" } });
   expect(answer.kind === "failed" && answer.failure.message).toContain("ECONNREFUSED");
 });
@@ -58,27 +58,23 @@ test("loading credentials is bounded by the deadline", async () => {
     }
   }
   const { api, time } = clientOf("http://127.0.0.1:1", new Hanging());
-  const answer = api.request(get(world.stop.signal));
+  const answer = api.request(get(fixture.stop.signal));
   time.advance(5_000);
   expect(await answer).toMatchObject({ kind: "failed", failure: { kind: "timeout" } });
 });
 
 test("a server's Retry-After is capped", async () => {
-  world.server.inject("list", { kind: "status", status: 429, retryAfterSeconds: 1e12 });
-  const answer = await world.api.request(get(world.stop.signal));
+  fixture.server.inject("list", { kind: "status", status: 429, retryAfterSeconds: 1e12 });
+  const answer = await fixture.api.request(get(fixture.stop.signal));
   expect(answer).toMatchObject({ kind: "failed", failure: { status: 429, retryAfterMs: 300_000 } });
 });
 
 test("a long timer does not fire at once", async () => {
-  let fired = false;
-  const cancel = systemClock.after(1e12, () => {
-    fired = true;
-  });
-  const { promise, resolve } = Promise.withResolvers<void>();
-  systemClock.after(20, resolve);
-  await promise;
+  const onTimer = vi.fn();
+  const cancel = systemClock.after(1e12, onTimer);
+  await sleep(systemClock, 20, fixture.stop.signal);
   cancel();
-  expect(fired).toBe(false);
+  expect(onTimer).not.toHaveBeenCalled();
 });
 
 const page = (version: string, items: readonly unknown[], next = "") => ({
@@ -92,11 +88,11 @@ const item = (name: string) => ({ metadata: { name, namespace: "swarm", uid: nam
 function listFrom(pages: readonly ReturnType<typeof page>[]) {
   const left = [...pages];
   return listPages({
-    api: { ...world.api, request: async () => left.shift() ?? page("9", []) },
+    api: { ...fixture.api, request: async () => left.shift() ?? page("9", []) },
     selection: { kind: configMaps, namespace: "swarm" },
     pageSize: 1,
     deadlineMs: 1_000,
-    signal: world.stop.signal,
+    signal: fixture.stop.signal,
   });
 }
 
@@ -118,13 +114,9 @@ test("pages of one state are one list", async () => {
 });
 
 test("an oversized response is not read to its end", async () => {
-  putConfigMap(world, "large", { text: "x".repeat(5_000) });
-  const api = createApiClient({
-    config: world.server.config,
-    clock: systemClock,
-    userAgent: "small",
-    maxAnswerBytes: 1_000,
-  });
-  expect(await api.request(get(world.stop.signal))).toMatchObject({ kind: "failed", failure: { kind: "too-large" } });
+  putConfigMap(fixture, "large", { text: "x".repeat(5_000) });
+  const { config } = fixture.server;
+  const api = createApiClient({ config, clock: systemClock, userAgent: "small", maxAnswerBytes: 1_000 });
+  expect(await api.request(get(fixture.stop.signal))).toMatchObject({ kind: "failed", failure: { kind: "too-large" } });
   api.close();
 });

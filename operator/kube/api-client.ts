@@ -8,7 +8,7 @@ import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from
 import { Agent as HttpsAgent, request as httpsRequest, type RequestOptions } from "node:https";
 import type { KubeConfig } from "@kubernetes/client-node";
 import { type Clock, waitForAbort } from "./clock.ts";
-import { arrayAt, isRecord, type JsonRecord, numberAt, textAt } from "./objects.ts";
+import { arrayAt, isRecord, type JsonRecord, numberAt, textAt, tryParseJson } from "./objects.ts";
 import { readBounded, readBoundedLines } from "./response-reader.ts";
 
 /** Content type of a request body. */
@@ -130,9 +130,7 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
         ...auth.headers,
         accept: "application/json",
         "user-agent": userAgent,
-        ...(request.body === undefined
-          ? {}
-          : { "content-type": request.body.type, "content-length": Buffer.byteLength(body ?? "") }),
+        ...(request.body && { "content-type": request.body.type, "content-length": Buffer.byteLength(body ?? "") }),
       },
     });
     const abort = () => void call.destroy(new Error("stopped"));
@@ -149,38 +147,9 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
     return promise;
   }
 
-  /**
-   * Combines the caller's signal and the deadline into one signal for the socket; `why` reports which of them fired.
-   */
-  function createRequestDeadline(request: ApiRequest) {
-    const stop = new AbortController();
-    let timedOut = false;
-    const onAbort = () => stop.abort();
-    const cancel = clock.after(request.deadlineMs, () => {
-      timedOut = true;
-      stop.abort();
-    });
-    request.signal.addEventListener("abort", onAbort);
-    if (request.signal.aborted) stop.abort();
-    return {
-      stop,
-      cancelDeadline: cancel,
-      release() {
-        cancel();
-        request.signal.removeEventListener("abort", onAbort);
-      },
-      /** A socket that this client destroyed looks like a broken one, so the actual cause replaces the error found. */
-      why(found: ApiFailure): ApiFailure {
-        if (request.signal.aborted) return createFailure("aborted", "stopped");
-        if (timedOut) return createFailure("timeout", `no answer within ${request.deadlineMs} ms`);
-        return found;
-      },
-    };
-  }
-
   return {
     async request(request) {
-      const limits = createRequestDeadline(request);
+      const limits = createRequestDeadline(clock, request);
       try {
         const response = await open(request, limits.stop.signal);
         if ("kind" in response) return { kind: "failed", failure: limits.why(response) };
@@ -192,7 +161,7 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
     },
 
     async stream(request) {
-      const limits = createRequestDeadline(request);
+      const limits = createRequestDeadline(clock, request);
       const response = await open(request, limits.stop.signal);
       const refuse = (found: ApiFailure): StreamResponse => {
         const reason = limits.why(found);
@@ -254,6 +223,33 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
   }
 }
 
+/** Combines the caller's signal and the deadline into one signal for the socket; `why` reports which of them fired. */
+function createRequestDeadline(clock: Clock, request: ApiRequest) {
+  const stop = new AbortController();
+  let timedOut = false;
+  const onAbort = () => stop.abort();
+  const cancel = clock.after(request.deadlineMs, () => {
+    timedOut = true;
+    stop.abort();
+  });
+  request.signal.addEventListener("abort", onAbort);
+  if (request.signal.aborted) stop.abort();
+  return {
+    stop,
+    cancelDeadline: cancel,
+    release() {
+      cancel();
+      request.signal.removeEventListener("abort", onAbort);
+    },
+    /** A socket that this client destroyed looks like a broken one, so the actual cause replaces the error found. */
+    why(found: ApiFailure): ApiFailure {
+      if (request.signal.aborted) return createFailure("aborted", "stopped");
+      if (timedOut) return createFailure("timeout", `no answer within ${request.deadlineMs} ms`);
+      return found;
+    },
+  };
+}
+
 /** Builds the failure of a request that has no usable answer. */
 export function createFailure(kind: Exclude<ApiFailure["kind"], "refused">, message: string): ApiFailure {
   return { kind, status: 0, reason: "", message, causes: [], retryAfterMs: 0 };
@@ -301,14 +297,6 @@ async function readResponse(response: IncomingMessage, maxBytes: number): Promis
 function retryAfterOf(response: IncomingMessage): number {
   const seconds = Number(response.headers["retry-after"] ?? "0");
   return Number.isFinite(seconds) && seconds > 0 ? seconds * 1_000 : 0;
-}
-
-function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** Returns an error's message, or its code: a connection refused on every address of a host name has no message. */

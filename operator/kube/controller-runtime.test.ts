@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { ApiResponse } from "./api-client.ts";
-import { systemClock } from "./clock.ts";
+import { systemClock, waitForAbort } from "./clock.ts";
 import { type ControllerObservation, type ControllerOptions, type Run, runController } from "./controller-runtime.ts";
 import { createMetrics, type Metrics } from "./metrics.ts";
 import { keyOf } from "./objects.ts";
@@ -10,11 +10,11 @@ import { configMap, configMaps, createFixture, type Fixture, pathOfMap, putConfi
 import { until } from "./testing/until.ts";
 import type { RunResult } from "./work-queue.ts";
 
-let world: Fixture;
+let fixture: Fixture;
 beforeEach(async () => {
-  world = await createFixture();
+  fixture = await createFixture();
 });
-afterEach(() => world[Symbol.asyncDispose]());
+afterEach(() => fixture[Symbol.asyncDispose]());
 
 const lease = { resource: "coordination.k8s.io/v1/leases", namespace: "system", name: "operator" };
 const done: RunResult = { kind: "done" };
@@ -24,14 +24,14 @@ function start(name: string, reconcile: (run: Run) => Promise<RunResult>, option
   const metrics: Metrics = createMetrics();
   const observed: ControllerObservation[] = [];
   const controller = runController({
-    api: world.client(name),
+    api: fixture.client(name),
     clock: systemClock,
     random: Math.random,
     scope: { kind: "namespaces", namespaces: ["swarm"] },
     kinds: [{ kind: configMaps, keys: (object) => [keyOf(object)] }],
     reconcile,
     metrics,
-    signal: AbortSignal.any([stop.signal, world.stop.signal]),
+    signal: AbortSignal.any([stop.signal, fixture.stop.signal]),
     name: "example.org/operator",
     identity: name,
     lease: {
@@ -47,48 +47,51 @@ function start(name: string, reconcile: (run: Run) => Promise<RunResult>, option
   return { controller, stop, metrics, leads };
 }
 
+/** Builds a reconciler that only appends its keys to `seen`. */
+const recordKeys = (seen: string[]) => async (run: Run) => {
+  seen.push(run.key);
+  return done;
+};
+
 const holder = () =>
-  (world.server.objects.get(lease).body["spec"] as { readonly holderIdentity?: string }).holderIdentity;
+  (fixture.server.objects.get(lease).body["spec"] as { readonly holderIdentity?: string }).holderIdentity;
 
 test("reconciles every existing key, then changed ones, and writes under its own field manager", async () => {
-  putConfigMap(world, "a", { wish: "1" });
+  putConfigMap(fixture, "a", { desired: "1" });
   const { controller, stop } = start("ann", async ({ key, objects, writer }) => {
     const name = key.split("/")[1] ?? "";
-    const wish = objects.get(configMaps, key)?.["data"] as { readonly wish?: string } | undefined;
-    if (name.endsWith("-copy") || wish?.wish === undefined) return done;
-    const result = await writer.apply(configMaps, configMap(`${name}-copy`, { was: wish.wish }));
+    const desired = objects.get(configMaps, key)?.["data"] as { readonly desired?: string } | undefined;
+    if (name.endsWith("-copy") || desired?.desired === undefined) return done;
+    const result = await writer.apply(configMaps, configMap(`${name}-copy`, { was: desired.desired }));
     return result.kind === "applied" ? done : { kind: "retry" };
   });
-  const copyOf = (name: string) => world.server.objects.get(pathOfMap(`${name}-copy`)).body["data"];
+  const copyOf = (name: string) => fixture.server.objects.get(pathOfMap(`${name}-copy`)).body["data"];
   await until(() => (copyOf("a") as { readonly was?: string } | undefined)?.was === "1");
-  putConfigMap(world, "b", { wish: "2" });
-  putConfigMap(world, "a", { wish: "3" });
+  putConfigMap(fixture, "b", { desired: "2" });
+  putConfigMap(fixture, "a", { desired: "3" });
   await until(() => (copyOf("b") as { readonly was?: string } | undefined)?.was === "2");
   await until(() => (copyOf("a") as { readonly was?: string } | undefined)?.was === "3");
-  const applied = world.server.requests.filter(({ verb }) => verb === "patch");
+  const applied = fixture.server.requests.filter(({ verb }) => verb === "patch");
   expect(new Set(applied.map(({ query }) => query.get("fieldManager")))).toEqual(new Set(["example.org/operator"]));
   stop.abort();
   expect(await controller.done).toEqual({ kind: "stopped" });
 });
 
 test("a deleted namespace that can no longer be listed does not block the others", async () => {
-  putConfigMap(world, "a", {});
-  const api = world.client("ann");
+  putConfigMap(fixture, "a", {});
+  const api = fixture.client("ann");
   const causes = { reason: "Forbidden", message: "no right", causes: [], retryAfterMs: 0 };
   const forbidden: ApiResponse = { kind: "failed", failure: { kind: "refused", status: 403, ...causes } };
   const request: typeof api.request = async (asked) => (asked.path.includes("/gone/") ? forbidden : api.request(asked));
   const seen: string[] = [];
-  const work = async ({ key }: Run) => {
-    seen.push(key);
-    return done;
-  };
+  const work = recordKeys(seen);
   start("ann", work, { api: { ...api, request }, scope: { kind: "namespaces", namespaces: ["gone", "swarm"] } });
   await until(() => seen.length > 0);
   expect(seen).toEqual(["swarm/a"]);
 });
 
 test("shutdown lets a run finish as leader, then releases the lease", async () => {
-  putConfigMap(world, "a", {});
+  putConfigMap(fixture, "a", {});
   const { promise: begun, resolve: begin } = Promise.withResolvers<void>();
   const { promise: signalled, resolve: sendSignal } = Promise.withResolvers<void>();
   const results: string[] = [];
@@ -101,28 +104,25 @@ test("shutdown lets a run finish as leader, then releases the lease", async () =
   });
   await begun;
   ann.stop.abort();
-  putConfigMap(world, "b", {});
+  putConfigMap(fixture, "b", {});
   expect(holder()).toBe("ann");
   sendSignal();
   expect(await ann.controller.done).toEqual({ kind: "stopped" });
   expect(results).toEqual(["applied"]);
   expect(holder()).toBe("");
-  await until(() => world.server.watches() === 0);
+  await until(() => fixture.server.watches() === 0);
 });
 
 test("a follower is ready but idle, and reconciles existing objects once it leads", async () => {
-  putConfigMap(world, "a", {});
+  putConfigMap(fixture, "a", {});
   const seen: string[] = [];
   const ann = start("ann", async () => done);
   await until(ann.leads);
-  const bob = start("bob", async ({ key }) => {
-    seen.push(key);
-    return done;
-  });
+  const bob = start("bob", recordKeys(seen));
   await until(() => bob.controller.ready() === "");
-  putConfigMap(world, "b", {});
-  world.server.objects.remove(pathOfMap("a"), {});
-  await until(() => world.server.watches() === 2);
+  putConfigMap(fixture, "b", {});
+  fixture.server.objects.remove(pathOfMap("a"), {});
+  await until(() => fixture.server.watches() === 2);
   expect((await bob.metrics.scrape()).text).toContain("operator_queue_depth 0");
   expect(seen).toEqual([]);
   ann.stop.abort();
@@ -132,37 +132,35 @@ test("a follower is ready but idle, and reconciles existing objects once it lead
 });
 
 test("after losing the lease the controller sends nothing more and aborts its runs", async () => {
-  putConfigMap(world, "a", {});
+  putConfigMap(fixture, "a", {});
   const results: string[] = [];
   const ann = start("ann", async ({ signal, writer }) => {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    signal.addEventListener("abort", () => resolve(), { once: true });
-    await promise;
+    await waitForAbort(signal);
     results.push((await writer.create(configMaps, configMap("too-late"))).kind);
     return done;
   });
   await until(ann.leads);
-  world.server.objects.merge(lease, { spec: { holderIdentity: "eve" } }, "eve");
+  fixture.server.objects.merge(lease, { spec: { holderIdentity: "eve" } }, "eve");
   await until(() => results.length === 1);
   expect(results).toEqual(["unavailable"]);
-  expect(world.server.objects.get(pathOfMap("too-late")).status).toBe(404);
+  expect(fixture.server.objects.get(pathOfMap("too-late")).status).toBe(404);
 });
 
 test("a run that ignores the loss of leadership makes the controller stuck", async () => {
-  putConfigMap(world, "a", {});
+  putConfigMap(fixture, "a", {});
   const { promise: begun, resolve: begin } = Promise.withResolvers<void>();
   const ann = start("ann", () => {
     begin();
     return new Promise<RunResult>(() => {});
   });
   await begun;
-  world.server.objects.merge(lease, { spec: { holderIdentity: "eve" } }, "eve");
+  fixture.server.objects.merge(lease, { spec: { holderIdentity: "eve" } }, "eve");
   expect(await ann.controller.done).toEqual({ kind: "stuck" });
   expect(holder()).toBe("eve");
 });
 
 test("an exception ends the controller, and the probes say why", async () => {
-  putConfigMap(world, "a", {});
+  putConfigMap(fixture, "a", {});
   const { controller, metrics, leads } = start("ann", async () => {
     throw new Error("a bug");
   });
@@ -185,22 +183,15 @@ test("an exception ends the controller, and the probes say why", async () => {
 });
 
 test("goes on while the server fails in every way", async () => {
-  const seen = new Set<string>();
-  const ann = start(
-    "ann",
-    async ({ key }) => {
-      seen.add(key);
-      return done;
-    },
-    { tuning: { backoff: { initialMs: 2, maxMs: 10, floorMs: 1 } } },
-  );
+  const seen: string[] = [];
+  const ann = start("ann", recordKeys(seen), { tuning: { backoff: { initialMs: 2, maxMs: 10, floorMs: 1 } } });
   await until(ann.leads);
   for (const [i, fault] of (["reset", "garbled", "cut", "end"] as const).entries()) {
-    world.server.inject("watch", fault === "reset" ? { kind: fault } : { kind: fault, afterLines: 0 });
-    world.server.inject("list", { kind: "status", status: 503 });
-    world.server.dropWatches();
-    putConfigMap(world, `map-${i}`, {});
-    await until(() => seen.has(`swarm/map-${i}`));
+    fixture.server.inject("watch", fault === "reset" ? { kind: fault } : { kind: fault, afterLines: 0 });
+    fixture.server.inject("list", { kind: "status", status: 503 });
+    fixture.server.dropWatches();
+    putConfigMap(fixture, `map-${i}`, {});
+    await until(() => seen.includes(`swarm/map-${i}`));
   }
   expect(ann.controller.alive()).toBe("");
 });

@@ -3,15 +3,13 @@
  * `reconcile` for each key. When its signal is aborted, running work may finish within `graceMs`; then the lease is
  * released.
  */
-import type { ApiClient } from "./api-client.ts";
-import { type Clock, sleep, waitForAbort } from "./clock.ts";
+import { sleep, waitForAbort } from "./clock.ts";
 import { createEventRecorder, type EventRecorder } from "./event-recorder.ts";
-import { type Informers, type ObjectCache, startInformers, type WatchedKind } from "./informers.ts";
+import { type Informers, type ObjectCache, startInformers, type InformerOptions } from "./informers.ts";
 import { type ElectionEvent, type ElectionTimes, type Leadership, runElection } from "./leader-election.ts";
-import type { ListWatchTuning, Observation } from "./list-watch.ts";
+import type { Observation } from "./list-watch.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Kind, ObjectKey } from "./objects.ts";
-import type { Scope } from "./scope.ts";
 import { createWorkQueue, type QueueLimits, type RunResult, type WorkQueue } from "./work-queue.ts";
 import { createWriter, type Writer } from "./writer.ts";
 
@@ -25,19 +23,13 @@ export interface Run {
   readonly signal: AbortSignal;
 }
 
-export interface ControllerOptions {
-  readonly api: ApiClient;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly scope: Scope;
-  readonly kinds: readonly WatchedKind[];
+export interface ControllerOptions extends Omit<InformerOptions, "onKey" | "onObservation"> {
   /**
    * Reconciles the object of a key, whatever has changed (level-triggered). An exception is a bug and ends the
    * controller.
    */
   readonly reconcile: (run: Run) => Promise<RunResult>;
   readonly metrics: Metrics;
-  readonly signal: AbortSignal;
   /** Name used as field manager and as reporting controller, e.g. `validatorswarm.io/operator`. */
   readonly name: string;
   /** Unique name of this process as holder of the lease, never used before. */
@@ -51,7 +43,6 @@ export interface ControllerOptions {
    * period.
    */
   readonly graceMs?: number;
-  readonly tuning?: Partial<ListWatchTuning>;
   readonly limits?: Partial<QueueLimits>;
   readonly onObservation?: (observation: ControllerObservation) => void;
   /** Called before each scrape, for metrics that are read from the objects. */
@@ -149,9 +140,7 @@ export function runController(options: ControllerOptions): Controller {
       api,
       clock,
       random,
-      namespace: options.lease.namespace,
-      name: options.lease.name,
-      ...(options.lease.times ? { times: options.lease.times } : {}),
+      ...options.lease,
       identity: options.identity,
       signal: halt.signal,
       lead,

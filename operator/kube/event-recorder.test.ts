@@ -5,24 +5,24 @@ import { configMaps, createFixture, type Fixture, pathOfMap, putConfigMap } from
 import { createManualTime, type ManualTime, type TestClock } from "./testing/manual-clock.ts";
 import { until } from "./testing/until.ts";
 
-let world: Fixture;
+let fixture: Fixture;
 let time: ManualTime;
 let clock: TestClock;
 beforeEach(async () => {
-  world = await createFixture();
+  fixture = await createFixture();
   time = createManualTime();
   clock = time.clock();
 });
-afterEach(() => world[Symbol.asyncDispose]());
+afterEach(() => fixture[Symbol.asyncDispose]());
 
 const report: Report = { type: "Normal", reason: "PodCreated", action: "CreatePod", note: "the pod was created" };
 
 function create(limits: Partial<EventLimits> = {}): EventRecorder {
   let ids = 0;
   return createEventRecorder({
-    api: world.client("test", clock),
+    api: fixture.client("test", clock),
     clock,
-    signal: world.stop.signal,
+    signal: fixture.stop.signal,
     controller: "example.org/operator",
     instance: "ann",
     uniqueId: () => `id${++ids}`,
@@ -31,13 +31,13 @@ function create(limits: Partial<EventLimits> = {}): EventRecorder {
 }
 
 function object(name: string): StoredObject {
-  putConfigMap(world, name, {});
-  const stored = readObject(configMaps, world.server.objects.get(pathOfMap(name)).body);
+  putConfigMap(fixture, name, {});
+  const stored = readObject(configMaps, fixture.server.objects.get(pathOfMap(name)).body);
   if (!stored) throw new Error("no object");
   return stored;
 }
 
-const stored = () => world.server.objects.list("events.k8s.io/v1/events", "swarm");
+const stored = () => fixture.server.objects.list("events.k8s.io/v1/events", "swarm");
 const seriesOf = (at: number) => stored()[at]?.["series"] as { readonly count: number } | undefined;
 
 test("records the reporter, the message and the object", async () => {
@@ -86,7 +86,7 @@ test("a series continues after the server has deleted its Event", async () => {
   const about = object("a");
   events.report(about, report);
   await events.flush();
-  world.server.objects.remove({ resource: "events.k8s.io/v1/events", namespace: "swarm", name: "a.id1" }, {});
+  fixture.server.objects.remove({ resource: "events.k8s.io/v1/events", namespace: "swarm", name: "a.id1" }, {});
   events.report(about, report);
   await events.flush();
   expect(stored()).toMatchObject([{ metadata: { name: "a.id1" }, series: { count: 2 } }]);
@@ -116,10 +116,10 @@ test("requests are rate-limited and the queue is bounded", async () => {
 
 test("a rejection or a shutdown drops reports without failing the caller", async () => {
   const events = create();
-  world.server.inject("create", { kind: "status", status: 403 });
+  fixture.server.inject("create", { kind: "status", status: 403 });
   events.report(object("a"), report);
   await events.flush();
-  world.stop.abort();
+  fixture.stop.abort();
   events.report(object("b"), report);
   await events.flush();
   expect(events.dropped()).toBe(2);

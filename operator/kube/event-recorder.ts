@@ -5,7 +5,7 @@
  */
 import type { EventsV1Event } from "@kubernetes/client-node";
 import { createCache } from "../../lib/cache.ts";
-import type { ApiClient } from "./api-client.ts";
+import type { ApiClient, ContentType } from "./api-client.ts";
 import { type Clock, sleep } from "./clock.ts";
 import { events } from "./kinds.ts";
 import { microTime } from "./lease.ts";
@@ -24,7 +24,6 @@ export interface Report {
 }
 
 export interface EventRecorder {
-  /** Reports something about an object. */
   readonly report: (regarding: StoredObject, report: Report) => void;
   /** Resolves when every report so far has been sent or dropped. */
   readonly flush: () => Promise<void>;
@@ -138,16 +137,8 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
         resourceVersion,
       },
     });
-    return {
-      name: eventName,
-      namespace,
-      body,
-      count: 1,
-      lastAt: now,
-      lastWall: clock.wall(),
-      writtenAt: now,
-      pending: false,
-    };
+    const times = { lastAt: now, lastWall: clock.wall(), writtenAt: now };
+    return { name: eventName, namespace, body, count: 1, ...times, pending: false };
   }
 
   /** Schedules a write of the series' count: at once for the first repetition, then at most every `seriesMs`. */
@@ -181,12 +172,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
     else if (answer.kind === "failed") dropped++;
   }
 
-  function request(
-    method: "POST" | "PATCH",
-    path: string,
-    type: "application/json" | "application/merge-patch+json",
-    value: unknown,
-  ) {
+  function request(method: "POST" | "PATCH", path: string, type: ContentType, value: unknown) {
     return api.request({ method, path, body: { type, value }, signal, deadlineMs: 10_000 });
   }
 

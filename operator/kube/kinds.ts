@@ -1,20 +1,10 @@
-/** Resource types that the operator, its tools and its test worlds read and write. */
+/** Resource types that the operator, its tools and the devnet read and write. */
 import type { Kind } from "./objects.ts";
 
-const core = (plural: string, kind: string, namespaced = true): Kind => ({
-  group: "",
-  version: "v1",
-  plural,
-  kind,
-  namespaced,
-});
-const grouped = (group: string, version: string, plural: string, kind: string): Kind => ({
-  group,
-  version,
-  plural,
-  kind,
-  namespaced: true,
-});
+function grouped(group: string, version: string, plural: string, kind: string, namespaced = true): Kind {
+  return { group, version, plural, kind, namespaced };
+}
+const core = (plural: string, kind: string, namespaced = true) => grouped("", "v1", plural, kind, namespaced);
 
 export const pods: Kind = core("pods", "Pod");
 export const persistentVolumeClaims: Kind = core("persistentvolumeclaims", "PersistentVolumeClaim");

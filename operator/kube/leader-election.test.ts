@@ -6,15 +6,15 @@ import { createFixture, type Fixture } from "./testing/fixture.ts";
 
 const lease = { resource: "coordination.k8s.io/v1/leases", namespace: "system", name: "operator" };
 
-let world: Fixture;
+let fixture: Fixture;
 let election: Election;
 beforeEach(async () => {
-  world = await createFixture();
-  election = createElection(world);
+  fixture = await createFixture();
+  election = createElection(fixture);
 });
-afterEach(() => world[Symbol.asyncDispose]());
+afterEach(() => fixture[Symbol.asyncDispose]());
 
-const specOf = () => world.server.objects.get(lease).body["spec"] as Readonly<Record<string, unknown>>;
+const specOf = () => fixture.server.objects.get(lease).body["spec"] as Readonly<Record<string, unknown>>;
 
 describe("a term", () => {
   test("goes on as long as renewals are confirmed, and others follow", async () => {
@@ -41,7 +41,7 @@ describe("a term", () => {
   test.each(["stall", "lost-answer", "reset"] as const)("survives one renewal with %s", async (kind) => {
     const ann = election.add({ name: "ann" });
     await election.pass(250);
-    world.server.inject("update", kind === "stall" ? { kind, afterLines: 0 } : { kind });
+    fixture.server.inject("update", kind === "stall" ? { kind, afterLines: 0 } : { kind });
     await election.pass(60_000, () => expect(election.acting()).toEqual(["ann"]));
     expect(ann.events.filter(({ kind }) => kind === "stopped")).toEqual([]);
     expect(ann.events.filter(({ kind }) => kind === "failed")).toHaveLength(1);
@@ -52,20 +52,20 @@ describe("a term", () => {
     await election.pass(250);
     const bob = election.add({ name: "bob" });
     await election.pass(5_000);
-    world.server.partition("ann");
-    let alone = 0;
+    fixture.server.partition("ann");
+    let leaderlessSteps = 0;
     await election.pass(30_000, () => {
       expect(election.acting().length).toBeLessThanOrEqual(1);
-      if (election.acting().length === 0) alone++;
+      if (election.acting().length === 0) leaderlessSteps++;
     });
-    expect(alone).toBeGreaterThan(0);
+    expect(leaderlessSteps).toBeGreaterThan(0);
     expect(ann.events).toContainEqual({ kind: "stopped", why: "deadline" });
     expect(bob.acting()).toBe(true);
   });
 
   test.each([
-    ["is taken by force", () => void world.server.objects.merge(lease, { spec: { holderIdentity: "eve" } }, "eve")],
-    ["is deleted", () => void world.server.objects.remove(lease, {})],
+    ["is taken by force", () => void fixture.server.objects.merge(lease, { spec: { holderIdentity: "eve" } }, "eve")],
+    ["is deleted", () => void fixture.server.objects.remove(lease, {})],
   ])("ends when the lease %s", async (_, act) => {
     const ann = election.add({ name: "ann" });
     await election.pass(3_000);
@@ -86,11 +86,11 @@ describe("a term", () => {
   test("mayAct returns false once leadership is lost", async () => {
     const ann = election.add({ name: "ann" });
     await election.pass(250);
-    const right = ann.leadership();
-    expect(right?.mayAct()).toBe(true);
-    world.server.partition("ann");
-    await election.pass(12_000, () => expect(right?.mayAct() && right.signal.aborted).not.toBe(true));
-    expect(right?.mayAct()).toBe(false);
+    const leadership = ann.leadership();
+    expect(leadership?.mayAct()).toBe(true);
+    fixture.server.partition("ann");
+    await election.pass(12_000, () => expect(leadership?.mayAct() && leadership.signal.aborted).not.toBe(true));
+    expect(leadership?.mayAct()).toBe(false);
   });
 });
 
@@ -99,7 +99,7 @@ test("no candidate acquires a deleted lease while its holder is still acting", a
   await election.pass(250);
   election.add({ name: "bob" });
   await election.pass(5_000);
-  world.server.objects.remove(lease, {});
+  fixture.server.objects.remove(lease, {});
   await election.pass(20_000, () => expect(election.acting().length).toBeLessThanOrEqual(1));
   expect(election.acting()).toHaveLength(1);
 });
@@ -108,7 +108,7 @@ test("a candidate waits as long as the holder asked for", async () => {
   election.add({ name: "ann", times: { leaseDurationMs: 40_000 } });
   await election.pass(250);
   election.add({ name: "bob" });
-  world.server.partition("ann");
+  fixture.server.partition("ann");
   await election.pass(38_000);
   expect(specOf()).toMatchObject({ holderIdentity: "ann" });
   await election.pass(8_000);
@@ -145,14 +145,14 @@ test("two never act at a time, and one does soon after the last disturbance", as
     fc.asyncProperty(
       fc.tuple(skewed, skewed, skewed),
       fc.array(fc.tuple(disturbance, fc.oneof(fc.nat(3_000), fc.nat(25_000))), { maxLength: 12 }),
-      async (skews, story) => {
+      async (skews, schedule) => {
         await using here = await createFixture();
         const vote = createElection(here);
         const stopped = new Set<string>();
         const names = ["ann", "bob", "cyd"];
         const all = names.map((name, i) => vote.add({ name, skew: skews[i] ?? {}, endsAfterMs: 1_500 }));
-        const look = () => expect(vote.acting().length).toBeLessThanOrEqual(1);
-        for (const [drawn, ms] of story) {
+        const expectOneLeaderAtMost = () => expect(vote.acting().length).toBeLessThanOrEqual(1);
+        for (const [drawn, ms] of schedule) {
           const leader = vote.acting()[0] ?? "ann";
           const one = "agent" in drawn && drawn.agent === "leader" ? { ...drawn, agent: leader } : drawn;
           if (one.kind === "partition") here.server.partition(one.agent);
@@ -169,14 +169,14 @@ test("two never act at a time, and one does soon after the last disturbance", as
             stopped.add(one.agent);
             all.find(({ name }) => name === one.agent)?.stop();
           }
-          await vote.pass(ms, look);
+          await vote.pass(ms, expectOneLeaderAtMost);
         }
         here.server.clearFaults();
         for (const name of names) here.server.heal(name);
-        await vote.pass(40_000, look);
+        await vote.pass(40_000, expectOneLeaderAtMost);
         expect(vote.acting()).toHaveLength(1);
         for (const one of all) one.stop();
-        await vote.pass(4_000, look);
+        await vote.pass(4_000, expectOneLeaderAtMost);
         await Promise.all(all.map(({ end }) => end));
       },
     ),

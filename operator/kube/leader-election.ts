@@ -165,11 +165,11 @@ export async function runElection(options: ElectionOptions): Promise<ElectionEnd
       cancelDeadline();
       cancelDeadline = clock.after(Math.max(0, remainingMs()), () => lose("deadline"));
     };
-    const onShutdown = () => lose("released");
+    const stepDown = () => lose("released");
     const renew = async (): Promise<LeaseWrite["kind"]> => {
       const sentAt = readClock(clock);
       const renewed = { durationMs: times.leaseDurationMs, renewTime: microTime(clock.wall()) };
-      const written = await write({ ...claimOf(lease), ...renewed }, lease, requestMs, termController.signal);
+      const written = await write({ ...lease, ...renewed }, lease, requestMs, termController.signal);
       if (written.kind === "written") {
         lease = written.lease;
         confirmed = sentAt;
@@ -178,8 +178,8 @@ export async function runElection(options: ElectionOptions): Promise<ElectionEnd
       return written.kind;
     };
     armDeadline();
-    signal.addEventListener("abort", onShutdown);
-    if (signal.aborted) onShutdown();
+    signal.addEventListener("abort", stepDown);
+    if (signal.aborted) stepDown();
     onEvent({ kind: "leading", transitions: won.transitions });
     const leading = lead({
       signal: termController.signal,
@@ -187,10 +187,7 @@ export async function runElection(options: ElectionOptions): Promise<ElectionEnd
       transitions: won.transitions,
     });
     // When `lead` ends early, the term ends too. An exception of `lead` is rethrown below.
-    leading.then(
-      () => lose("released"),
-      () => lose("released"),
-    );
+    leading.then(stepDown, stepDown);
 
     while (!termController.signal.aborted) {
       await sleep(clock, times.retryMs, termController.signal);
@@ -206,9 +203,9 @@ export async function runElection(options: ElectionOptions): Promise<ElectionEnd
       }
     }
     cancelDeadline();
-    signal.removeEventListener("abort", onShutdown);
+    signal.removeEventListener("abort", stepDown);
 
-    const ended = await endsWithin(leading, times.stopMs);
+    const ended = await endsWithin(clock, leading, times.stopMs);
     onEvent({ kind: "stopped", why });
     if (!ended) return { kind: "stuck" };
     await leading;
@@ -218,27 +215,12 @@ export async function runElection(options: ElectionOptions): Promise<ElectionEnd
     return { kind: "stopped" };
   }
 
-  async function endsWithin(leading: Promise<void>, milliseconds: number): Promise<boolean> {
-    const late = new AbortController();
-    const ended = leading.then(
-      () => true,
-      () => true,
-    );
-    const result = await Promise.race([ended, sleep(clock, milliseconds, late.signal).then(() => false)]);
-    late.abort();
-    return result;
-  }
-
   /** Gives the lease up. When this fails, the others wait until it expires. */
   async function release(lease: Lease): Promise<void> {
     const stop = new AbortController().signal;
+    const vacant = { holder: "", durationMs: 1_000 };
     const giveUp = (over: Lease) =>
-      write(
-        { ...claimOf(over), holder: "", durationMs: 1_000, renewTime: microTime(clock.wall()) },
-        over,
-        times.stopMs,
-        stop,
-      );
+      write({ ...over, ...vacant, renewTime: microTime(clock.wall()) }, over, times.stopMs, stop);
     if ((await giveUp(lease)).kind !== "conflict") return;
     // A renewal that the shutdown interrupted may have been written all the same.
     const read = await readNow(stop);
@@ -278,6 +260,14 @@ export async function runElection(options: ElectionOptions): Promise<ElectionEnd
   }
 }
 
+async function endsWithin(clock: Clock, leading: Promise<void>, milliseconds: number): Promise<boolean> {
+  const late = new AbortController();
+  const ended = Promise.allSettled([leading]).then(() => true);
+  const result = await Promise.race([ended, sleep(clock, milliseconds, late.signal).then(() => false)]);
+  late.abort();
+  return result;
+}
+
 type LeaseRead = { readonly kind: "read"; readonly lease: Lease | undefined } | { readonly kind: "failed" };
 type LeaseWrite = { readonly kind: "written"; readonly lease: Lease } | { readonly kind: "conflict" | "failed" };
 
@@ -304,8 +294,4 @@ function elapsedMs(clock: Clock, since: ClockReading): number {
 
 function sameState(a: Lease, b: Lease): boolean {
   return a.holder === b.holder && a.renewTime === b.renewTime && a.transitions === b.transitions;
-}
-
-function claimOf({ holder, durationMs, transitions, acquireTime, renewTime }: Lease): LeaseClaim {
-  return { holder, durationMs, transitions, acquireTime, renewTime };
 }

@@ -33,14 +33,8 @@ export function readLease(value: unknown): Lease | undefined {
   };
 }
 
-export interface LeaseClaim {
-  /** Identity of the new holder; "" gives the lease up. */
-  readonly holder: string;
-  readonly durationMs: number;
-  readonly transitions: number;
-  readonly acquireTime: string;
-  readonly renewTime: string;
-}
+/** The fields that a candidate writes; the holder "" releases the lease. */
+export type LeaseClaim = Omit<Lease, "object">;
 
 /**
  * Builds the Lease object to write. With `over`, it replaces exactly that state and keeps its labels and annotations;

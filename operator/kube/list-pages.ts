@@ -60,35 +60,26 @@ export async function listPages({ api, selection, pageSize, deadlineMs, signal }
     if (answer.kind === "failed") return { ...answer, pages };
     const { body } = answer;
     const metadata = isRecord(body["metadata"]) ? body["metadata"] : {};
-    const failed = (message: string): ListResult => ({
-      kind: "failed",
-      failure: createFailure("malformed", message),
-      pages,
-    });
     const versionHere = textAt(metadata, "resourceVersion");
-    if (!Array.isArray(body["items"]) || versionHere === "") return failed("the response is not a list");
+    if (!Array.isArray(body["items"]) || versionHere === "") return malformed(pages, "the response is not a list");
     version ??= versionHere;
     if (version !== versionHere) {
       const message = `a page of the state at ${versionHere} in a list of the state at ${version}`;
-      return {
-        kind: "failed",
-        failure: { ...createFailure("malformed", message), status: 410, reason: "Expired" },
-        pages,
-      };
+      return malformed(pages, message, { status: 410, reason: "Expired" });
     }
     for (const item of arrayAt(body, "items")) {
       const object = readObject(kind, item);
-      if (!object) return failed("a list item is not an object");
+      if (!object) return malformed(pages, "a list item is not an object");
       objects.push(object);
     }
     const next = textAt(metadata, "continue") || undefined;
     if (next === undefined) return { kind: "listed", objects, resourceVersion: version, pages };
-    if (next === token) return failed("the list repeats its continue token");
+    if (next === token) return malformed(pages, "the list repeats its continue token");
     token = next;
   }
-  return {
-    kind: "failed",
-    failure: createFailure("malformed", `a list of more than ${maxPages} pages`),
-    pages: maxPages,
-  };
+  return malformed(maxPages, `a list of more than ${maxPages} pages`);
+}
+
+function malformed(pages: number, message: string, details?: Pick<ApiFailure, "status" | "reason">): ListResult {
+  return { kind: "failed", failure: { ...createFailure("malformed", message), ...details }, pages };
 }

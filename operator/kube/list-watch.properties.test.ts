@@ -37,29 +37,16 @@ const fault: fc.Arbitrary<Fault> = fc.oneof(
     .map(([n, status]): Fault => ({ kind: "error-event", afterLines: n, status, reason: "" })),
   fc.constant<Fault>({ kind: "repeat" }),
 );
+const write = fc.record({
+  kind: fc.constantFrom("put", "remove"),
+  name: fc.constantFrom(...names),
+  value: fc.string(),
+});
+const verb = fc.constantFrom<Verb>("list", "watch", "watch");
 const step: fc.Arbitrary<Step> = fc.oneof(
-  {
-    weight: 6,
-    arbitrary: fc.record({
-      kind: fc.constantFrom("put" as const, "remove" as const),
-      name: fc.constantFrom(...names),
-      value: fc.string(),
-    }),
-  },
-  {
-    weight: 4,
-    arbitrary: fc.record({
-      kind: fc.constant("fault" as const),
-      verb: fc.constantFrom<Verb>("list", "watch", "watch"),
-      fault,
-    }),
-  },
-  {
-    weight: 3,
-    arbitrary: fc.record({
-      kind: fc.constantFrom("bookmark" as const, "compact" as const, "drop" as const, "catch-up" as const),
-    }),
-  },
+  { weight: 6, arbitrary: write },
+  { weight: 4, arbitrary: fc.record({ kind: fc.constant("fault" as const), verb, fault }) },
+  { weight: 3, arbitrary: fc.record({ kind: fc.constantFrom("bookmark", "compact", "drop", "catch-up") }) },
   { weight: 1, arbitrary: fc.constant<Step>({ kind: "refresh" }) },
 );
 
@@ -71,15 +58,15 @@ const idleMs = 60;
 test("the store ends equal to the server, changes lead from state to state, requests are bounded", async () => {
   await fc.assert(
     fc.asyncProperty(fc.boolean(), fc.array(paced, { minLength: 1, maxLength: 25 }), async (warm, steps) => {
-      await using world = await createFixture({ maxLineBytes: 10_000 });
+      await using fixture = await createFixture({ maxLineBytes: 10_000 });
       const startedAt = performance.now();
       const replica = new Map<string, StoredObject>();
       const listWatch = startListWatch({
-        api: world.api,
+        api: fixture.api,
         selection: { kind: configMaps, namespace: "swarm" },
         clock: systemClock,
         random: Math.random,
-        signal: world.stop.signal,
+        signal: fixture.stop.signal,
         onChange: (change) => follow(replica, change),
         tuning: {
           backoff: { initialMs: 2, maxMs: 8, floorMs: 1 },
@@ -92,22 +79,22 @@ test("the store ends equal to the server, changes lead from state to state, requ
       if (warm) await listWatch.synced;
       for (const { one, turns } of steps) {
         if (one.kind === "refresh") void listWatch.refresh();
-        else await perform(world, one, () => listWatch.store.list());
+        else await perform(fixture, one, () => listWatch.store.list());
         for (let i = 0; i < turns; i++) await setImmediate();
       }
-      world.server.clearFaults();
+      fixture.server.clearFaults();
       // Once this last object has arrived, everything before it has arrived too.
-      putConfigMap(world, "last", { word: "end" });
+      putConfigMap(fixture, "last", { word: "end" });
       // An exception of `follow` ends the loop, so the test fails with it instead of waiting forever.
-      await Promise.race([until(() => sameObjects(listWatch.store.list(), world)), listWatch.done]);
+      await Promise.race([until(() => sameObjects(listWatch.store.list(), fixture)), listWatch.done]);
       expect([...replica.values()].map(versionOf).sort()).toEqual(listWatch.store.list().map(versionOf).sort());
 
       const disturbances = steps.filter(({ one }) => one.kind !== "put" && one.kind !== "remove").length;
       const silences = Math.ceil((performance.now() - startedAt) / idleMs);
       // Each fault costs its own request, the list it may cause (four pages of two objects, twice if the state was
       // forgotten) and a new watch.
-      expect(world.server.requests.length).toBeLessThanOrEqual(10 + 10 * disturbances + 2 * silences);
-      world.stop.abort();
+      expect(fixture.server.requests.length).toBeLessThanOrEqual(10 + 10 * disturbances + 2 * silences);
+      fixture.stop.abort();
       await listWatch.done;
     }),
     { numRuns: Number(process.env["FUZZ_RUNS"] ?? 60) },
@@ -115,25 +102,25 @@ test("the store ends equal to the server, changes lead from state to state, requ
 });
 
 async function perform(
-  world: Fixture,
+  fixture: Fixture,
   one: Exclude<Step, { kind: "refresh" }>,
   seen: () => readonly StoredObject[],
 ): Promise<void> {
   switch (one.kind) {
     case "put":
-      return putConfigMap(world, one.name, { value: one.value });
+      return putConfigMap(fixture, one.name, { value: one.value });
     case "remove":
-      return void world.server.objects.remove(pathOfMap(one.name), {});
+      return void fixture.server.objects.remove(pathOfMap(one.name), {});
     case "fault":
-      return world.server.inject(one.verb, one.fault);
+      return fixture.server.inject(one.verb, one.fault);
     case "bookmark":
-      return world.server.bookmark();
+      return fixture.server.bookmark();
     case "compact":
-      return world.server.objects.compact();
+      return fixture.server.objects.compact();
     case "drop":
-      return world.server.dropWatches();
+      return fixture.server.dropWatches();
     case "catch-up":
-      return until(() => sameObjects(seen(), world));
+      return until(() => sameObjects(seen(), fixture));
   }
 }
 

@@ -3,7 +3,7 @@
  * watch after interruptions, and lists again when the server no longer has the changes in between. It runs until its
  * signal is aborted, whatever the server does, and limits its rate of requests.
  */
-import type { ApiClient, ApiFailure } from "./api-client.ts";
+import { type ApiClient, type ApiFailure, createFailure } from "./api-client.ts";
 import { type Backoff, backoffDelay, defaultBackoff } from "./backoff.ts";
 import { type Clock, sleep } from "./clock.ts";
 import { listPages, type Selection } from "./list-pages.ts";
@@ -146,7 +146,7 @@ export function startListWatch(options: ListWatchOptions): ListWatch {
       api,
       selection,
       resourceVersion: from,
-      serverTimeoutSeconds: Math.round(tuning.watchSeconds * (1 + random())),
+      timeoutSeconds: Math.round(tuning.watchSeconds * (1 + random())),
       idleMs: tuning.idleMs,
       deadlineMs: tuning.deadlineMs,
       signal: eitherSignal(),
@@ -162,7 +162,7 @@ export function startListWatch(options: ListWatchOptions): ListWatch {
       case "ended":
         onObservation({ kind: "watch-ended" });
         // A server that ends every watch at once must not be asked in a busy loop.
-        if (!healthy) await failWatch({ ...emptyFailure, message: "the watch ended at once" });
+        if (!healthy) await failWatch(createFailure("malformed", "the watch ended at once"));
         return;
       case "expired":
         position = undefined;
@@ -217,8 +217,6 @@ export function startListWatch(options: ListWatchOptions): ListWatch {
     },
   };
 }
-
-const emptyFailure = { kind: "malformed", status: 0, reason: "", causes: [], retryAfterMs: 0 } as const;
 
 /**
  * Returns whether a resourceVersion is older than another one of the same collection. With etcd these are growing

@@ -62,8 +62,11 @@ export interface StoredObject extends KubeObject {
 /** `namespace/name`, or `name` for cluster-scoped objects; the key of stores and queues. */
 export type ObjectKey = string;
 
+export const objectKey = (namespace: string | undefined, name: string): ObjectKey =>
+  namespace === undefined ? name : `${namespace}/${name}`;
+
 export function keyOf({ metadata }: { readonly metadata: Pick<ObjectMeta, "name" | "namespace"> }): ObjectKey {
-  return metadata.namespace === undefined ? metadata.name : `${metadata.namespace}/${metadata.name}`;
+  return objectKey(metadata.namespace, metadata.name);
 }
 
 export function apiVersionOf({ group, version }: Kind): string {
@@ -83,6 +86,15 @@ export function pathOf(kind: Kind, namespace?: string, name?: string, subresourc
     ...(subresource === undefined ? [] : [subresource]),
   ];
   return parts.join("/");
+}
+
+/** Parses JSON; undefined when the text is malformed. */
+export function tryParseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
 }
 
 export function isRecord(value: unknown): value is JsonRecord {

@@ -4,26 +4,20 @@ import type { StoredObject } from "./objects.ts";
 import { createParentIndex } from "./parent-index.ts";
 import { createStore } from "./store.ts";
 
-const part = ({ metadata }: StoredObject) => metadata.labels?.["whole"];
+const part = ({ metadata }: StoredObject) => metadata.labels?.["parent"];
 
 const anObject = fc
   .record({
     name: fc.constantFrom("a", "b", "c", "d"),
     uid: fc.constantFrom("1", "2"),
-    whole: fc.constantFrom("x", "y", undefined),
+    parent: fc.constantFrom("x", "y", undefined),
     version: fc.integer({ min: 1, max: 9 }),
   })
   .map(
-    ({ name, uid, whole, version }): StoredObject => ({
+    ({ name, uid, parent, version }): StoredObject => ({
       apiVersion: "v1",
       kind: "ConfigMap",
-      metadata: {
-        name,
-        namespace: "swarm",
-        uid,
-        resourceVersion: String(version),
-        ...(whole === undefined ? {} : { labels: { whole } }),
-      },
+      metadata: { name, namespace: "swarm", uid, resourceVersion: `${version}`, ...(parent && { labels: { parent } }) },
     }),
   );
 
@@ -39,18 +33,14 @@ test("after any sequence of changes, the index equals a scan of the collection",
   fc.assert(
     fc.property(fc.array(aStep, { maxLength: 30 }), (steps) => {
       const store = createStore();
-      const parts = createParentIndex({ part });
+      const index = createParentIndex({ part });
       for (const step of steps) {
         const changes =
-          step.kind === "replace"
-            ? store.replace(step.objects)
-            : step.kind === "put"
-              ? store.put(step.object)
-              : store.remove(step.object);
-        for (const change of changes) parts.update(change);
-        for (const whole of ["x", "y"]) {
-          const found = store.list().filter((object) => part(object) === whole);
-          expect(new Set(parts.of(whole))).toEqual(new Set(found));
+          step.kind === "replace" ? store.replace(step.objects) : store[step.kind](step.object);
+        for (const change of changes) index.update(change);
+        for (const parent of ["x", "y"]) {
+          const found = store.list().filter((object) => part(object) === parent);
+          expect(new Set(index.of(parent))).toEqual(new Set(found));
         }
       }
     }),
@@ -59,9 +49,9 @@ test("after any sequence of changes, the index equals a scan of the collection",
 
 test("a kind without an index function has no children", () => {
   const store = createStore();
-  const parts = createParentIndex({});
+  const index = createParentIndex({});
   const [object] = fc.sample(anObject, 1);
   if (!object) throw new Error("no sample");
-  for (const change of store.put(object)) parts.update(change);
-  expect(parts.of("x")).toEqual([]);
+  for (const change of store.put(object)) index.update(change);
+  expect(index.of("x")).toEqual([]);
 });

@@ -1,4 +1,5 @@
 /** HTTP server for `/healthz`, `/readyz` and `/metrics`, which the kubelet and Prometheus read. */
+import { once } from "node:events";
 import { createServer, type RequestListener, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { limitProbeConnections } from "../../lib/net/connection-limits.ts";
@@ -47,10 +48,7 @@ export async function startProbes({ port, host, metrics, alive, ready }: ProbesO
   };
   const server = createServer({ requestTimeout: 10_000, headersTimeout: 5_000 }, limitPipelining(handle));
   limitProbeConnections(server);
-  const { promise, resolve, reject } = Promise.withResolvers<void>();
-  server.once("error", reject);
-  server.listen(port, host, resolve);
-  await promise;
+  await once(server.listen(port, host), "listening");
   return {
     port: (server.address() as AddressInfo).port,
     close() {

@@ -5,16 +5,12 @@ import { keyOf, type ObjectKey, type StoredObject } from "./objects.ts";
  * Change of one object. An `updated` object keeps its uid; one that was replaced under the same name is `deleted`, then
  * `added`.
  */
-export type Change =
-  | { readonly kind: "added"; readonly key: ObjectKey; readonly object: StoredObject }
-  | {
-      readonly kind: "updated";
-      readonly key: ObjectKey;
-      readonly object: StoredObject;
-      readonly previous: StoredObject;
-    }
+export type Change = { readonly key: ObjectKey; readonly object: StoredObject } & (
+  | { readonly kind: "added" }
+  | { readonly kind: "updated"; readonly previous: StoredObject }
   /** `object` is the last known state. */
-  | { readonly kind: "deleted"; readonly key: ObjectKey; readonly object: StoredObject };
+  | { readonly kind: "deleted" }
+);
 
 /** Read access to a store. The objects are shared and must not be changed. */
 export interface Store {
@@ -28,7 +24,6 @@ export interface MutableStore extends Store {
   readonly replace: (objects: readonly StoredObject[]) => readonly Change[];
   /** Adds or updates an object. */
   readonly put: (object: StoredObject) => readonly Change[];
-  /** Removes an object. */
   readonly remove: (object: StoredObject) => readonly Change[];
 }
 
@@ -60,7 +55,7 @@ export function createStore(): MutableStore {
       const changes = [...objects]
         .filter(([key]) => !next.has(key))
         .map(([key, object]): Change => ({ kind: "deleted", key, object }));
-      for (const key of [...objects.keys()]) if (!next.has(key)) objects.delete(key);
+      for (const { key } of changes) objects.delete(key);
       for (const object of next.values()) changes.push(...put(object));
       return changes;
     },

@@ -1,7 +1,7 @@
 /** Runs one watch: reads events from a resourceVersion on until the stream ends. */
 import { type ApiClient, type ApiFailure, createFailure, failureFromStatus, type StreamItem } from "./api-client.ts";
 import type { Selection } from "./list-pages.ts";
-import { isRecord, type Kind, pathOf, readObject, type StoredObject, textAt } from "./objects.ts";
+import { isRecord, type Kind, pathOf, readObject, type StoredObject, textAt, tryParseJson } from "./objects.ts";
 
 export type WatchEvent =
   | { readonly kind: "changed" | "gone"; readonly object: StoredObject }
@@ -13,7 +13,7 @@ export interface WatchOptions {
   readonly selection: Selection;
   readonly resourceVersion: string;
   /** Time after which the server ends the stream. */
-  readonly serverTimeoutSeconds: number;
+  readonly timeoutSeconds: number;
   readonly idleMs: number;
   /** Time limit of the answer's headers in ms. */
   readonly deadlineMs: number;
@@ -27,24 +27,16 @@ export interface WatchOptions {
  */
 export type WatchEnd =
   | { readonly kind: "ended" }
-  | { readonly kind: "expired"; readonly failure: ApiFailure }
-  | { readonly kind: "failed"; readonly failure: ApiFailure };
+  | { readonly kind: "expired" | "failed"; readonly failure: ApiFailure };
 
 /** Runs a watch and returns how it ended. It throws only what `onEvent` throws. */
 export async function watchOnce(options: WatchOptions): Promise<WatchEnd> {
-  const { api, selection, resourceVersion, serverTimeoutSeconds, idleMs, deadlineMs, signal, onEvent } = options;
+  const { api, selection, resourceVersion, timeoutSeconds, idleMs, deadlineMs, signal, onEvent } = options;
   const { kind, namespace, labelSelector, fieldSelector } = selection;
   const answer = await api.stream({
     method: "GET",
     path: pathOf(kind, namespace),
-    query: {
-      watch: true,
-      allowWatchBookmarks: true,
-      resourceVersion,
-      timeoutSeconds: serverTimeoutSeconds,
-      labelSelector,
-      fieldSelector,
-    },
+    query: { watch: true, allowWatchBookmarks: true, resourceVersion, timeoutSeconds, labelSelector, fieldSelector },
     signal,
     deadlineMs,
     idleMs,
@@ -64,7 +56,7 @@ type Read = { readonly kind: "event"; readonly event: WatchEvent } | { readonly 
 function readItem(kind: Kind, item: StreamItem): Read {
   if (item.kind === "end") return { kind: "end", end: { kind: "ended" } };
   if (item.kind === "failed") return { kind: "end", end: endOf(item.failure) };
-  const line = parseLine(item.text);
+  const line = tryParseJson(item.text);
   const type = textAt(line, "type");
   const value = isRecord(line) ? line["object"] : undefined;
   // Skipping an unreadable line could lose an event, so the watch ends and restarts from the last known version.
@@ -87,9 +79,7 @@ function readItem(kind: Kind, item: StreamItem): Read {
   }
 }
 
-function endOf(found: ApiFailure): WatchEnd {
-  return { kind: isExpired(found) ? "expired" : "failed", failure: found };
-}
+const endOf = (failure: ApiFailure): WatchEnd => ({ kind: isExpired(failure) ? "expired" : "failed", failure });
 
 /**
  * Returns whether a watch or list must start anew because the server does not know the resourceVersion. After a restore
@@ -100,12 +90,4 @@ export function isExpired({ status, reason, message, causes }: ApiFailure): bool
     causes.some((cause) => cause.reason === "ResourceVersionTooLarge") ||
     message.includes("Too large resource version");
   return status === 410 || reason === "Expired" || reason === "Gone" || fromTheFuture;
-}
-
-function parseLine(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -38,6 +38,12 @@ function create(concurrency = 1, limits: Partial<QueueLimits> = {}) {
   return { time, clock, queue, runs, end, keys: () => runs.map(({ key }) => key) };
 }
 
+function startQueue(...options: Parameters<typeof create>) {
+  const created = create(...options);
+  created.queue.start();
+  return created;
+}
+
 test("a key waits once, runs once at a time, and runs again when it was added meanwhile", async () => {
   const { queue, keys, end } = create(4);
   for (const key of ["a", "b", "a", "a"]) queue.add(key);
@@ -55,8 +61,7 @@ test("a key waits once, runs once at a time, and runs again when it was added me
 });
 
 test("a key that is added all the time does not hold up the others", async () => {
-  const { queue, keys, end } = create(1);
-  queue.start();
+  const { queue, keys, end } = startQueue(1);
   for (const key of ["busy", "b", "c"]) queue.add(key);
   for (let i = 0; i < 4; i++) {
     queue.add("busy");
@@ -67,8 +72,7 @@ test("a key that is added all the time does not hold up the others", async () =>
 });
 
 test("failures of a key wait twice as long each time, up to a bound, and success forgets them", async () => {
-  const { queue, clock, time, end, runs } = create(1, { initialMs: 100, maxMs: 350 });
-  queue.start();
+  const { queue, clock, time, end, runs } = startQueue(1, { initialMs: 100, maxMs: 350 });
   queue.add("a");
   for (const [i, wait] of [100, 200, 350, 350].entries()) {
     await end(i, { kind: "retry" });
@@ -86,16 +90,14 @@ test("failures of a key wait twice as long each time, up to a bound, and success
 });
 
 test("the server's Retry-After is the minimum delay", async () => {
-  const { queue, clock, end } = create();
-  queue.start();
+  const { queue, clock, end } = startQueue();
   queue.add("a");
   await end(0, { kind: "retry", atLeastMs: 7_000 });
   await until(() => clock.waiting().includes(7_000));
 });
 
 test("all retries together share one rate", async () => {
-  const { queue, clock, end, runs } = create(10, { initialMs: 1, retries: { perSecond: 2, burst: 2 } });
-  queue.start();
+  const { queue, clock, end, runs } = startQueue(10, { initialMs: 1, retries: { perSecond: 2, burst: 2 } });
   for (let i = 0; i < 6; i++) queue.add(`key-${i}`);
   await until(() => runs.length === 6);
   for (let i = 0; i < 6; i++) await end(i, { kind: "retry" });
@@ -104,8 +106,7 @@ test("all retries together share one rate", async () => {
 });
 
 test("a key that fails again before its retry takes no second share of the rate", async () => {
-  const { queue, clock, end, runs } = create(10, { initialMs: 1, retries: { perSecond: 2, burst: 1 } });
-  queue.start();
+  const { queue, clock, end, runs } = startQueue(10, { initialMs: 1, retries: { perSecond: 2, burst: 1 } });
   for (let i = 0; i < 5; i++) {
     queue.add("woken");
     await until(() => runs.length === i + 1);
@@ -122,8 +123,7 @@ test.each<[string, RunResult]>([
   ["the retry of an earlier failure", { kind: "retry" }],
   ["the next run after a success", { kind: "again", afterMs: 100 }],
 ])("what the server asked for moves %s", async (_, first) => {
-  const { queue, clock, time, end, runs } = create(1, { initialMs: 100 });
-  queue.start();
+  const { queue, clock, time, end, runs } = startQueue(1, { initialMs: 100 });
   queue.add("a");
   await end(0, first);
   await until(() => queue.delayed() === 1);
@@ -138,8 +138,7 @@ test.each<[string, RunResult]>([
 });
 
 test("a key that failed after a success does not wait for the retry from before", async () => {
-  const { queue, clock, end, runs } = create(10, { initialMs: 100, retries: { perSecond: 1, burst: 2 } });
-  queue.start();
+  const { queue, clock, end, runs } = startQueue(10, { initialMs: 100, retries: { perSecond: 1, burst: 2 } });
   queue.add("a");
   await end(0, { kind: "retry", atLeastMs: 30_000 });
   await until(() => queue.delayed() === 1);
@@ -152,8 +151,7 @@ test("a key that failed after a success does not wait for the retry from before"
 });
 
 test("the earliest delayed add wins, and none is lost to an early run", async () => {
-  const { queue, clock, time, end, runs } = create();
-  queue.start();
+  const { queue, clock, time, end, runs } = startQueue();
   queue.addAfter("a", 1_000);
   queue.addAfter("a", 500);
   queue.addAfter("a", 800);
@@ -165,8 +163,7 @@ test("the earliest delayed add wins, and none is lost to an early run", async ()
 });
 
 test("halt aborts what runs, forgets the rest, and a new start begins from nothing", async () => {
-  const { queue, clock, runs, end, keys } = create(1);
-  queue.start();
+  const { queue, clock, runs, end, keys } = startQueue(1);
   queue.add("a");
   queue.add("b");
   queue.add("a");
@@ -184,8 +181,7 @@ test("halt aborts what runs, forgets the rest, and a new start begins from nothi
 });
 
 test("a drain that a halt overtakes ends with the last run", async () => {
-  const { queue, runs, end } = create(2);
-  queue.start();
+  const { queue, runs, end } = startQueue(2);
   queue.add("a");
   const drained = queue.drain();
   const halted = queue.halt();
@@ -197,8 +193,7 @@ test("a drain that a halt overtakes ends with the last run", async () => {
 });
 
 test("the age of the oldest run is known", async () => {
-  const { queue, time, end } = create(2);
-  queue.start();
+  const { queue, time, end } = startQueue(2);
   expect(queue.longestMs()).toBe(0);
   queue.add("a");
   time.advance(70);
@@ -211,8 +206,7 @@ test("the age of the oldest run is known", async () => {
 });
 
 test("an exception is handed to the owner", async () => {
-  const { queue, runs } = create();
-  queue.start();
+  const { queue, runs } = startQueue();
   queue.add("a");
   runs[0]?.crash(new Error("a bug"));
   await expect(queue.failed).rejects.toThrow("a bug");
@@ -239,16 +233,15 @@ const command = fc.oneof(
 
 test("whatever is added is worked on afterwards, never twice at a time, never above the concurrency", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 1, max: 3 }), fc.array(command, { maxLength: 60 }), async (most, commands) => {
-      const { queue, runs, time, end } = create(most, { initialMs: 10, maxMs: 40 });
-      queue.start();
+    fc.asyncProperty(fc.integer({ min: 1, max: 3 }), fc.array(command, { maxLength: 60 }), async (limit, commands) => {
+      const { queue, runs, time, end } = startQueue(limit, { initialMs: 10, maxMs: 40 });
       /** Keys that must still get a run, with the number of runs started before the key was added. */
       const owed = new Map<string, number>();
       const finished = new Set<Run>();
       const open = () => runs.filter((run) => !finished.has(run));
       function check(): void {
         const keys = open().map(({ key }) => key);
-        expect(keys.length).toBeLessThanOrEqual(most);
+        expect(keys.length).toBeLessThanOrEqual(limit);
         expect(new Set(keys).size).toBe(keys.length);
         for (const [key, from] of owed) if (runs.slice(from).some((run) => run.key === key)) owed.delete(key);
       }

@@ -5,28 +5,28 @@ import { configMap, configMaps, createFixture, type Fixture, pathOfMap, putConfi
 import { statusReply } from "./testing/object-storage.ts";
 import { classifyFailure, createWriter, type Writer } from "./writer.ts";
 
-let world: Fixture;
+let fixture: Fixture;
 let writer: Writer;
 let mayAct = true;
 beforeEach(async () => {
-  world = await createFixture();
+  fixture = await createFixture();
   mayAct = true;
-  writer = createWriter({ api: world.api, fieldManager: "us", signal: world.stop.signal, mayAct: () => mayAct });
+  writer = createWriter({ api: fixture.api, fieldManager: "us", signal: fixture.stop.signal, mayAct: () => mayAct });
 });
-afterEach(() => world[Symbol.asyncDispose]());
+afterEach(() => fixture[Symbol.asyncDispose]());
 
 async function applied(name: string, data: Readonly<Record<string, string>>): Promise<StoredObject> {
   const result = await writer.apply(configMaps, configMap(name, data));
   if (result.kind !== "applied") throw new Error(result.kind);
   return result.object;
 }
-const dataOf = (name: string) => world.server.objects.get(pathOfMap(name)).body["data"];
+const dataOf = (name: string) => fixture.server.objects.get(pathOfMap(name)).body["data"];
 
 describe("apply", () => {
   test("creates, updates, removes omitted fields, and detects no-op writes", async () => {
     const first = await writer.apply(configMaps, configMap("a", { x: "1", y: "1" }));
     expect(first).toMatchObject({ kind: "applied", created: true });
-    putConfigMap(world, "a", { theirs: "1" });
+    putConfigMap(fixture, "a", { theirs: "1" });
     const second = await applied("a", { x: "2" });
     expect(dataOf("a")).toEqual({ x: "2", theirs: "1" });
     const known = second.metadata.resourceVersion;
@@ -35,7 +35,7 @@ describe("apply", () => {
   });
 
   test("reports the conflicting field and manager, and takes ownership only when forced", async () => {
-    putConfigMap(world, "a", { x: "theirs" });
+    putConfigMap(fixture, "a", { x: "theirs" });
     expect(await writer.apply(configMaps, configMap("a", { x: "ours" }))).toMatchObject({
       kind: "conflict",
       conflict: { kind: "fields", fields: [{ field: ".data.x", manager: "other-manager" }] },
@@ -47,11 +47,11 @@ describe("apply", () => {
 
   test("with a uid neither creates nor touches another object of the same name", async () => {
     const { metadata } = await applied("a", {});
-    world.server.objects.remove(pathOfMap("a"), {});
+    fixture.server.objects.remove(pathOfMap("a"), {});
     const object = { ...configMap("a", { x: "1" }), metadata };
     const precondition = { kind: "conflict", conflict: { kind: "precondition" } };
     expect(await writer.apply(configMaps, object)).toMatchObject(precondition);
-    putConfigMap(world, "a", {});
+    putConfigMap(fixture, "a", {});
     expect(await writer.apply(configMaps, object)).toMatchObject(precondition);
     expect(dataOf("a")).toEqual({});
   });
@@ -60,7 +60,7 @@ describe("apply", () => {
     await applied("a", { x: "1" });
     const object = { ...configMap("a", { x: "2" }), status: { seen: true } };
     expect((await writer.applyStatus(configMaps, object)).kind).toBe("applied");
-    expect(world.server.objects.get(pathOfMap("a")).body).toMatchObject({ data: { x: "1" }, status: { seen: true } });
+    expect(fixture.server.objects.get(pathOfMap("a")).body).toMatchObject({ data: { x: "1" }, status: { seen: true } });
     expect(
       await writer.applyStatus(configMaps, { ...object, metadata: { name: "b", namespace: "swarm" } }),
     ).toMatchObject({ kind: "gone" });
@@ -80,16 +80,16 @@ test("a finalizer keeps a deleted object until it is removed; others' finalizers
   expect(held.object.metadata.finalizers).toEqual(["ours"]);
   expect((await writer.setFinalizer(configMaps, held.object, "ours", true)).kind).toBe("unchanged");
   // The finalizer list was read before another client changed the object, so it must not be written back.
-  putConfigMap(world, "a", { x: "1" });
+  putConfigMap(fixture, "a", { x: "1" });
   expect((await writer.setFinalizer(configMaps, held.object, "ours", false)).kind).toBe("conflict");
 
   const { uid } = plain.metadata;
   expect((await writer.remove(configMaps, { name: "a", namespace: "swarm", uid })).kind).toBe("applied");
-  const going = readObject(configMaps, world.server.objects.get(pathOfMap("a")).body);
+  const going = readObject(configMaps, fixture.server.objects.get(pathOfMap("a")).body);
   if (!going) throw new Error("it is gone already");
   expect(going.metadata.deletionTimestamp).toBeDefined();
   expect((await writer.setFinalizer(configMaps, going, "ours", false)).kind).toBe("applied");
-  expect(world.server.objects.get(pathOfMap("a")).status).toBe(404);
+  expect(fixture.server.objects.get(pathOfMap("a")).status).toBe(404);
 });
 
 test("a deletion that names another uid or state deletes nothing", async () => {
@@ -104,7 +104,7 @@ test("a deletion that names another uid or state deletes nothing", async () => {
 
 test("nothing is sent without leadership", async () => {
   const object = await applied("a", {});
-  const before = world.server.requests.length;
+  const before = fixture.server.requests.length;
   mayAct = false;
   const { name, namespace = "", uid } = object.metadata;
   const results = [
@@ -114,12 +114,12 @@ test("nothing is sent without leadership", async () => {
     await writer.remove(configMaps, { name, namespace, uid }),
   ];
   expect(results.map(({ kind }) => kind)).toEqual(Array(4).fill("unavailable"));
-  expect(world.server.requests).toHaveLength(before);
+  expect(fixture.server.requests).toHaveLength(before);
 });
 
 test("an admission rule's refusal names its fields", async () => {
   const causes = [{ reason: "FieldValueInvalid", field: "data.x", message: "x must be small" }];
-  world.server.admission(() => statusReply(422, "Invalid", "ConfigMap is invalid", { causes }));
+  fixture.server.admission(() => statusReply(422, "Invalid", "ConfigMap is invalid", { causes }));
   expect(await writer.apply(configMaps, configMap("a"))).toMatchObject({
     kind: "invalid",
     causes: [{ field: "data.x", message: "x must be small" }],

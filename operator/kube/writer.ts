@@ -52,10 +52,10 @@ export type WriteResult =
    */
   | { readonly kind: "unavailable"; readonly message: string; readonly retryAfterMs: number };
 
+export type WriteFailure = Exclude<WriteResult, { readonly kind: "applied" | "unchanged" }>;
+
 /** Result of a deletion. `applied`: the server accepted it, but finalizers may keep the object for a while. */
-export type RemoveResult =
-  | { readonly kind: "applied" }
-  | Exclude<WriteResult, { readonly kind: "applied" | "unchanged" }>;
+export type RemoveResult = { readonly kind: "applied" } | WriteFailure;
 
 export interface Writer {
   /**
@@ -132,17 +132,10 @@ export function createWriter(options: WriterOptions): Writer {
     path: string,
     body: { readonly type: ContentType; readonly value: unknown },
     query: Readonly<Record<string, string | boolean | undefined>>,
-    known: string | undefined,
+    known?: string,
   ): Promise<WriteResult> {
     if (!mayAct() || signal.aborted) return notLeader;
-    const answer = await api.request({
-      method,
-      path,
-      body,
-      query: { fieldManager, ...query },
-      signal,
-      deadlineMs,
-    });
+    const answer = await api.request({ method, path, body, query: { fieldManager, ...query }, signal, deadlineMs });
     if (answer.kind === "failed") return classifyFailure(answer.failure);
     const object = readObject(kind, answer.body);
     if (!object) return { kind: "unavailable", message: "the response is not an object", retryAfterMs: 0 };
@@ -152,29 +145,19 @@ export function createWriter(options: WriterOptions): Writer {
 
   function applyTo(kind: Kind, object: KubeObject, { known, force }: ApplyOptions, subresource?: "status") {
     const { name, namespace } = object.metadata;
-    return write(
-      kind,
-      "PATCH",
-      pathOf(kind, namespace, name, subresource),
-      { type: "application/apply-patch+yaml", value: object },
-      { force: force === true ? true : undefined, fieldValidation: "Strict" },
-      known,
-    );
+    const body = { type: "application/apply-patch+yaml", value: object } as const;
+    const query = { force: force === true ? true : undefined, fieldValidation: "Strict" };
+    return write(kind, "PATCH", pathOf(kind, namespace, name, subresource), body, query, known);
   }
 
   return {
     apply: (kind, object, how = {}) => applyTo(kind, object, how),
     applyStatus: (kind, { apiVersion, kind: type, metadata, ...rest }, how = {}) =>
       applyTo(kind, { apiVersion, kind: type, metadata, status: rest["status"] }, how, "status"),
-    create: (kind, object) =>
-      write(
-        kind,
-        "POST",
-        pathOf(kind, object.metadata.namespace),
-        { type: "application/json", value: object },
-        { fieldValidation: "Strict" },
-        undefined,
-      ),
+    create(kind, object) {
+      const path = pathOf(kind, object.metadata.namespace);
+      return write(kind, "POST", path, { type: "application/json", value: object }, { fieldValidation: "Strict" });
+    },
 
     async setFinalizer(kind, object, finalizer, present) {
       const { name, namespace, uid, resourceVersion, finalizers = [] } = object.metadata;
@@ -182,44 +165,27 @@ export function createWriter(options: WriterOptions): Writer {
       const next = present ? [...finalizers, finalizer] : finalizers.filter((other) => other !== finalizer);
       // A merge patch replaces the whole list, so the resourceVersion guards against overwriting a newer one.
       const value = { metadata: { uid, resourceVersion, finalizers: next } };
-      return write(
-        kind,
-        "PATCH",
-        pathOf(kind, namespace, name),
-        { type: "application/merge-patch+json", value },
-        {},
-        undefined,
-      );
+      return write(kind, "PATCH", pathOf(kind, namespace, name), { type: "application/merge-patch+json", value }, {});
     },
 
-    merge: (kind, { metadata: { name, namespace, uid } }, change, { subresource, dryRun } = {}) =>
-      write(
-        kind,
-        "PATCH",
-        pathOf(kind, namespace, name, subresource),
-        { type: "application/merge-patch+json", value: { ...change, metadata: { ...change.metadata, uid } } },
-        { dryRun },
-        undefined,
-      ),
+    merge(kind, { metadata: { name, namespace, uid } }, change, { subresource, dryRun } = {}) {
+      const path = pathOf(kind, namespace, name, subresource);
+      const value = { ...change, metadata: { ...change.metadata, uid } };
+      return write(kind, "PATCH", path, { type: "application/merge-patch+json", value }, { dryRun });
+    },
 
     async remove(kind, { name, namespace, uid, resourceVersion }, { propagation, gracePeriodSeconds } = {}) {
       if (!mayAct() || signal.aborted) return notLeader;
-      const answer = await api.request({
-        method: "DELETE",
-        path: pathOf(kind, namespace, name),
-        body: {
-          type: "application/json",
-          value: {
-            apiVersion: "v1",
-            kind: "DeleteOptions",
-            preconditions: { uid, resourceVersion },
-            propagationPolicy: propagation,
-            gracePeriodSeconds,
-          } satisfies Manifest<V1DeleteOptions>,
-        },
-        signal,
-        deadlineMs,
-      });
+      const value = {
+        apiVersion: "v1",
+        kind: "DeleteOptions",
+        preconditions: { uid, resourceVersion },
+        propagationPolicy: propagation,
+        gracePeriodSeconds,
+      } satisfies Manifest<V1DeleteOptions>;
+      const path = pathOf(kind, namespace, name);
+      const body = { type: "application/json", value } as const;
+      const answer = await api.request({ method: "DELETE", path, body, signal, deadlineMs });
       return answer.kind === "ok" ? { kind: "applied" } : classifyFailure(answer.failure);
     },
   };
@@ -232,7 +198,7 @@ const notLeader = {
 } as const;
 
 /** Maps a failed request to the result of a write, by its status code and reason. */
-export function classifyFailure(found: ApiFailure): Exclude<WriteResult, { readonly kind: "applied" | "unchanged" }> {
+export function classifyFailure(found: ApiFailure): WriteFailure {
   const { message, retryAfterMs, causes } = found;
   if (found.kind !== "refused") return { kind: "unavailable", message, retryAfterMs };
   switch (found.status) {
@@ -245,11 +211,7 @@ export function classifyFailure(found: ApiFailure): Exclude<WriteResult, { reado
       // The server answers a patch with another object's uid by saying that the uid cannot change.
       if (causes.some((cause) => cause.field === "metadata.uid"))
         return { kind: "conflict", conflict: { kind: "precondition" }, message };
-      return {
-        kind: "invalid",
-        causes: causes.map((cause) => ({ field: cause.field, message: cause.message })),
-        message,
-      };
+      return { kind: "invalid", causes: causes.map(({ field, message }) => ({ field, message })), message };
     case 401:
       return { kind: "forbidden", message };
     case 403:

@@ -6,22 +6,14 @@ import { createHash } from "node:crypto";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, persistentVolumeClaims, pods } from "../kube/kinds.ts";
 import { buildManifest } from "../kube/manifest.ts";
-import {
-  arrayAt,
-  isRecord,
-  type JsonRecord,
-  type Kind,
-  type KubeObject,
-  type StoredObject,
-  textAt,
-} from "../kube/objects.ts";
-import { controllerReference } from "../kube/owner-reference.ts";
+import { arrayAt, isRecord, type JsonRecord, type Kind, type KubeObject, type StoredObject, textAt } from "../kube/objects.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
 import { mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
 import { checkpointTlsSecret, swarmLabels } from "./names.ts";
 import type { Platform } from "./platform.ts";
 import { isOnLostNode, mainContainerStatus } from "./pod.ts";
 import { restrictedContainer, restrictedPod, schedulingFields } from "./security.ts";
+import { ownedMetadata, unownedMetadata } from "./metadata.ts";
 
 /** Exactly one of the two. */
 export type Destination = NonNullable<NonNullable<ValidatorSwarmSpec["checkpoints"]>["destination"]>;
@@ -67,25 +59,15 @@ export function runName(purpose: "checkpoint" | "restore", of: string): string {
 }
 
 function buildMetadata({ swarm, name, owner, labels }: RunInput) {
-  const { namespace } = swarm.metadata;
-  return {
-    name,
-    ...(namespace === undefined ? {} : { namespace }),
-    labels: { ...swarmLabels(swarm.metadata.name, "checkpoint"), ...labels },
-    ownerReferences: [controllerReference(owner)],
-  };
+  return ownedMetadata(swarm, name, { ...swarmLabels(swarm.metadata.name, "checkpoint"), ...labels }, owner);
 }
 
 /** Builds the checkpoints' volume. It has no owner, so that it outlives the swarm and its SwarmCheckpoints. */
 function buildVolume({ swarm, destination, claim }: RunInput): KubeObject {
-  const { name, namespace } = swarm.metadata;
+  const { name } = swarm.metadata;
   const { size = "50Gi", storageClassName } = destination.pvc ?? {};
   return buildManifest("PersistentVolumeClaim", {
-    metadata: {
-      name: claim,
-      ...(namespace === undefined ? {} : { namespace }),
-      labels: swarmLabels(name, "checkpoint"),
-    },
+    metadata: unownedMetadata(swarm, claim, swarmLabels(name, "checkpoint")),
     spec: {
       accessModes: ["ReadWriteOnce"],
       resources: { requests: { storage: size } },

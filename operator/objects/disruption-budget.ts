@@ -5,21 +5,18 @@
 
 import { buildManifest } from "../kube/manifest.ts";
 import { arrayAt, isRecord, type KubeObject, numberAt, type StoredObject, textAt } from "../kube/objects.ts";
-import { controllerReference } from "../kube/owner-reference.ts";
 import type { Budget } from "../plan/snapshot.ts";
 import { seatLabel, swarmLabels } from "./names.ts";
+import { ownedMetadata } from "./metadata.ts";
 
 export function budgetObject(swarm: StoredObject, { budget, version, held, minAvailable }: Budget): KubeObject {
-  const { name, namespace } = swarm.metadata;
+  const { name } = swarm.metadata;
   const labels = swarmLabels(name, "validator");
   const operator = budget === name ? "NotIn" : "In";
   return buildManifest("PodDisruptionBudget", {
     metadata: {
-      name: budget,
-      ...(namespace === undefined ? {} : { namespace }),
+      ...ownedMetadata(swarm, budget, labels),
       ...(version === "" ? {} : { resourceVersion: version }),
-      labels,
-      ownerReferences: [controllerReference(swarm)],
     },
     spec: {
       minAvailable,

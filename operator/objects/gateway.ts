@@ -8,24 +8,13 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, podDisruptionBudgets, services, statefulSets } from "../kube/kinds.ts";
 import { buildManifest } from "../kube/manifest.ts";
 import type { Kind, KubeObject, StoredObject } from "../kube/objects.ts";
-import { controllerReference } from "../kube/owner-reference.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
 import { mountPath, relativePath, secretMount, tlsFilesOf, workingDir } from "./mounts.ts";
-import {
-  configAnnotation,
-  delegateKey,
-  gatewayName,
-  greenGatewayName,
-  institutionKeys,
-  institutionsAnnotation,
-  retentionAnnotation,
-  revisionAnnotation,
-  swarmLabels,
-  withAnnotationNames,
-} from "./names.ts";
+import { configAnnotation, delegateKey, gatewayName, greenGatewayName, institutionKeys, institutionsAnnotation, retentionAnnotation, revisionAnnotation, swarmLabels, withAnnotationNames } from "./names.ts";
 import type { Platform } from "./platform.ts";
 import { tracingEnv } from "./pod.ts";
 import { restrictedContainer, restrictedPod, schedulingFields } from "./security.ts";
+import { ownedMetadata } from "./metadata.ts";
 
 export interface GatewayInput {
   readonly swarm: StoredObject;
@@ -110,21 +99,15 @@ export function gatewayPods(
 
 const digestOf = (value: unknown) => createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 16);
 
-function metadata({ metadata }: StoredObject) {
-  const { name, namespace } = metadata;
-  return { ...(namespace === undefined ? {} : { namespace }), labels: swarmLabels(name, "gateway") };
-}
+const gatewayMetadata = (swarm: StoredObject) =>
+  ownedMetadata(swarm, gatewayName(swarm.metadata.name), swarmLabels(swarm.metadata.name, "gateway"));
 
 function buildConfigMap(input: GatewayInput, platform: Platform): KubeObject {
   const { swarm } = input;
   const roles = [servingRole(input, platform), ...(input.green ? [greenRole(input, platform)] : [])];
   const text = ({ ports }: Role) => `${JSON.stringify(configOf(input, ports, platform), undefined, 2)}\n`;
   return buildManifest("ConfigMap", {
-    metadata: {
-      ...metadata(swarm),
-      name: gatewayName(swarm.metadata.name),
-      ownerReferences: [controllerReference(swarm)],
-    },
+    metadata: gatewayMetadata(swarm),
     data: Object.fromEntries(roles.map((role) => [role.file, text(role)])),
   });
 }
@@ -200,12 +183,7 @@ function buildService(input: GatewayInput, platform: Platform): KubeObject {
   const { name } = swarm.metadata;
   const { ports } = servingRole(input, platform);
   return buildManifest("Service", {
-    metadata: {
-      ...metadata(swarm),
-      name: gatewayName(name),
-      annotations: withAnnotationNames(spec.gateway.service.annotations),
-      ownerReferences: [controllerReference(swarm)],
-    },
+    metadata: { ...gatewayMetadata(swarm), annotations: withAnnotationNames(spec.gateway.service.annotations) },
     spec: {
       type: spec.gateway.service.type,
       selector: swarmLabels(name, "gateway"),
@@ -218,7 +196,7 @@ function buildService(input: GatewayInput, platform: Platform): KubeObject {
 function buildDisruptionBudget({ swarm }: GatewayInput): KubeObject {
   const { name } = swarm.metadata;
   return buildManifest("PodDisruptionBudget", {
-    metadata: { ...metadata(swarm), name: gatewayName(name), ownerReferences: [controllerReference(swarm)] },
+    metadata: gatewayMetadata(swarm),
     spec: { maxUnavailable: 1, selector: { matchLabels: swarmLabels(name, "gateway") } },
   });
 }
@@ -281,11 +259,8 @@ function buildGreenDeployment(input: GatewayInput, green: GatewayRelease, platfo
 }
 
 const workloadMetadata = ({ swarm }: GatewayInput, { revision }: GatewayRelease, { component, name }: Role) => ({
-  ...metadata(swarm),
-  name,
-  labels: swarmLabels(swarm.metadata.name, component),
+  ...ownedMetadata(swarm, name, swarmLabels(swarm.metadata.name, component)),
   annotations: { [revisionAnnotation]: revision },
-  ownerReferences: [controllerReference(swarm)],
 });
 
 const sampler = { name: "OTEL_TRACES_SAMPLER", value: "parentbased_traceidratio" };

@@ -5,8 +5,8 @@
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { buildManifest } from "../kube/manifest.ts";
 import type { KubeObject, StoredObject } from "../kube/objects.ts";
-import { controllerReference } from "../kube/owner-reference.ts";
 import { gatewaysLabel, operatorApp, swarmLabels } from "./names.ts";
+import { ownedMetadata } from "./metadata.ts";
 
 const namespaceWith = (matchLabels: Readonly<Record<string, string>>) => ({ namespaceSelector: { matchLabels } });
 const podsOf = (matchLabels: Readonly<Record<string, string>>) => ({ podSelector: { matchLabels } });
@@ -21,7 +21,7 @@ export function networkPolicyObject(
   spec: ValidatorSwarmSpec,
   operatorNamespace: string,
 ): KubeObject {
-  const { name, namespace } = swarm.metadata;
+  const { name } = swarm.metadata;
   const validators = swarmLabels(name, "validator");
   const gateways = { "app.kubernetes.io/name": "validator-swarm", "app.kubernetes.io/component": "gateway" };
   // Members that other institutions run may call from any address.
@@ -38,12 +38,7 @@ export function networkPolicyObject(
     },
   ];
   return buildManifest("NetworkPolicy", {
-    metadata: {
-      name: `${name}-validators`,
-      ...(namespace === undefined ? {} : { namespace }),
-      labels: validators,
-      ownerReferences: [controllerReference(swarm)],
-    },
+    metadata: ownedMetadata(swarm, `${name}-validators`, validators),
     spec: {
       ...podsOf(validators),
       policyTypes: ["Ingress"],

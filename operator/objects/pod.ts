@@ -4,29 +4,14 @@ import { announcedAddresses } from "../api/rules/seat-names.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { buildManifest, type Manifest } from "../kube/manifest.ts";
 import { arrayAt, isRecord, type KubeObject, numberAt, type StoredObject, textAt } from "../kube/objects.ts";
-import { controllerReference } from "../kube/owner-reference.ts";
 import type { PodLocation } from "../plan/actions.ts";
 import { placingsOf, resourcesOf } from "../plan/revision.ts";
 import type { IdentityLabels, Pod } from "../plan/snapshot.ts";
 import { mountPath, secretMount, workingDir } from "./mounts.ts";
-import {
-  announcedAnnotation,
-  identityFinalizer,
-  identityLabels,
-  identityOf,
-  peersService,
-  placingAnnotation,
-  refusedResources,
-  regionLabel,
-  resourcesAnnotation,
-  restartAnnotation,
-  restartOf,
-  revisionAnnotation,
-  swarmLabels,
-  userPodMetadata,
-} from "./names.ts";
+import { announcedAnnotation, identityFinalizer, identityLabels, identityOf, peersService, placingAnnotation, refusedResources, regionLabel, resourcesAnnotation, restartAnnotation, restartOf, revisionAnnotation, swarmLabels, userPodMetadata } from "./names.ts";
 import type { Platform } from "./platform.ts";
 import { restrictedContainer, restrictedPod } from "./security.ts";
+import { ownedMetadata } from "./metadata.ts";
 
 /** Variables that bound the freed memory that a validator keeps (docs/operations/running-a-validator.md). */
 const allocatorEnv = [
@@ -56,9 +41,10 @@ export function podObject(
   { swarm, spec, identity, revision, place, restart }: PodInput,
   platform: Platform,
 ): KubeObject {
-  const { name, namespace } = swarm.metadata;
+  const { name } = swarm.metadata;
   const { podTemplate } = spec;
   const given = userPodMetadata(spec);
+  const labels = { ...given.labels, ...identityLabels(name, identity), [regionLabel]: place.region };
   const region = spec.regions.find((each) => each.name === place.region);
   const ports = platform.portsOf(identity.name, spec.exposure.port);
   const tls = secretMount("tls", platform.tlsSecret(name));
@@ -70,19 +56,16 @@ export function podObject(
   });
   return buildManifest("Pod", {
     metadata: {
-      name: identity.name,
-      ...(namespace === undefined ? {} : { namespace }),
-      labels: { ...given.labels, ...identityLabels(name, identity), [regionLabel]: place.region },
+      ...ownedMetadata(swarm, identity.name, labels),
       annotations: {
         ...given.annotations,
         ...(restart === undefined ? {} : { [restartAnnotation]: restart }),
         [revisionAnnotation]: revision,
-        [announcedAnnotation]: announcedAddresses(spec, name, identity.seat).join(" "),
+        [announcedAnnotation]: announcedAddresses(spec, identity.seat).join(" "),
         [placingAnnotation]: placingsOf(spec)[place.region] ?? "",
         [resourcesAnnotation]: resourcesOf(spec),
       },
       finalizers: [identityFinalizer],
-      ownerReferences: [controllerReference(swarm)],
     },
     spec: {
       hostname: identity.name,

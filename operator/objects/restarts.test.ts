@@ -12,18 +12,15 @@ import { withEdits } from "../api/testing/invalid-specs.ts";
 import type { Edits } from "../api/testing/types.ts";
 import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
-import { arrayAt, isRecord, type StoredObject, textAt } from "../kube/objects.ts";
+import { arrayAt, isRecord, textAt } from "../kube/objects.ts";
 import { desiredOf } from "../plan/api-conversion.ts";
 import { podObject } from "./pod.ts";
 import { configObject } from "./validator-config.ts";
+import { storedSwarm } from "../api/testing/quickstart.ts";
 
 const platform = clusterPlatform("validator-swarm:1", "operators");
 const name = "quickstart";
-const swarm: StoredObject = {
-  apiVersion: "validatorswarm.io/v1alpha1",
-  kind: "ValidatorSwarm",
-  metadata: { name, namespace: "bank", uid: "u", resourceVersion: "1" },
-};
+const swarm = storedSwarm(name, "bank");
 const [one, two] = ["eu-west", "us-east"].map((region) => ({ region, seat: `${name}-${region}-0` }));
 if (!one || !two) throw new Error("there are two seats");
 

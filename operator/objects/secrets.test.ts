@@ -3,17 +3,14 @@ import { expect, test } from "vitest";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import { fullSpec } from "../api/testing/full-swarm.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
-import { arrayAt, isRecord, type JsonRecord, type StoredObject, textAt } from "../kube/objects.ts";
+import { arrayAt, isRecord, type JsonRecord, textAt } from "../kube/objects.ts";
 import { runObjects } from "./checkpoint-run.ts";
 import { gatewayObjects } from "./gateway.ts";
 import { podObject } from "./pod.ts";
+import { storedSwarm } from "../api/testing/quickstart.ts";
 
 const platform = clusterPlatform("validator:0", "operators");
-const swarm: StoredObject = {
-  apiVersion: "validatorswarm.io/v1alpha1",
-  kind: "ValidatorSwarm",
-  metadata: { name: "bank", namespace: "payments", uid: "u", resourceVersion: "1" },
-};
+const swarm = storedSwarm("bank", "payments");
 const tracing = { endpoint: "http://127.0.0.1:4318", headersSecretName: "headers", samplePercent: 1 };
 const full: ValidatorSwarmSpec = { ...fullSpec, monitoring: { ...fullSpec.monitoring, tracing } };
 

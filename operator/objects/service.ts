@@ -6,9 +6,9 @@
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { buildManifest } from "../kube/manifest.ts";
 import type { KubeObject, StoredObject } from "../kube/objects.ts";
-import { controllerReference } from "../kube/owner-reference.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
 import { identityLabels, seatLabel, swarmLabels, withAnnotationNames } from "./names.ts";
+import { ownedMetadata } from "./metadata.ts";
 
 export function serviceObject(
   swarm: StoredObject,
@@ -16,15 +16,10 @@ export function serviceObject(
   service: string,
   role: "peers" | "clients",
 ): KubeObject {
-  const { name, namespace } = swarm.metadata;
+  const { name } = swarm.metadata;
   const port = (port: "p2p" | "rpc" | "metrics", number: number) => ({ name: port, port: number, targetPort: port });
   return buildManifest("Service", {
-    metadata: {
-      name: service,
-      ...(namespace === undefined ? {} : { namespace }),
-      labels: swarmLabels(name, "validator"),
-      ownerReferences: [controllerReference(swarm)],
-    },
+    metadata: ownedMetadata(swarm, service, swarmLabels(name, "validator")),
     spec: {
       selector: swarmLabels(name, "validator"),
       // Members have to find each other before they can become ready.
@@ -44,14 +39,11 @@ export function seatServiceObject(
   { exposure }: ValidatorSwarmSpec,
   { seat, generation }: Pick<IdentityLabels, "seat" | "generation">,
 ): KubeObject {
-  const { name, namespace } = swarm.metadata;
+  const { name } = swarm.metadata;
   return buildManifest("Service", {
     metadata: {
-      name: seat,
-      ...(namespace === undefined ? {} : { namespace }),
-      labels: { ...swarmLabels(name, "validator"), [seatLabel]: seat },
+      ...ownedMetadata(swarm, seat, { ...swarmLabels(name, "validator"), [seatLabel]: seat }),
       annotations: withAnnotationNames(exposure.annotations),
-      ownerReferences: [controllerReference(swarm)],
     },
     spec: {
       type: exposure.type,

@@ -10,7 +10,6 @@ import { withEdits } from "../api/testing/invalid-specs.ts";
 import { policyOf } from "../checkpoints/observe.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
 import { buildGenesisDocument } from "../genesis-document.ts";
-import type { StoredObject } from "../kube/objects.ts";
 import { desiredOf } from "../plan/api-conversion.ts";
 import { specOfRevision } from "../plan/revision.ts";
 import type { MemberChange } from "../plan/transactions.ts";
@@ -21,6 +20,7 @@ import { podObject } from "./pod.ts";
 import { seatServiceObject, serviceObject } from "./service.ts";
 import { configObject } from "./validator-config.ts";
 import { volumeObject } from "./volume.ts";
+import { storedSwarm } from "../api/testing/quickstart.ts";
 
 /** Fields whose effect no object shows, each with the place that covers it. */
 const elsewhere: Readonly<Record<string, string>> = {
@@ -36,11 +36,7 @@ const elsewhere: Readonly<Record<string, string>> = {
 };
 
 const platform = clusterPlatform("validator:0", "operators");
-const swarm: StoredObject = {
-  apiVersion: "validatorswarm.io/v1alpha1",
-  kind: "ValidatorSwarm",
-  metadata: { name: "quickstart", namespace: "bank", uid: "u", resourceVersion: "1" },
-};
+const swarm = storedSwarm("quickstart", "bank");
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 function keysOf(seed: number) {
@@ -136,14 +132,14 @@ test("every field has an effect", () => {
   // Without a valid genesis, fields that only influence the genesis would seem to have no effect.
   expect(before).toContain("chainName");
   expect(leaves.length).toBeGreaterThan(150);
-  const vain = leaves
+  const ineffective = leaves
     .filter(({ path }) => !isElsewhere(path))
     .filter(({ path, schema: leaf }) => {
       const at = path.replaceAll("[]", ".0");
       const value = at.split(".").reduce<unknown>((each, name) => Object(each)[name], spec);
       return effects(withEdits(spec, { [at]: another(leaf, value) }) as ValidatorSwarmSpec) === before;
     });
-  expect(vain.map(({ path }) => path)).toEqual([]);
+  expect(ineffective.map(({ path }) => path)).toEqual([]);
 });
 
 test("every field listed as covered elsewhere exists", () => {

@@ -13,6 +13,8 @@ import { controllerReference } from "../kube/owner-reference.ts";
 import { revisionOf, revisionText } from "../plan/revision.ts";
 import type { Disruption, DisruptionLock, GenesisRecord } from "../plan/snapshot.ts";
 import { auditedCommandsName, genesisName, lockName, revisionName, swarmLabels } from "./names.ts";
+import { unownedMetadata } from "./metadata.ts";
+import { tryParseJson } from "./validator-config.ts";
 
 const text = () => z.string().max(1_024);
 const names = () => z.array(text()).max(1_100).readonly();
@@ -84,22 +86,11 @@ export type ReadResult<T> =
   /** A sentence that names the object. */
   | { readonly kind: "damaged"; readonly message: string };
 
-function parseEntry(object: StoredObject, key: string): unknown {
-  try {
-    return JSON.parse(textAt(object["data"], key));
-  } catch {
-    return undefined;
-  }
-}
+const parseEntry = (object: StoredObject, key: string) => tryParseJson(textAt(object["data"], key));
 
 function buildConfigMap(swarm: StoredObject, name: string, data: Readonly<Record<string, string>>): KubeObject {
-  const { namespace } = swarm.metadata;
   return buildManifest("ConfigMap", {
-    metadata: {
-      name,
-      ...(namespace === undefined ? {} : { namespace }),
-      labels: swarmLabels(swarm.metadata.name, "validator"),
-    },
+    metadata: unownedMetadata(swarm, name, swarmLabels(swarm.metadata.name, "validator")),
     data,
   });
 }

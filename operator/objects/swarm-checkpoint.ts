@@ -3,21 +3,17 @@ import { apiVersion } from "../api/common.ts";
 import type { SwarmCheckpoint } from "../api/swarm-checkpoint.ts";
 import type { KubeObject, StoredObject } from "../kube/objects.ts";
 import { scheduledLabel, swarmLabels } from "./names.ts";
+import { unownedMetadata } from "./metadata.ts";
 
 /** The request that `spec.checkpoints` leads to. People can create similar ones at any time. */
 export function scheduledCheckpoint(
   swarm: StoredObject,
   { name, verify }: { readonly name: string; readonly verify: boolean },
 ): KubeObject {
-  const { namespace } = swarm.metadata;
   return {
     apiVersion,
     kind: "SwarmCheckpoint",
-    metadata: {
-      name,
-      ...(namespace === undefined ? {} : { namespace }),
-      labels: { ...swarmLabels(swarm.metadata.name, "checkpoint"), [scheduledLabel]: "true" },
-    },
+    metadata: unownedMetadata(swarm, name, { ...swarmLabels(swarm.metadata.name, "checkpoint"), [scheduledLabel]: "true" }),
     spec: { swarm: swarm.metadata.name, verifyByRestore: verify } satisfies Partial<SwarmCheckpoint["spec"]>,
   };
 }

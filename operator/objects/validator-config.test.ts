@@ -2,18 +2,14 @@ import { generateKeyPairSync } from "node:crypto";
 import { expect, test } from "vitest";
 import { parseConfig } from "../../validator/config.ts";
 import { gateway } from "../api/spec/access.ts";
-import { readQuickstart } from "../api/testing/quickstart.ts";
-import { type StoredObject, textAt } from "../kube/objects.ts";
+import { storedSwarm, readQuickstart } from "../api/testing/quickstart.ts";
+import { textAt } from "../kube/objects.ts";
 import type { Platform } from "./platform.ts";
 import { configObject } from "./validator-config.ts";
 
 const { spec } = readQuickstart();
 const identity = { name: "quickstart-eu-west-0-g1", seat: "quickstart-eu-west-0", generation: 1 };
-const swarm: StoredObject = {
-  apiVersion: "validatorswarm.io/v1alpha1",
-  kind: "ValidatorSwarm",
-  metadata: { name: "quickstart", uid: "1", resourceVersion: "1" },
-};
+const swarm = storedSwarm("quickstart", "bank");
 const platform: Platform = {
   image: "",
   bindAddress: "127.0.0.1",
@@ -26,8 +22,7 @@ const platform: Platform = {
 };
 
 function configOf(asked: Partial<typeof spec>, on = platform) {
-  const input = {
-    swarm,
+  const input = { swarm,
     spec: { ...spec, ...asked },
     identity,
     region: "eu-west",
@@ -45,10 +40,10 @@ test("a validator accepts its configuration", () => {
 });
 
 test("as many gateways as a spec can ask for may watch a validator, though all have one certificate", () => {
-  const most = 50;
-  expect(gateway.safeParse({ replicas: most + 1 }).success).toBe(false);
+  const maxGateways = 50;
+  expect(gateway.safeParse({ replicas: maxGateways + 1 }).success).toBe(false);
   // For a new institution, each follows the chain a second time.
-  expect(configOf({}).rpc.limits.watchers / 4).toBeGreaterThanOrEqual(2 * most);
+  expect(configOf({}).rpc.limits.watchers / 4).toBeGreaterThanOrEqual(2 * maxGateways);
 });
 
 test("audit trails use the swarm's auditor key, or the devnet's if it names none", () => {
@@ -56,11 +51,11 @@ test("audit trails use the swarm's auditor key, or the devnet's if it names none
     const { publicKey } = generateKeyPairSync("rsa", { modulusLength: 2_048 });
     return publicKey.export({ type: "spki", format: "pem" }).toString();
   };
-  const [own, machines] = [keyOf(), keyOf()];
-  const onMachine = { ...platform, auditorKey: machines };
+  const [own, devnetKey] = [keyOf(), keyOf()];
+  const devnet = { ...platform, auditorKey: devnetKey };
   expect(configOf({}).audit.auditorKey).toBeUndefined();
-  expect(configOf({}, onMachine).audit.auditorKey).toBe(machines);
+  expect(configOf({}, devnet).audit.auditorKey).toBe(devnetKey);
   const audit = { gigabytes: 3 };
-  expect(configOf({ audit }, onMachine).audit).toEqual({ auditorKey: machines, bytes: 3e9 });
-  expect(configOf({ audit: { ...audit, auditorKey: own } }, onMachine).audit.auditorKey).toBe(own);
+  expect(configOf({ audit }, devnet).audit).toEqual({ auditorKey: devnetKey, bytes: 3e9 });
+  expect(configOf({ audit: { ...audit, auditorKey: own } }, devnet).audit.auditorKey).toBe(own);
 });

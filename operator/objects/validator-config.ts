@@ -10,11 +10,11 @@ import { region as regionSchema } from "../api/spec/regions.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { buildManifest } from "../kube/manifest.ts";
 import { isRecord, type KubeObject, type StoredObject } from "../kube/objects.ts";
-import { controllerReference } from "../kube/owner-reference.ts";
 import type { IdentityLabels } from "../plan/snapshot.ts";
 import { relativePath, tlsFilesOf } from "./mounts.ts";
 import { checkpointSubject, identityLabels, operatorSubject, regionAnnotation, swarmSubject } from "./names.ts";
 import type { Platform } from "./platform.ts";
+import { ownedMetadata } from "./metadata.ts";
 
 export interface ConfigInput {
   readonly swarm: StoredObject;
@@ -29,14 +29,11 @@ export interface ConfigInput {
 
 export function configObject(input: ConfigInput, platform: Platform): KubeObject {
   const { swarm, spec, identity, region } = input;
-  const { name, namespace } = swarm.metadata;
+  const { name } = swarm.metadata;
   return buildManifest("ConfigMap", {
     metadata: {
-      name: identity.name,
-      ...(namespace === undefined ? {} : { namespace }),
-      labels: identityLabels(name, identity),
+      ...ownedMetadata(swarm, identity.name, identityLabels(name, identity)),
       annotations: { [regionAnnotation]: JSON.stringify(spec.regions.find((each) => each.name === region) ?? null) },
-      ownerReferences: [controllerReference(swarm)],
     },
     data: { "config.json": `${JSON.stringify(validatorConfig(input, platform), undefined, 2)}\n` },
   });
@@ -52,7 +49,7 @@ export function withFormerRegion(spec: ValidatorSwarmSpec, region: string, confi
   return former.success ? { ...spec, regions: [...spec.regions, former.data] } : spec;
 }
 
-function tryParseJson(text: string): unknown {
+export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -87,7 +84,7 @@ function validatorConfig({ swarm, spec, identity, region, genesis, others }: Con
     dataDir: relativePath("data"),
     p2p: {
       listen: [`/ip4/${platform.bindAddress}/tcp/${ports.p2p}`],
-      announce: announcedAddresses(spec, name, identity.seat),
+      announce: announcedAddresses(spec, identity.seat),
       gossip: spec.consensus.gossip,
     },
     peers: [...addresses].map(([seat, list]) => ({ seat, addresses: list })),

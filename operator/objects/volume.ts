@@ -6,6 +6,7 @@ import { textAt } from "../kube/objects.ts";
 import type { IdentityLabels, Volume } from "../plan/snapshot.ts";
 import type { PublicKeys } from "../plan/transactions.ts";
 import { identityLabels, identityOf, keyAnnotations } from "./names.ts";
+import { unownedMetadata } from "./metadata.ts";
 
 /**
  * Builds the claim. It has no owner, so that deleting a swarm does not delete its volumes; the planner deletes them
@@ -16,13 +17,9 @@ export function volumeObject(
   { storage }: ValidatorSwarmSpec,
   identity: IdentityLabels,
 ): KubeObject {
-  const { name, namespace } = swarm.metadata;
+  const { name } = swarm.metadata;
   return buildManifest("PersistentVolumeClaim", {
-    metadata: {
-      name: identity.name,
-      ...(namespace === undefined ? {} : { namespace }),
-      labels: identityLabels(name, identity),
-    },
+    metadata: unownedMetadata(swarm, identity.name, identityLabels(name, identity)),
     spec: {
       accessModes: ["ReadWriteOncePod"],
       resources: { requests: { storage: storage.size } },

@@ -24,7 +24,7 @@ const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));
 const keyOf = (fill: number) => bytesToHex(signerOf(fill).publicKey);
 const hexOf = (byte: number, length: number) => byte.toString(16).padStart(2, "0").repeat(length);
 const operator = 1;
-const stranger = 9;
+const unauthorized = 9;
 
 interface ChainOptions {
   readonly owners?: readonly Partial<Pick<GenesisDocument["members"][number], "owner" | "delegate">>[];
@@ -52,6 +52,7 @@ function chain(options: ChainOptions = {}): LightClient & { readonly genesis: Ge
   });
   if (parsed.kind === "refused") throw new Error(parsed.reasons.join());
   const { genesis, chainId } = parsed;
+  const protocol = { version: genesis.protocolVersion };
   const never = { verifyCertificate: () => false, provesPossession: () => false };
   const newest = genesisSet(genesis, chainId, never);
   const { hash, height, time, root } = newest.config.anchor;
@@ -64,7 +65,7 @@ function chain(options: ChainOptions = {}): LightClient & { readonly genesis: Ge
     chainId,
     newest,
     setOf: (at) => (at === 0 ? newest : undefined),
-    governance: () => ({ governance: { ...genesis.governance, sequence: options.sequence ?? 5 }, header }),
+    governance: () => ({ governance: { ...genesis.governance, sequence: options.sequence ?? 5, protocol }, header }),
     coverage: () => ({ modeSeq: 0, degraded: [] }),
     outcomes: () => [],
     verifyReport: () => ({ kind: "nothing" }),
@@ -80,15 +81,11 @@ const admit = (seat: string): TransactionBody => ({
 });
 const keys = { blsKey: hexOf(55, 48), peerKey: hexOf(55, 32), proofOfPossession: hexOf(55, 96) };
 const rotate: TransactionBody = { kind: "rotate-seat", seat: "seat-1", currentKey: hexOf(2, 48), keys };
+const rotation = transactionOf(rotate);
 
-function sign(
-  known: LightClient,
-  transaction: Transaction,
-  who = operator,
-  back = 0,
-): SignedTransaction | SigningFailure {
+function sign(known: LightClient, transaction: Transaction, who = operator) {
   const { sign: signBytes } = signerOf(who);
-  return signTransaction(transaction, known, keyOf(who), (bytes) => signBytes(bytes), back);
+  return signTransaction(transaction, known, keyOf(who), signBytes);
 }
 
 /** The transaction as the chain parses it, with the chain's verdict on its signatures. */
@@ -98,42 +95,32 @@ function read(known: LightClient & { readonly genesis: Genesis }, signed: Signed
   if (parsed.kind === "refused") throw new Error(parsed.error.reason);
   const { authority, sequence, action } = parsed.value;
   const signers = { governance: { ...known.genesis.governance, sequence }, set: known.newest.set };
-  return {
-    authority,
-    sequence,
-    action,
-    refusal: checkAuthorization(signers, known.chainId, parsed.value, verifyEd25519),
-  };
+  const refusal = checkAuthorization(signers, known.chainId, parsed.value, verifyEd25519);
+  return { authority, sequence, action, refusal };
 }
 
 describe("signing authority", () => {
   const cases = [
     { name: "as the seat's delegate", owner: { owner: keyOf(3), delegate: keyOf(operator) }, authority: "seat" },
     { name: "as the seat's owner", owner: { owner: keyOf(operator) }, authority: "seat" },
-    {
-      name: "in the governance set's, when the seat is another's",
-      owner: { owner: keyOf(3) },
-      authority: "governance",
-    },
-    { name: "in the governance set's, when the seat has no owner", owner: {}, authority: "governance" },
+    { name: "for the governance set, for a foreign seat", owner: { owner: keyOf(3) }, authority: "governance" },
+    { name: "for the governance set, when the seat has no owner", owner: {}, authority: "governance" },
   ];
   test.each(cases)("$name", ({ owner, authority }) => {
     const known = chain({ owners: [{}, owner] });
-    const found = read(known, sign(known, transactionOf(rotate)));
+    const found = read(known, sign(known, rotation));
     expect(found).toMatchObject({ authority, sequence: authority === "seat" ? 0 : 5, refusal: "" });
     expect(found.action).toMatchObject({ kind: "rotate-seat", epoch: 0, seat: "seat-1", blsKey: keys.blsKey });
   });
 
   test("refuses to sign without a sufficient key", () => {
-    expect(sign(chain(), transactionOf(rotate), stranger)).toMatchObject({ kind: "no-authority" });
+    expect(sign(chain(), rotation, unauthorized)).toMatchObject({ kind: "no-authority" });
     const two = chain({ governance: { threshold: 2, keys: [keyOf(8), keyOf(operator)] } });
-    expect(sign(two, transactionOf(rotate))).toEqual({
+    expect(sign(two, rotation)).toEqual({
       kind: "no-authority",
       message: '"0 rotate-seat" needs 2 keys of the governance set; the operator holds one.',
     });
-    expect(sign({ ...chain(), governance: () => undefined }, transactionOf(rotate))).toMatchObject({
-      kind: "unknown-chain",
-    });
+    expect(sign({ ...chain(), governance: () => undefined }, rotation)).toMatchObject({ kind: "unknown-chain" });
   });
 });
 
@@ -187,41 +174,41 @@ describe("transaction contents", () => {
 
   test("nothing is signed outside the transaction's epoch", () => {
     expect(sign(chain(), transactionOf(rotate, 1))).toMatchObject({ kind: "other-epoch" });
-    const later = {
-      ...chain(),
-      newest: { ...chain().newest, config: { ...chain().newest.config, epoch: epoch(1) } },
-    };
-    expect(sign(later, transactionOf(rotate))).toMatchObject({ kind: "other-epoch" });
+    const { newest } = chain();
+    const later = { ...chain(), newest: { ...newest, config: { ...newest.config, epoch: epoch(1) } } };
+    expect(sign(later, rotation)).toMatchObject({ kind: "other-epoch" });
   });
 });
 
-describe("the governance client", () => {
+/** Creates a client with a manual clock, whose first `failures` submissions reach no validator. */
+function createClient(lightClient: () => LightClient | undefined, failures = 0) {
+  let now = 0;
+  const submitted: Uint8Array[] = [];
+  let followed: readonly TrackedTransaction[] = [];
+  const collector: Parameters<typeof createGovernanceClient>[1] = {
+    lightClient,
+    refresh: async () => {},
+    submitGovernance: async (bytes) => {
+      submitted.push(bytes);
+      return submitted.length > failures ? { kind: "done" } : { kind: "failed", reason: "no validator answers" };
+    },
+    follow: (each) => {
+      followed = each;
+    },
+  };
   const seed = new Uint8Array(32).fill(operator);
+  const governor = createGovernanceClient(seed, collector, { ...systemClock, monotonic: () => now });
+  const advance = (ms: number) => {
+    now += ms;
+  };
+  return { governor, advance, submitted, followed: () => followed };
+}
 
-  function world(known: () => LightClient | undefined) {
-    const submitted: Uint8Array[] = [];
-    let followed: readonly TrackedTransaction[] = [];
-    const governor = createGovernanceClient(seed, {
-      lightClient: known,
-      refresh: async () => {},
-      submitGovernance: async (bytes) => {
-        submitted.push(bytes);
-        return submitted.length > 1 ? { kind: "done" } : { kind: "failed", reason: "no validator answers" };
-      },
-      follow: (each) => {
-        followed = each;
-      },
-    });
-    return { governor, submitted, followed: () => followed };
-  }
-
+describe("the governance client", () => {
   test("resubmits the same bytes, and tracks them from the first submission", async () => {
-    const { governor, submitted, followed } = world(() => chain());
-    expect(await governor.submit(transactionOf(rotate))).toEqual({
-      kind: "not-taken",
-      message: "no validator answers",
-    });
-    expect(await governor.submit(transactionOf(rotate))).toMatchObject({ kind: "submitted" });
+    const { governor, submitted, followed } = createClient(() => chain(), 1);
+    expect(await governor.submit(rotation)).toEqual({ kind: "not-taken", message: "no validator answers" });
+    expect(await governor.submit(rotation)).toMatchObject({ kind: "submitted" });
     expect(Buffer.from(submitted[0]!)).toEqual(Buffer.from(submitted[1]!));
     expect(followed()).toHaveLength(1);
     governor.follow(undefined);
@@ -229,11 +216,11 @@ describe("the governance client", () => {
   });
 
   test("a new operator tracks its predecessor's submission, whether or not it was granted meanwhile", async () => {
-    const first = world(() => chain({ sequence: 5 }));
-    await first.governor.submit(transactionOf(rotate));
+    const first = createClient(() => chain({ sequence: 5 }), 1);
+    await first.governor.submit(rotation);
     for (const sequence of [5, 6]) {
-      const { governor, followed } = world(() => chain({ sequence }));
-      governor.follow(transactionOf(rotate));
+      const { governor, followed } = createClient(() => chain({ sequence }), 1);
+      governor.follow(rotation);
       const hashes = followed().map(({ hash }) => bytesToHex(hash));
       expect(hashes).toContain(bytesToHex(first.followed()[0]!.hash));
     }
@@ -241,67 +228,44 @@ describe("the governance client", () => {
 
   test("reports a refusal to the planner only while it lacks the keys to sign", async () => {
     let threshold = 2;
-    const { governor } = world(() => chain({ governance: { threshold, keys: [keyOf(8), keyOf(operator)] } }));
+    const { governor } = createClient(() => chain({ governance: { threshold, keys: [keyOf(8), keyOf(operator)] } }), 1);
     const outcomes = () =>
       governor.withSigningFailures([{ outcomes: { kind: "verified", value: [] } } as unknown as Report]);
-    await governor.submit(transactionOf(rotate));
+    await governor.submit(rotation);
     const reason = expect.stringMatching(/ needs 2 keys of the governance set; the operator holds one$/);
     expect(outcomes()).toEqual([
       { outcomes: { kind: "verified", value: [{ id: "0 rotate-seat", outcome: "refused", reason }] } },
     ]);
     threshold = 1;
-    await governor.submit(transactionOf(rotate));
+    await governor.submit(rotation);
     expect(outcomes()).toEqual([{ outcomes: { kind: "verified", value: [] } }]);
   });
 
   test("submits nothing before the chain is known", async () => {
-    const { governor, submitted } = world(() => undefined);
-    expect(await governor.submit(transactionOf(rotate))).toMatchObject({ kind: "unknown-chain" });
+    const { governor, submitted } = createClient(() => undefined, 1);
+    expect(await governor.submit(rotation)).toMatchObject({ kind: "unknown-chain" });
     expect(submitted).toEqual([]);
   });
 });
 
 describe("a user-signed transaction", () => {
-  const seed = new Uint8Array(32).fill(operator);
   const funded = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: "100" } as const;
   const signedBy = (who: number, { chainId } = chain()) =>
     buildTransaction(chainId, 5, funded, [{ key: 1, sign: signerOf(who).sign }]).bytes;
-
-  function world(known: () => LightClient | undefined) {
-    let now = 0;
-    const taken: Uint8Array[] = [];
-    let followed: readonly TrackedTransaction[] = [];
-    const reporters = {
-      lightClient: known,
-      refresh: async () => {},
-      submitGovernance: async (bytes: Uint8Array) => {
-        taken.push(bytes);
-        return { kind: "done" } as const;
-      },
-      follow: (each: readonly TrackedTransaction[]) => {
-        followed = each;
-      },
-    };
-    const governor = createGovernanceClient(seed, reporters, { ...systemClock, monotonic: () => now });
-    const advance = (ms: number) => {
-      now += ms;
-    };
-    return { governor, advance, taken, followed: () => followed };
-  }
 
   test("is resubmitted periodically until it has an outcome, and tracked alongside the operator's own", async () => {
     const bytes = signedBy(operator);
     const id = bytesToHex(sha256(bytes));
     let known: LightClient | undefined;
-    const { governor, advance, taken, followed } = world(() => known);
+    const { governor, advance, submitted, followed } = createClient(() => known);
     expect(await governor.relay(bytes)).toMatchObject({ id, outcome: "Pending" });
     known = chain();
     for (const after of [0, 1_000, 4_000]) {
       advance(after);
       expect(await governor.relay(bytes)).toEqual({ id, outcome: "Pending", message: "" });
     }
-    expect(taken).toEqual([bytes, bytes]);
-    await governor.submit(transactionOf(rotate));
+    expect(submitted).toEqual([bytes, bytes]);
+    await governor.submit(rotation);
     expect(followed()).toHaveLength(2);
     known = { ...chain({ sequence: 6 }), outcomes: () => [{ id, outcome: "granted", reason: "" }] };
     expect(await governor.relay(bytes)).toEqual({ id, outcome: "Granted", message: "" });
@@ -310,23 +274,23 @@ describe("a user-signed transaction", () => {
   });
 
   test("that missed its sequence number is overtaken after the proof timeout", async () => {
-    const { governor, advance, taken } = world(() => chain({ sequence: 6 }));
+    const { governor, advance, submitted } = createClient(() => chain({ sequence: 6 }));
     expect(await governor.relay(signedBy(operator))).toMatchObject({ outcome: "Pending" });
     advance(30_000);
     expect(await governor.relay(signedBy(operator))).toMatchObject({ outcome: "Superseded" });
-    expect(taken).toEqual([]);
+    expect(submitted).toEqual([]);
   });
 
   test("that changed the governance keys is not refused by the new keys while its outcome is pending", async () => {
-    const now = chain({ sequence: 6, governance: { threshold: 1, keys: [keyOf(stranger)] } });
-    const { governor } = world(() => now);
+    const now = chain({ sequence: 6, governance: { threshold: 1, keys: [keyOf(unauthorized)] } });
+    const { governor } = createClient(() => now);
     expect(await governor.relay(signedBy(operator, now))).toMatchObject({ outcome: "Pending" });
   });
 
   test("that has the wrong key or is malformed is refused and not submitted", async () => {
-    const { governor, taken } = world(() => chain());
-    expect(await governor.relay(signedBy(stranger))).toMatchObject({ outcome: "Refused" });
+    const { governor, submitted } = createClient(() => chain());
+    expect(await governor.relay(signedBy(unauthorized))).toMatchObject({ outcome: "Refused" });
     expect(await governor.relay(Buffer.from("anything"))).toMatchObject({ outcome: "Refused" });
-    expect(taken).toEqual([]);
+    expect(submitted).toEqual([]);
   });
 });

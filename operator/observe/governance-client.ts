@@ -68,7 +68,7 @@ const refuse = <Kind extends SigningFailure["kind"]>(kind: Kind, message: string
 /** `seed` is the 32-byte seed of the operator's ed25519 key. */
 export function createGovernanceClient(
   seed: Uint8Array,
-  reporters: Pick<ReportCollector, "lightClient" | "refresh" | "submitGovernance" | "follow">,
+  collector: Pick<ReportCollector, "lightClient" | "refresh" | "submitGovernance" | "follow">,
   clock: Clock = systemClock,
 ): GovernanceClient {
   const signer = ed25519Signer(seed);
@@ -77,8 +77,8 @@ export function createGovernanceClient(
   /** All submitted or possible encodings of one transaction, newest last. */
   let followed: readonly TrackedTransaction[] = [];
   let unsigned: readonly TransactionOutcome[] = [];
-  const followAll = () => reporters.follow([...followed, ...userRelay.followed()]);
-  const userRelay = createGovernanceRelay(reporters, clock, followAll);
+  const followAll = () => collector.follow([...followed, ...userRelay.followed()]);
+  const userRelay = createGovernanceRelay(collector, clock, followAll);
 
   /** There are only a few candidates, because sequences grow only with executed transactions. */
   function add(signed: TrackedTransaction): void {
@@ -90,14 +90,14 @@ export function createGovernanceClient(
   return {
     publicKey,
     async submit(transaction) {
-      await reporters.refresh();
-      const known = reporters.lightClient();
+      await collector.refresh();
+      const known = collector.lightClient();
       if (!known) return refuse("unknown-chain", "The chain has no genesis yet.");
       const signed = signTransaction(transaction, known, publicKey, sign);
       unsigned = refusalOf(transaction, signed);
       if (signed.kind !== "signed") return signed;
       add(signed);
-      const result = await reporters.submitGovernance(signed.bytes);
+      const result = await collector.submitGovernance(signed.bytes);
       if (result.kind === "failed") return { kind: "not-taken", message: result.reason };
       return { kind: "submitted", hash: signed.hash };
     },
@@ -110,7 +110,7 @@ export function createGovernanceClient(
         return;
       }
       if (followed.some(({ id }) => id === transaction.id)) return;
-      const known = reporters.lightClient();
+      const known = collector.lightClient();
       // The transaction carries the chain's sequence at its signing, and a transaction may have been executed since.
       for (const back of [0, 1]) {
         const signed = known && signTransaction(transaction, known, publicKey, sign, back);

@@ -38,7 +38,7 @@ const proofTimeoutMs = 30_000;
 
 /** `onFollow` is called when `followed` changes. */
 export function createGovernanceRelay(
-  reporters: Pick<ReportCollector, "lightClient" | "submitGovernance">,
+  collector: Pick<ReportCollector, "lightClient" | "submitGovernance">,
   clock: Clock,
   onFollow: () => void,
 ): GovernanceRelay {
@@ -60,7 +60,7 @@ export function createGovernanceRelay(
       const hash = transaction && sha256(transaction);
       track(hash && { id: bytesToHex(hash), hash });
       if (!transaction) return undefined;
-      const status = evaluateTransaction(transaction, reporters.lightClient());
+      const status = evaluateTransaction(transaction, collector.lightClient());
       const now = clock.monotonic();
       if (status.outcome === "Superseded") {
         pastSince ??= now;
@@ -70,7 +70,7 @@ export function createGovernanceRelay(
       }
       if (status.outcome !== "Pending" || now - submittedAt < resubmitIntervalMs) return status;
       submittedAt = now;
-      const result = await reporters.submitGovernance(transaction);
+      const result = await collector.submitGovernance(transaction);
       return result.kind === "done"
         ? status
         : { ...status, message: `No validator has accepted the transaction yet: ${result.reason}.` };
@@ -87,11 +87,7 @@ export function evaluateTransaction(
   known: Pick<LightClient, "chainId" | "newest" | "governance" | "outcomes"> | undefined,
 ): TransactionStatus {
   const id = bytesToHex(sha256(transaction));
-  const statusOf = (outcome: TransactionStatus["outcome"], message = ""): TransactionStatus => ({
-    id,
-    outcome,
-    message,
-  });
+  const statusOf = (outcome: TransactionStatus["outcome"], message = "") => ({ id, outcome, message });
   const parsed = parseTransaction(transaction);
   if (parsed.kind === "refused") return statusOf("Refused", `This is not a valid transaction: ${parsed.error.reason}.`);
   const found = known?.outcomes().find((each) => each.id === id);

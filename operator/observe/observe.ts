@@ -16,7 +16,7 @@ import {
   statefulSets,
   validatorSwarms,
 } from "../kube/kinds.ts";
-import { type Kind, keyOf, type StoredObject } from "../kube/objects.ts";
+import { type Kind, keyOf, type StoredObject, objectKey } from "../kube/objects.ts";
 import { readBudget } from "../objects/disruption-budget.ts";
 import { readGateways } from "../objects/gateway-status.ts";
 import {
@@ -38,7 +38,7 @@ import { readVolume } from "../objects/volume.ts";
 import { desiredOf, memoryOf } from "../plan/api-conversion.ts";
 import type { Desired } from "../plan/desired-state.ts";
 import { revisionAliases } from "../plan/revision.ts";
-import type { GenesisRecord, Report, Samples, Snapshot } from "../plan/snapshot.ts";
+import type { Report, Samples, Snapshot } from "../plan/snapshot.ts";
 import type { ValidatorTarget } from "./validators.ts";
 
 /** The inputs of one reconcile. */
@@ -79,28 +79,21 @@ export function observeSwarm({ object, objects, seesNodes, reports, samples }: O
   if (parsed.kind === "invalid") return parsed;
   const { swarm } = parsed;
   const read = readStatus(written);
-  if (read.kind === "damaged")
-    return {
-      kind: "damaged",
-      message: `${read.field} was not written by the operator. Restore the status, or remove all of it.`,
-    };
+  if (read.kind === "damaged") {
+    const message = `${read.field} was not written by the operator. Restore the status, or remove all of it.`;
+    return { kind: "damaged", message };
+  }
   const { status } = read;
-  const { name, namespace } = object.metadata;
+  const { name, namespace, generation = 0, finalizers = [] } = object.metadata;
   const collision = !status?.chainId && !deleting ? findNameCollision(object, objects) : undefined;
-  if (collision !== undefined)
-    return {
-      kind: "invalid",
-      problems: [
-        {
-          field: "metadata.name",
-          message: `Swarm ${collision} already has objects with the names that this swarm needs. Create this swarm with another name.`,
-        },
-      ],
-    };
+  if (collision !== undefined) {
+    const message = `Swarm ${collision} already has objects with the names that this swarm needs. Create this swarm with another name.`;
+    return { kind: "invalid", problems: [{ field: "metadata.name", message }] };
+  }
 
   const own = (kind: Kind) => objects.childrenOf(kind, keyOf(object));
   const named = (kind: Kind, wanted: string) =>
-    objects.get(kind, namespace === undefined ? wanted : `${namespace}/${wanted}`);
+    objects.get(kind, objectKey(namespace, wanted));
   const genesis = genesisOf(object, named(configMaps, genesisName(name)), status);
   if (genesis.kind === "damaged") return genesis;
   const lockMap = named(configMaps, lockName(name));
@@ -111,29 +104,20 @@ export function observeSwarm({ object, objects, seesNodes, reports, samples }: O
   const outOfService = new Set(nodeObjects.filter(isOutOfService).map(({ metadata }) => metadata.name));
   const podObjects = own(pods);
   const claims = own(persistentVolumeClaims);
-  const names = revisionAliases(
-    swarm.spec,
-    own(configMaps).flatMap((each) => readRevision(each) ?? []),
-  );
+  const revisions = own(configMaps).flatMap((each) => readRevision(each) ?? []);
+  const names = revisionAliases(swarm.spec, revisions);
   const nameOf = (revision: string) => names.get(revision) ?? revision;
   const memory = memoryOf(status, nameOf);
   const volumes = claims.flatMap((each) => readVolume(each) ?? []);
-  const record =
-    genesis.kind === "found"
-      ? { ...genesis.value.record, differs: diffGenesis(genesis.value.document, swarm.spec) }
-      : undefined;
+  const stored = genesis.kind === "found" ? genesis.value : undefined;
+  const record = stored && { ...stored.record, differs: diffGenesis(stored.document, swarm.spec) };
   const desired = desiredOf(name, swarm.spec, {
-    seats: [...(memory?.seats ?? []), ...volumes].map(({ seat }) => seat).concat(ownSeats(record)),
     replaced: replacedOf(object),
     restart: restartOf(object),
     order: readRolloutCommand(object),
   });
   const snapshot: Snapshot = {
-    swarm: {
-      generation: object.metadata.generation ?? 0,
-      deleting,
-      finalizer: object.metadata.finalizers?.includes(swarmFinalizer) ?? false,
-    },
+    swarm: { generation, deleting, finalizer: finalizers.includes(swarmFinalizer) },
     memory,
     conditions: status?.conditions ?? [],
     pods: podObjects.flatMap((each) => {
@@ -153,23 +137,17 @@ export function observeSwarm({ object, objects, seesNodes, reports, samples }: O
     analysis: samples,
     gateways: readGateways(name, swarm.spec, [...own(statefulSets), ...own(deployments)], podObjects),
   };
-  return {
-    kind: "ok",
-    claims,
-    swarm,
-    desired,
-    snapshot,
-    status,
-    genesis: genesis.kind === "found" ? genesis.value.document : undefined,
-    targets: podObjects.flatMap((pod): ValidatorTarget[] => {
-      const address = portAddress(pod, "rpc");
-      if (address === undefined) return [];
-      const identity = pod.metadata.name;
-      const servername = `${identity}.${peersService(name)}.${namespace ?? "default"}.svc`;
-      const seat = identityOf(pod)?.seat ?? "";
-      return [{ identity, seat, podUid: pod.metadata.uid, address, servername, metrics: portAddress(pod, "metrics") }];
-    }),
-  };
+  const targets = podObjects.flatMap((pod) => targetOf(object, pod) ?? []);
+  return { kind: "ok", claims, swarm, desired, snapshot, status, genesis: stored?.document, targets };
+}
+
+function targetOf({ metadata: swarm }: StoredObject, pod: StoredObject): ValidatorTarget | undefined {
+  const address = portAddress(pod, "rpc");
+  if (address === undefined) return undefined;
+  const identity = pod.metadata.name;
+  const servername = `${identity}.${peersService(swarm.name)}.${swarm.namespace ?? "default"}.svc`;
+  const seat = identityOf(pod)?.seat ?? "";
+  return { identity, seat, podUid: pod.metadata.uid, address, servername, metrics: portAddress(pod, "metrics") };
 }
 
 /**
@@ -187,13 +165,10 @@ function genesisOf({ metadata }: StoredObject, found: StoredObject | undefined, 
 function findNameCollision({ metadata }: StoredObject, objects: ObjectCache): string | undefined {
   const { name, namespace, creationTimestamp: made = "" } = metadata;
   return collidingNames(name).find((other) => {
-    const found = objects.get(validatorSwarms, namespace === undefined ? other : `${namespace}/${other}`);
+    const found = objects.get(validatorSwarms, objectKey(namespace, other));
     return found !== undefined && `${found.metadata.creationTimestamp} ${other}` < `${made} ${name}`;
   });
 }
-
-const ownSeats = (genesis: GenesisRecord | undefined) =>
-  genesis?.set.members.flatMap(({ id, managed }) => (managed ? [id] : [])) ?? [];
 
 /** A swarm that is being deleted may break rules. */
 const ignoreRuleViolations = (parsed: ParseResult): ParseResult =>

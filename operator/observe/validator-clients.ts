@@ -34,7 +34,7 @@ export interface ValidatorClients extends Validators {
 
 interface SwarmClients {
   readonly key: string;
-  readonly reporters: ReportCollector;
+  readonly collector: ReportCollector;
   readonly governor: GovernanceClient;
   readonly sampler: Sampler;
   readonly forks: ForkWatch;
@@ -51,7 +51,7 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
     const followed = swarms.get(swarm);
     if (!followed) return;
     swarms.delete(swarm);
-    const closing = Promise.all([followed.reporters.close(), followed.sampler.close(), followed.forks.close()])
+    const closing = Promise.all([followed.collector.close(), followed.sampler.close(), followed.forks.close()])
       .then(() => {})
       .finally(() => closings.delete(closing));
     closings.add(closing);
@@ -62,70 +62,52 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
     if (known?.key === key.publicKey) return known;
     // The operator's key decides which seats are managed, so a changed key starts over.
     forget(swarm);
-    const reporters = createReportCollector({
+    const collector = createReportCollector({
       ...shared,
       clock,
       credentials: credentials && (() => credentials(swarm)),
       operatorKey: key.publicKey,
       onChange: () => onChange(swarm),
     });
-    const governor = createGovernanceClient(key.seed, reporters, clock);
+    const governor = createGovernanceClient(key.seed, collector, clock);
     const sampler = createSampler(clock, () => onChange(swarm));
     const forks = createForkWatch(clock);
-    const followed = { key: key.publicKey, reporters, governor, sampler, forks, provided: new Map<string, number>() };
+    const followed = { key: key.publicKey, collector, governor, sampler, forks, provided: new Map<string, number>() };
     swarms.set(swarm, followed);
     return followed;
   }
 
   return {
-    follow(swarm, interest) {
-      const { reporters, governor, sampler, forks } = getOrCreateClients(swarm, interest);
-      const { genesis, targets, transaction, watch } = interest;
+    follow(swarm, subscription) {
+      const { collector, governor, sampler, forks } = getOrCreateClients(swarm, subscription);
+      const { genesis, targets, transaction, watch } = subscription;
       if (genesis) {
         const document = Buffer.from(genesis).toString("utf8");
-        reporters.setGenesis(document);
+        collector.setGenesis(document);
         forks.follow(document, targets);
       }
-      reporters.setTargets(targets.map((target) => reportTarget(target, credentials !== undefined)));
+      collector.setTargets(targets.map((target) => reportTarget(target, credentials !== undefined)));
       governor.follow(transaction);
       sampler.measure(watch && { every: watch.every, targets, ...sourceOf(watch) });
     },
     samples: (swarm) => swarms.get(swarm)?.sampler.samples() ?? { windows: [], problem: "" },
     forkedAt: (swarm) => swarms.get(swarm)?.forks.forkedAt(),
     reports: (swarm) => reportsOf(swarms.get(swarm)),
-    lastError: (swarm, identity) => lastErrorOf(swarms.get(swarm)?.reporters, identity),
+    lastError: (swarm, identity) => lastErrorOf(swarms.get(swarm)?.collector, identity),
     async provideGenesis(swarm, identity, document) {
       const followed = swarms.get(swarm);
-      if (!followed) return notConnected;
-      const { reporters, provided } = followed;
-      // A report from before the document was accepted does not show whether it took effect.
-      const reportedAt = reporters.report(identity)?.observedAt ?? 0;
-      if (reportedAt <= (provided.get(identity) ?? Number.NEGATIVE_INFINITY)) return { kind: "done" };
-      const result = await reporters.provideGenesis(identity, document);
-      if (result.kind === "done") provided.set(identity, clock.wall());
-      return result;
+      return followed ? provideGenesis(followed, identity, document, clock) : notConnected;
     },
     async submit(swarm, transaction): Promise<CallResult> {
       const result = await swarms.get(swarm)?.governor.submit(transaction);
-      if (!result) return notConnected;
-      switch (result.kind) {
-        case "submitted":
-          return { kind: "done" };
-        case "no-authority":
-        case "not-possible":
-          return { kind: "refused", reason: result.message };
-        case "other-epoch":
-        case "unknown-chain":
-        case "not-taken":
-          return { kind: "failed", reason: result.message };
-      }
+      return result ? toCallResult(result) : notConnected;
     },
     async govern(swarm, transaction) {
       const followed = swarms.get(swarm);
       const outcome = await followed?.governor.relay(transaction);
-      return { governance: followed?.reporters.lightClient()?.governance()?.governance, transaction: outcome };
+      return { governance: followed?.collector.lightClient()?.governance()?.governance, transaction: outcome };
     },
-    noteOrder: async (swarm, order) => swarms.get(swarm)?.reporters.noteOrder(order) ?? notConnected,
+    noteOrder: async (swarm, order) => swarms.get(swarm)?.collector.noteOrder(order) ?? notConnected,
     forget,
     async close() {
       for (const swarm of [...swarms.keys()]) forget(swarm);
@@ -134,12 +116,36 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
   };
 }
 
-const reportsOf = (followed: SwarmClients | undefined) =>
-  followed?.governor.withSigningFailures(followed.reporters.reports()) ?? [];
+async function provideGenesis(followed: SwarmClients, identity: string, document: Uint8Array, clock: Clock) {
+  const { collector, provided } = followed;
+  // A report from before the document was accepted does not show whether it took effect.
+  const reportedAt = collector.report(identity)?.observedAt ?? 0;
+  if (reportedAt <= (provided.get(identity) ?? Number.NEGATIVE_INFINITY)) return { kind: "done" } as const;
+  const result = await collector.provideGenesis(identity, document);
+  if (result.kind === "done") provided.set(identity, clock.wall());
+  return result;
+}
 
-function lastErrorOf(reporters: ReportCollector | undefined, identity: string): string {
-  const trouble = reporters?.lastError(identity) ?? "";
-  return trouble === untried ? "" : trouble;
+function toCallResult(result: Awaited<ReturnType<GovernanceClient["submit"]>>): CallResult {
+  switch (result.kind) {
+    case "submitted":
+      return { kind: "done" };
+    case "no-authority":
+    case "not-possible":
+      return { kind: "refused", reason: result.message };
+    case "other-epoch":
+    case "unknown-chain":
+    case "not-taken":
+      return { kind: "failed", reason: result.message };
+  }
+}
+
+const reportsOf = (followed: SwarmClients | undefined) =>
+  followed?.governor.withSigningFailures(followed.collector.reports()) ?? [];
+
+function lastErrorOf(collector: ReportCollector | undefined, identity: string): string {
+  const error = collector?.lastError(identity) ?? "";
+  return error === untried ? "" : error;
 }
 
 const notConnected: CallResult = { kind: "failed", reason: "Its validators are not followed yet." };

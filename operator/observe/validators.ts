@@ -6,18 +6,14 @@ import type { SamplingRequest } from "../plan/canary.ts";
 import type { Report, Samples } from "../plan/snapshot.ts";
 import type { Transaction } from "../plan/transactions.ts";
 import type { AuditedCommand } from "./reports/connection.ts";
+import type { SampleTarget } from "./samples/source.ts";
 
 /** A validator to query. */
-export interface ValidatorTarget {
-  readonly identity: string;
-  readonly podUid: string;
+export interface ValidatorTarget extends SampleTarget {
   /** Address of its services, `host:port`. */
   readonly address: string;
   /** Host name in its certificate, on platforms with TLS. */
   readonly servername: string;
-  readonly seat: string;
-  /** Address of its metrics, `host:port`; undefined while it has none. */
-  readonly metrics: string | undefined;
 }
 
 /** The operator's own ed25519 key for a swarm. */
@@ -59,7 +55,7 @@ export interface GovernanceResult {
 
 export interface Validators {
   /** Keeps a connection to each target, and closes those to other validators of the swarm. */
-  readonly follow: (swarm: ObjectKey, interest: Subscription) => void;
+  readonly follow: (swarm: ObjectKey, subscription: Subscription) => void;
   /** The newest report of each validator that answers, or did until a few seconds ago. */
   readonly reports: (swarm: ObjectKey) => readonly Report[];
   /** Why the identity's pod cannot be queried; "" when no error is known. */

@@ -1,16 +1,10 @@
 /** Translates between the API's types and the planner's: the spec, and the status in both directions. */
 import { parameterTable } from "../../protocol/consensus/parameters.ts";
-import { canonicalSeatName, seatPrefix } from "../api/rules/seat-names.ts";
+import { seatPrefix } from "../api/rules/seat-names.ts";
 import type { ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { serializeFindings } from "./analysis-status.ts";
-import {
-  deserializeFailedRollout,
-  deserializeRolloutState,
-  serializeFailedRollout,
-  serializeRolloutState,
-  serializeRolloutStatus,
-} from "./blue-green/api-conversion.ts";
+import { deserializeFailedRollout, deserializeRolloutState, serializeFailedRollout, serializeRolloutState, serializeRolloutStatus } from "./blue-green/api-conversion.ts";
 import type { GreenRollout } from "./blue-green/rollout-state.ts";
 import type { CanaryStatus } from "./canary.ts";
 import type { Desired } from "./desired-state.ts";
@@ -21,8 +15,6 @@ import { formatTime, parseTime } from "./time.ts";
 
 /** State outside the spec that the planner's input depends on. */
 interface SpecContext {
-  /** Names of the seats that the swarm has had. */
-  readonly seats?: readonly string[];
   /** Identities that a person has marked for replacement. */
   readonly replaced?: readonly string[];
   /** The last request to restart every pod. */
@@ -38,14 +30,10 @@ export function desiredOf(name: string, spec: ValidatorSwarmSpec, known: SpecCon
   const regions = [
     ...new Set([...spec.regions.map((region) => region.name), ...spec.members.map(({ region }) => region)]),
   ];
-  const prefix = seatPrefix(name, known.seats ?? []);
-  const announced = spec.exposure.announce.map(({ seat, addresses }) => [
-    canonicalSeatName(prefix, name, seat),
-    addresses.join(" "),
-  ]);
+  const announced = spec.exposure.announce.map(({ seat, addresses }) => [seat, addresses.join(" ")]);
   return {
     name,
-    seatPrefix: prefix,
+    seatPrefix: seatPrefix(name),
     faultModel: spec.faultModel,
     replicas: spec.replicas,
     regions: spec.regions.map((region) => ({ name: region.name, weight: region.weight, zones: region.zones })),
@@ -157,6 +145,8 @@ function serializeCanary({ seats, since, until, verdict, message, waitingFor, ..
 /** Converts the status to the API's form. Other concerns add the fields they own (`chainId`, checkpoints). */
 export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: string): ValidatorSwarmStatus {
   const { memory, power, seats, conditions } = status;
+  const { refused } = memory;
+  const { total, available, fault } = power;
   const { lock } = snapshot;
   const change = lock?.transaction;
   return {
@@ -166,7 +156,7 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
     selector,
     chainId: "",
     epoch: status.epoch,
-    ...(snapshot.genesis ? { power: { ...pick(power), faultBudgetLeft: power.budgetLeft } } : {}),
+    ...(snapshot.genesis ? { power: { total, available, fault, faultBudgetLeft: power.budgetLeft } } : {}),
     seats: seats.map(({ seat, region, power: held, role, voting, identity, generation, replacedAt }) => ({
       name: seat,
       region,
@@ -200,20 +190,10 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
       seats: [...memory.seats],
       lost: memory.lost.map((each) => ({ ...each, since: formatTime(each.since) })),
       epoch: memory.epoch,
-      ...(memory.refused
-        ? {
-            refused: {
-              ...memory.refused,
-              identities: [...memory.refused.identities],
-              at: formatTime(memory.refused.at),
-            },
-          }
-        : {}),
+      ...(refused ? { refused: { ...refused, identities: [...refused.identities], at: formatTime(refused.at) } } : {}),
     },
   };
 }
-
-const pick = ({ total, available, fault }: SwarmStatus["power"]) => ({ total, available, fault });
 
 function serializeLock({ id, purpose, seats, identities, power, podUid, acquiredAt }: DisruptionLock) {
   return {

@@ -31,7 +31,8 @@ export function planServices({ desired, snapshot }: Facts): readonly Decision[] 
 
 /**
  * Creates identities for the seats that want one. A generation is written into the status before anything is created
- * for it, and `made` before a pod runs on its volume: so no name ever stands for two keys, whatever crashes in between.
+ * for it, and `volumeSeen` before a pod runs on its volume: so no name ever stands for two keys, whatever crashes in
+ * between.
  */
 export function planIdentities(facts: Facts): readonly Decision[] {
   return facts.seats.flatMap((seat) => nextGeneration(facts, seat));
@@ -130,28 +131,15 @@ export function planGenesis(facts: Facts): readonly Decision[] {
   const missing = ready.filter(({ identity }) => !identity?.keys);
   if (missing.length > 0) {
     const names = missing.map(({ plan, identity }) => identity?.name ?? plan.id).join(", ");
-    return [
-      wait(
-        "Bootstrap",
-        "KeysMissing",
-        `The chain starts once ${names} report their public keys. See why their pods do not answer.`,
-      ),
-    ];
+    const message = `The chain starts once ${names} report their public keys. See why their pods do not answer.`;
+    return [wait( "Bootstrap", "KeysMissing", message)];
   }
-  const own = ready.flatMap(({ plan, identity }): MemberChange[] =>
-    identity?.keys
-      ? [
-          {
-            id: plan.id,
-            power: plan.power,
-            region: plan.region,
-            zones: plan.zones,
-            keys: { blsKey: identity.keys.blsKey, peerKey: identity.keys.peerKey },
-            proofOfPossession: identity.keys.proofOfPossession,
-          },
-        ]
-      : [],
-  );
+  const own = ready.flatMap(({ plan, identity }): MemberChange[] => {
+    if (!identity?.keys) return [];
+    const { id, power, region, zones } = plan;
+    const { blsKey, peerKey, proofOfPossession } = identity.keys;
+    return [{ id, power, region, zones, keys: { blsKey, peerKey }, proofOfPossession }];
+  });
   const others = desired.members.map(
     ({ blsKey, peerKey, ...member }): MemberChange => ({ ...member, keys: { blsKey, peerKey } }),
   );
@@ -167,15 +155,8 @@ export function planGenesis(facts: Facts): readonly Decision[] {
     degradedRegions: [],
     protocol: { version: desired.protocolVersion },
   };
-  return [
-    act("Bootstrap", {
-      kind: "write-genesis",
-      members,
-      set,
-      reason: "KeysComplete",
-      message: `${own.length} seats reported their keys, ${others.length} members run elsewhere: the chain can start.`,
-    }),
-  ];
+  const message = `${own.length} seats reported their keys, ${others.length} members run elsewhere: the chain can start.`;
+  return [act("Bootstrap", { kind: "write-genesis", members, set, reason: "KeysComplete", message })];
 }
 
 function provideGenesis({ identities }: Facts): readonly Decision[] {

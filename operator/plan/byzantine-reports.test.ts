@@ -6,13 +6,14 @@ import { readChain } from "./chain-state.ts";
 import { explainPlan, explanationOf } from "./explain.ts";
 import { observe } from "./model-checker/observe.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
-import { now, type Scenario } from "./model-checker/world.ts";
+import { now } from "./model-checker/world.ts";
 import { plan } from "./plan.ts";
 import type { Claim, Report, Snapshot } from "./snapshot.ts";
+import { scenarioOf } from "./testing/model.ts";
 
 const four = specOf([2, 2, 2, 2], 4);
 const revised = { ...four, podRevision: "b" };
-const scenario: Scenario = { name: "hostile", specs: [four, revised], nodes: 2, deletes: false, namespaced: false };
+const scenario = scenarioOf(four, revised);
 const honest = observe(runningWorld(scenario), scenario);
 
 /** The snapshot with one member's report changed. */
@@ -51,36 +52,24 @@ describe("a claim without proof", () => {
 
 describe("a Byzantine validator", () => {
   test("cannot make another silent, nor itself heard", () => {
-    const slander = withForgedReport("s-r0-0", () => ({ heard: [] }));
-    expect(readChain(four, slander, now)?.available).toBe(8);
+    const hearsNone = withForgedReport("s-r0-0", () => ({ heard: [] }));
+    expect(readChain(four, hearsNone, now)?.available).toBe(8);
     const dead = honest.reports.map((report) => ({ ...report, heard: report.heard.filter((id) => id !== "s-r0-0") }));
-    const boast = withForgedReport(
-      "s-r0-0",
-      () => ({ voting: true, heard: ["s-r0-0", "s-r1-0", "s-r2-0", "s-r3-0"] }),
-      {
-        ...honest,
-        reports: dead,
-      },
-    );
-    expect(readChain(four, boast, now)?.voting.get("s-r0-0")).toBe("no");
+    const heard = ["s-r0-0", "s-r1-0", "s-r2-0", "s-r3-0"];
+    const claimsVoting = withForgedReport("s-r0-0", () => ({ voting: true, heard }), { ...honest, reports: dead });
+    expect(readChain(four, claimsVoting, now)?.voting.get("s-r0-0")).toBe("no");
   });
 
   test("that calls itself retired costs its own seat alone", () => {
-    const { status } = plan(
-      four,
-      withForgedReport("s-r0-0", () => ({ role: "retired", voting: false })),
-      now,
-    );
+    const snapshot = withForgedReport("s-r0-0", () => ({ role: "retired", voting: false }));
+    const { status } = plan(four, snapshot, now);
     expect(status.memory.seats.filter(({ generation }) => generation > 1).map(({ seat }) => seat)).toEqual(["s-r0-0"]);
   });
 
   test("that reports another's keys counts as a clone and does not affect the original", () => {
     const stolen = honest.reports.find(({ identity }) => identity === "s-r1-0-g1")?.keys;
-    const { actions, status } = plan(
-      four,
-      withForgedReport("s-r0-0", (report) => ({ keys: stolen ?? report.keys })),
-      now,
-    );
+    const snapshot = withForgedReport("s-r0-0", (report) => ({ keys: stolen ?? report.keys }));
+    const { actions, status } = plan(four, snapshot, now);
     // No eviction is allowed while a seat's keys differ.
     expect(actions.map(({ kind }) => kind)).toEqual(["ensure-budget"]);
     expect(status.memory.seats.find(({ seat }) => seat === "s-r1-0")?.generation).toBe(1);
@@ -147,10 +136,10 @@ test("arbitrary reports and clocks yield a plan, a status and an explanation; un
       expect(explainPlan(answer)).toContain("Power:");
       const explanation = explanationOf(answer);
       expect(readExplanation(explanationData(explanation))).toEqual(explanation);
-      const taken = answer.actions.filter(
+      const disruptive = answer.actions.filter(
         ({ kind }) => kind.startsWith("delete") || kind === "acquire-lock" || kind === "release-pod",
       );
-      expect(taken).toEqual([]);
+      expect(disruptive).toEqual([]);
     }),
     { numRuns: 500 },
   );

@@ -5,13 +5,13 @@ import { memoryOf, toStatus } from "./api-conversion.ts";
 import { nextTrial } from "./canary.ts";
 import { deriveFacts } from "./derived-facts.ts";
 import type { Desired, DesiredCanary } from "./desired-state.ts";
-import { progressEvents } from "./model-checker/events.ts";
 import { observe } from "./model-checker/observe.ts";
-import { performPrefix, planFor } from "./model-checker/operator.ts";
-import { runningWorld, specOf } from "./model-checker/scenarios.ts";
-import { copyWorld, editRegion, now, type Scenario, type World } from "./model-checker/world.ts";
+import { planFor } from "./model-checker/operator.ts";
+import { specOf } from "./model-checker/scenarios.ts";
+import { copyWorld, editRegion, now, type World } from "./model-checker/world.ts";
 import { type Plan, plan } from "./plan.ts";
 import type { CanaryTrial, Snapshot } from "./snapshot.ts";
+import { scenarioOf, afterSpecChange, runRounds, conditionIn } from "./testing/model.ts";
 
 const minute = 60_000;
 const canary: DesiredCanary = {
@@ -24,31 +24,14 @@ const canary: DesiredCanary = {
   analysis: [{ metric: "ViewTimeouts", maxIncreasePercent: 10, minSamples: 300 }],
 };
 const four = specOf([2, 2, 2, 2], 4);
-const scenarioOf = (...specs: readonly Desired[]): Scenario => ({
-  name: "trial",
-  specs,
-  nodes: 2,
-  deletes: false,
-  namespaced: false,
-});
 const scenario = scenarioOf(four, { ...four, canary });
 
 /** The world with a canary in its spec, after this many rounds of operator and model. */
-function after(rounds: number, of = scenario, spec = 1): World {
-  let world = copyWorld(runningWorld(of));
-  world.spec = spec;
-  for (let i = 0; i < rounds; i += 1) {
-    const planned = planFor(world, of);
-    world = performPrefix(world, planned, planned.actions.length, of, true).next;
-    world = progressEvents(world, of)[0]?.next ?? world;
-  }
-  return world;
-}
+const after = (rounds: number) => runRounds(rounds, afterSpecChange(scenario), scenario);
 /** The canary's seat votes with the overrides, and no samples have arrived yet. */
 const watching = after(12);
 
 const trialIn = ({ status }: Plan): CanaryTrial | undefined => status.memory.canary;
-const health = ({ status }: Plan) => status.conditions.find(({ type }) => type === "RolloutHealthy");
 const waits = ({ decisions }: Plan) =>
   decisions.flatMap((each) => (each.kind === "wait" && each.topic === "Canary" ? [each] : []));
 
@@ -80,9 +63,7 @@ function planAfter(minutes: number, events: (seat: string) => number | undefined
 describe("seat selection", () => {
   const chosen = (desired: Desired, first = four) => {
     const of = scenarioOf(first, desired);
-    const world = copyWorld(runningWorld(of));
-    world.spec = 1;
-    return planFor(world, of);
+    return planFor(afterSpecChange(of), of);
   };
 
   test("is recorded in the status before any restart", () => {
@@ -119,11 +100,9 @@ describe("seat selection", () => {
   });
 
   test("waits while another change is in progress", () => {
-    const of = scenarioOf(four, { ...four, canary });
-    const world = copyWorld(runningWorld(of));
-    world.spec = 1;
+    const world = afterSpecChange(scenario);
     for (const pod of editRegion(world, 3).pods) pod.healthy = false;
-    const planned = planFor(world, of);
+    const planned = planFor(world, scenario);
     expect(trialIn(planned)).toBeUndefined();
     expect(waits(planned)[0]?.message).toBe(
       "The canary begins when every seat votes with the spec's revision: s-r3-0 does not yet.",
@@ -137,24 +116,21 @@ describe("seat selection", () => {
   });
 });
 
-describe("watching", () => {
+describe("analysis", () => {
   test("begins when the seat votes with the overrides, and asks for samples from then on", () => {
     expect(watching.memory?.canary?.since).toBe(now);
     expect(watching.regions[0]?.pods.map(({ revision }) => revision)).toEqual(["watched"]);
     const planned = planFor(watching, scenario);
     expect(planned.watch).toEqual({ every: 20_000 });
     expect(planned.actions).toEqual([]);
-    expect(health(planned)).toMatchObject({ status: "True", reason: "CanaryAnalyzing" });
+    expect(conditionIn(planned, "RolloutHealthy")).toMatchObject({ status: "True", reason: "CanaryAnalyzing" });
   });
 
   test("the first minute is not compared, and no window twice", () => {
     const planned = planAfter(5, () => 0);
     expect(trialIn(planned)?.tallies[0]?.moments.count).toBe(8);
-    const facts = deriveFacts(
-      { ...four, canary },
-      { ...observe(watching, scenario), memory: planned.status.memory },
-      now,
-    );
+    const snapshot = { ...observe(watching, scenario), memory: planned.status.memory };
+    const facts = deriveFacts({ ...four, canary }, snapshot, now);
     expect(nextTrial(facts)).toEqual(trialIn(planned));
   });
 
@@ -178,7 +154,9 @@ describe("watching", () => {
   ])("%s: inconclusive in the end, never a success", (_, events) => {
     expect(trialIn(planAfter(10, events))?.outcome?.kind).toBe("Inconclusive");
   });
+});
 
+describe("an interrupted trial", () => {
   const silent = copyWorld(watching);
   for (const pod of editRegion(silent, 0).pods) pod.healthy = false;
   const stopped = { kind: "Inconclusive", message: "s-r0-0 stopped voting while it ran with the overrides." };
@@ -262,7 +240,7 @@ describe("how it ends", () => {
     (kind) => {
       const planned = ended(kind);
       expect(claimed(planned)).toEqual([[kind === "Abort" ? "CanaryAborted" : "CanaryInconclusive", ["s-r0-0"]]]);
-      expect(health(planned)).toMatchObject({
+      expect(conditionIn(planned, "RolloutHealthy")).toMatchObject({
         status: "False",
         message: "Because. It is not tried again until the spec changes.",
       });

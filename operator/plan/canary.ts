@@ -97,13 +97,8 @@ export function planCanary(facts: Facts): readonly Decision[] {
   if (unready) return [wait("Canary", "CanaryPending", unready)];
   const chosen = chooseSeats(facts, chain, canary);
   if (chosen.length === canary.seats) return [];
-  return [
-    wait(
-      "Canary",
-      "CanaryInsufficientSeats",
-      `${chosen.length} of ${canary.seats} canary seats can be chosen. Together they may hold at most F = ${chain.fault} power, and each required region needs enough power without them. Lower canary.seats, give regions more seats, or set disruption.allowSettlementPause.`,
-    ),
-  ];
+  const message = `${chosen.length} of ${canary.seats} canary seats can be chosen. Together they may hold at most F = ${chain.fault} power, and each required region needs enough power without them. Lower canary.seats, give regions more seats, or set disruption.allowSettlementPause.`;
+  return [wait( "Canary", "CanaryInsufficientSeats", message)];
 }
 
 /** Whether the spec already says the same as the overrides. */

@@ -8,6 +8,7 @@ import { power } from "../../protocol/consensus/types.ts";
 import { computeThresholds } from "../../protocol/consensus/voting-power.ts";
 import type { Desired } from "./desired-state.ts";
 import type { Pod, Report, SetMember, Snapshot, ValidatorSet, Volume } from "./snapshot.ts";
+import { powerOf } from "./placement.ts";
 
 /** Greatest age of a fresh report, ms. */
 export const maxReportAgeMs = 30_000;
@@ -74,7 +75,7 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
     return [{ member, heard: report.heard, perhaps: report.heard }];
   });
   const reporters = [...here, ...externalReporters(current, fresh, snapshot, now)];
-  const reporting = sum(reporters.map(({ member }) => member));
+  const reporting = powerOf(reporters.map(({ member }) => member));
   // When more than F power hears a member, at least one correct member does. In the crash model no member lies, and one
   // is enough.
   const threshold = desired.faultModel === "Crash" ? 0 : fault;
@@ -103,7 +104,7 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
     trusted: state === "current" && reporting >= quorum,
     voting,
     heard,
-    available: sum(current.members.filter((member) => voting.get(member.id) === "yes")),
+    available: powerOf(current.members.filter((member) => voting.get(member.id) === "yes")),
     height: heights.filter(Number.isSafeInteger).reduce((max, each) => Math.max(max, each), 0),
     named: new Set([current, ...pendings].flatMap((set) => set?.members.map((member) => member.blsKey) ?? [])),
   };
@@ -122,9 +123,6 @@ function withManagers({ members, ...set }: ValidatorSet, desired: Desired, { vol
 /** The members whose power the chain has taken for equivocation. No other member is without power. */
 export const convictedIn = ({ current }: Chain): readonly SetMember[] =>
   current.members.filter((member) => member.power === 0);
-
-const sum = (members: readonly { readonly power: number }[]) =>
-  members.reduce((total, member) => total + member.power, 0);
 
 /** Fresh reports with verified keys, each from the pod that runs now. */
 export function freshReports(snapshot: Snapshot, now: number): readonly Report[] {
@@ -180,10 +178,10 @@ function externalReporters(
 /** Power of the other members that hear this member's votes, and of those that certainly do not. */
 function livenessOf(member: SetMember, all: readonly Reporter[]): { readonly by: number; readonly notBy: number } {
   const others = all.filter((each) => each.member !== member);
-  const powerOf = (some: readonly Reporter[]) => sum(some.map((each) => each.member));
+  const reportedBy = (some: readonly Reporter[]) => powerOf(some.map((each) => each.member));
   return {
-    by: powerOf(others.filter(({ heard }) => heard.includes(member.id))),
-    notBy: powerOf(others.filter(({ perhaps }) => !perhaps.includes(member.id))),
+    by: reportedBy(others.filter(({ heard }) => heard.includes(member.id))),
+    notBy: reportedBy(others.filter(({ perhaps }) => !perhaps.includes(member.id))),
   };
 }
 

@@ -58,12 +58,15 @@ const written = (height: number): NonNullable<RunResult["written"]> => ({
 });
 const verification = { verifiedAt: noon + 3_000, replayedTo: 24, stateRoot: "12".repeat(32) };
 
+const good = { written: written(16), verification };
+const requested = { ...base, checkpoints: [manualCheckpoint("mine")] };
+
 /** Performs plans on a small model, in which each run ends with the next of `results`. */
 function play(start: CheckpointSnapshot, results: readonly RunResult[], steps = 40) {
   let snapshot = start;
   let now = noon;
   let done = 0;
-  const story: string[] = [];
+  const log: string[] = [];
   for (let i = 0; i < steps; i++) {
     const planned = planCheckpoints(snapshot, now);
     const checkpoints = snapshot.checkpoints.map((each) => ({
@@ -72,18 +75,18 @@ function play(start: CheckpointSnapshot, results: readonly RunResult[], steps = 
     }));
     snapshot = { ...snapshot, checkpoints, conditions: [planned.fresh] };
     for (const action of planned.actions) {
-      story.push(action.kind === "start" ? `${action.command} ${action.checkpoint}` : describeAction(action));
-      snapshot = after(snapshot, action, now);
+      log.push(action.kind === "start" ? `${action.command} ${action.checkpoint}` : describeAction(action));
+      snapshot = applyAction(snapshot, action, now);
     }
     now += 1_000;
-    const going = snapshot.runs.find(({ end }) => !end);
-    if (going) {
+    const running = snapshot.runs.find(({ end }) => !end);
+    if (running) {
       const result = results[done++] ?? { failure: { reason: "NoSource", message: "no source answers" } };
-      snapshot = { ...snapshot, runs: [{ ...going, end: { at: now, result } }] };
+      snapshot = { ...snapshot, runs: [{ ...running, end: { at: now, result } }] };
     }
     now += planned.actions.length === 0 ? Math.min(planned.requeueAfterMs ?? minute, minute) : 0;
   }
-  return { snapshot, story, plan: planCheckpoints(snapshot, now), now };
+  return { snapshot, log, plan: planCheckpoints(snapshot, now), now };
 }
 
 const describeAction = (action: CheckpointAction) =>
@@ -93,7 +96,7 @@ const describeAction = (action: CheckpointAction) =>
       ? `delete ${action.checkpoint}`
       : action.kind;
 
-function after(snapshot: CheckpointSnapshot, action: CheckpointAction, now: number): CheckpointSnapshot {
+function applyAction(snapshot: CheckpointSnapshot, action: CheckpointAction, now: number): CheckpointSnapshot {
   const { checkpoints, runs } = snapshot;
   switch (action.kind) {
     case "create":
@@ -110,26 +113,26 @@ function after(snapshot: CheckpointSnapshot, action: CheckpointAction, now: numb
   }
 }
 
-const finding = (snapshot: CheckpointSnapshot, name: string) =>
+const conditionsOf = (snapshot: CheckpointSnapshot, name: string) =>
   snapshot.checkpoints
     .find((each) => each.name === name)
     ?.status?.conditions.map(({ type, status, reason }) => `${type}=${status} ${reason}`);
 
 describe("on demand", () => {
   test("a manual checkpoint is written and verified, and its pod is deleted", () => {
-    const { story, snapshot, plan } = play({ ...base, checkpoints: [manualCheckpoint("mine")] }, [
-      { written: written(16), verification },
+    const { log, snapshot, plan } = play(requested, [
+      good,
     ]);
-    expect(story).toEqual(["take mine", "end"]);
-    expect(finding(snapshot, "mine")).toEqual(["Complete=True Written", "Verified=True Restored"]);
+    expect(log).toEqual(["take mine", "end"]);
+    expect(conditionsOf(snapshot, "mine")).toEqual(["Complete=True Written", "Verified=True Restored"]);
     expect(plan.last).toMatchObject({ name: "mine", verified: true });
     expect(plan.actions).toEqual([]);
   });
 
   test("a run that reaches no validator is retried, up to five attempts", () => {
-    const { story, snapshot } = play({ ...base, checkpoints: [manualCheckpoint("mine")] }, []);
-    expect(story.filter((each) => each === "take mine")).toHaveLength(5);
-    expect(finding(snapshot, "mine")?.[0]).toBe("Complete=False NoSource");
+    const { log, snapshot } = play(requested, []);
+    expect(log.filter((each) => each === "take mine")).toHaveLength(5);
+    expect(conditionsOf(snapshot, "mine")?.[0]).toBe("Complete=False NoSource");
   });
 
   test("a run whose pod is gone without a result has failed, the last one too", () => {
@@ -149,7 +152,7 @@ describe("on demand", () => {
   test("a run may take hours for a large ledger, a pod that does not start may not", () => {
     const later = (started: boolean) => {
       const runs = [{ ...run("mine", noon), started }];
-      return planCheckpoints({ ...base, checkpoints: [manualCheckpoint("mine")], runs }, noon + 120 * minute).actions;
+      return planCheckpoints({ ...requested, runs }, noon + 120 * minute).actions;
     };
     expect(later(true)).toEqual([]);
     expect(later(false)).toMatchObject([{ kind: "end" }]);
@@ -158,7 +161,7 @@ describe("on demand", () => {
   test("a pod that is being deleted is waited for, unless its node does not answer", () => {
     const actions = (abandoned: boolean) => {
       const runs = [{ ...run("mine", noon), deleting: true, abandoned }];
-      return planCheckpoints({ ...base, checkpoints: [manualCheckpoint("mine")], runs }, noon).actions;
+      return planCheckpoints({ ...requested, runs }, noon).actions;
     };
     expect(actions(false)).toEqual([]);
     expect(actions(true)).toMatchObject([{ kind: "end" }]);
@@ -166,28 +169,27 @@ describe("on demand", () => {
 
   test("written but not restorable: a verdict is final, and a transient failure is retried without rewriting", () => {
     const forged = { written: written(16), failure: { reason: "RootMismatch", message: "another root" } };
-    const verdict = play({ ...base, checkpoints: [manualCheckpoint("mine")] }, [forged]);
-    expect(verdict.story).toEqual(["take mine", "end"]);
-    expect(finding(verdict.snapshot, "mine")).toEqual(["Complete=True Written", "Verified=False RootMismatch"]);
+    const verdict = play(requested, [forged]);
+    expect(verdict.log).toEqual(["take mine", "end"]);
+    expect(conditionsOf(verdict.snapshot, "mine")).toEqual(["Complete=True Written", "Verified=False RootMismatch"]);
     const full = { written: written(16), failure: { reason: "ScratchFailed", message: "no space" } };
-    const obstacle = play({ ...base, checkpoints: [manualCheckpoint("mine")] }, [full, { verification }]);
-    expect(obstacle.story).toEqual(["take mine", "end", "verify mine", "end"]);
-    expect(finding(obstacle.snapshot, "mine")?.[1]).toBe("Verified=True Restored");
+    const obstacle = play(requested, [full, { verification }]);
+    expect(obstacle.log).toEqual(["take mine", "end", "verify mine", "end"]);
+    expect(conditionsOf(obstacle.snapshot, "mine")?.[1]).toBe("Verified=True Restored");
   });
 
   test("without a destination it says so, and nothing is started; nor while the swarm is held", () => {
     const nowhere = play({ ...base, checkpoints: [manualCheckpoint("mine", { hasDestination: false })] }, []);
-    expect(nowhere.story).toEqual([]);
-    expect(finding(nowhere.snapshot, "mine")?.[0]).toBe("Complete=False NoDestination");
-    expect(play({ ...base, held: "the swarm hibernates", checkpoints: [manualCheckpoint("mine")] }, []).story).toEqual(
+    expect(nowhere.log).toEqual([]);
+    expect(conditionsOf(nowhere.snapshot, "mine")?.[0]).toBe("Complete=False NoDestination");
+    expect(play({ ...requested, held: "the swarm hibernates" }, []).log).toEqual(
       [],
     );
   });
 
   test("one run at a time, oldest first", () => {
     const two = [manualCheckpoint("younger", { createdAt: noon + 5 }), manualCheckpoint("older")];
-    const good = { written: written(16), verification };
-    expect(play({ ...base, checkpoints: two }, [good, good]).story).toEqual([
+    expect(play({ ...base, checkpoints: two }, [good, good]).log).toEqual([
       "take older",
       "end",
       "take younger",
@@ -199,9 +201,8 @@ describe("on demand", () => {
 test("audit trails that the store did not get, and old checkpoints that stay, are in the statuses", () => {
   const failure = { reason: "TrailRefused", message: "demo-eu-0-g1 now gives another file" };
   const trails = (result: RunResult) => {
-    const good = { written: written(16), verification };
-    const { snapshot, plan } = play({ ...base, checkpoints: [manualCheckpoint("mine")] }, [{ ...good, ...result }], 3);
-    return [finding(snapshot, "mine")?.[2], plan.fresh.status, plan.fresh.reason];
+    const { snapshot, plan } = play(requested, [{ ...good, ...result }], 3);
+    return [conditionsOf(snapshot, "mine")?.[2], plan.fresh.status, plan.fresh.reason];
   };
   expect(trails({ failure })).toEqual(["TrailsStored=False TrailRefused", "False", "TrailRefused"]);
   expect(trails({ archived: { trails: 4 } })).toEqual(["TrailsStored=True Stored", "True", "Fresh"]);
@@ -210,9 +211,9 @@ test("audit trails that the store did not get, and old checkpoints that stay, ar
 });
 
 test("while the store is down, failed checkpoints replace each other but never a written one", () => {
-  const good = [16, 24].map((height) => ({ written: written(height), verification }));
-  const { story, snapshot } = play({ ...base, policy: { ...policy, schedule: "* * * * *" } }, good, 200);
-  expect(story.some((each) => each.startsWith("delete "))).toBe(true);
+  const results = [16, 24].map((height) => ({ written: written(height), verification }));
+  const { log, snapshot } = play({ ...base, policy: { ...policy, schedule: "* * * * *" } }, results, 200);
+  expect(log.some((each) => each.startsWith("delete "))).toBe(true);
   expect(snapshot.checkpoints.filter(({ status }) => status?.manifest !== undefined)).toHaveLength(2);
   expect(snapshot.checkpoints.length).toBeLessThanOrEqual(5);
 });

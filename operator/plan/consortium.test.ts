@@ -3,24 +3,16 @@ import { describe, expect, test } from "vitest";
 import { readChain } from "./chain-state.ts";
 import { emptyMemory } from "./derived-facts.ts";
 import type { Desired } from "./desired-state.ts";
-import { converge } from "./model-checker/converge.ts";
 import { observe } from "./model-checker/observe.ts";
 import { planFor } from "./model-checker/operator.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
-import { type Flaw, keysFor, now, type Scenario, type World } from "./model-checker/world.ts";
-import { createWorldCache } from "./model-checker/world-cache.ts";
+import { type Flaw, keysFor, now, type World } from "./model-checker/world.ts";
 import { plan } from "./plan.ts";
 import type { ConditionType, Report, SetMember } from "./snapshot.ts";
+import { scenarioOf, traceOf } from "./testing/model.ts";
 
 const banks = ["bank-1", "bank-2", "bank-3"];
 const members = banks.map((id) => ({ id, power: 2, region: id, zones: [], ...keysFor(`key ${id}`) }));
-const scenarioOf = (...specs: readonly Desired[]): Scenario => ({
-  name: "consortium",
-  specs,
-  nodes: 2,
-  deletes: false,
-  namespaced: false,
-});
 const spec = specOf([2], 1, { members });
 const scenario = scenarioOf(spec, { ...spec, podRevision: "b" });
 const up = runningWorld(scenario);
@@ -36,13 +28,8 @@ describe("the only seat here", () => {
   /** The world at rest after the upgrade to a release, which may have a flaw. */
   function upgraded(strategy: Desired["rollout"]["strategy"], flaw?: Flaw): World | undefined {
     const former = { ...spec, rollout: { ...spec.rollout, strategy } };
-    const upgrade = {
-      ...scenarioOf(former, { ...former, podRevision: "b" }),
-      ...(flaw ? { releases: { b: flaw } } : {}),
-    };
-    const outcome = converge({ ...runningWorld(upgrade), spec: 1 }, createWorldCache(upgrade), new Set());
-    if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
-    return outcome.worlds.at(-1);
+    const upgrade = { ...scenarioOf(former, { ...former, podRevision: "b" }), ...(flaw && { releases: { b: flaw } }) };
+    return traceOf(upgrade).at(-1);
   }
   const revisions = (world: World | undefined) => world?.regions.flatMap(({ pods }) => pods.map((pod) => pod.revision));
 
@@ -72,7 +59,7 @@ test("after the only local seat loses its volume, the status says that another i
   const seen = observe(up, scenario);
   const successor = { name: "s-r0-0-g2", generation: 2 };
   const keys = keysFor("another key");
-  const said = (about: ConditionType, sets: Report["sets"]) => {
+  const conditionWith = (about: ConditionType, sets: Report["sets"]) => {
     const reports = seen.reports.map((report): Report => {
       const claimed = { role: "learner", voting: false, heard: [], blockTime: 0 } as const;
       return { ...report, ...claimed, identity: successor.name, keys: { kind: "verified", value: keys }, sets };
@@ -83,25 +70,25 @@ test("after the only local seat loses its volume, the status says that another i
     const { status } = plan(spec, { ...seen, memory, pods, volumes, reports }, now);
     return status.conditions.find(({ type }) => type === about);
   };
-  expect(said("Ready", { kind: "absent" })).toMatchObject({ status: "False", reason: "AdmissionRequired" });
+  expect(conditionWith("Ready", { kind: "absent" })).toMatchObject({ status: "False", reason: "AdmissionRequired" });
   // Neither condition advises to restore a chain that goes on elsewhere.
-  expect(said("QuorumAvailable", { kind: "absent" })).toMatchObject({ status: "Unknown", reason: "AdmissionRequired" });
+  expect(conditionWith("QuorumAvailable", { kind: "absent" })).toMatchObject({ status: "Unknown", reason: "AdmissionRequired" });
   // It is admitted by now, and catches up.
   const sets: Report["sets"] = seen.reports[0]?.sets ?? { kind: "absent" };
-  expect([sets.kind, said("Ready", sets)?.reason]).toEqual(["verified", "TooFewReports"]);
+  expect([sets.kind, conditionWith("Ready", sets)?.reason]).toEqual(["verified", "TooFewReports"]);
 });
 
 test.each<[string, Partial<SetMember>]>([
   ["no seat has an owner, so that the operator may act for all", { managed: true }],
   ["the key of the operator is being replaced", { managed: false }],
   ["another institution has the seat that the spec still asks for", { managed: false, blsKey: "another" }],
-])("the status lists each seat once, here or elsewhere, when %s", (_, said) => {
+])("the status lists each seat once, here or elsewhere, when %s", (_, change) => {
   const snapshot = observe(up, scenario);
   const reports = snapshot.reports.map((report): Report => {
     if (report.sets.kind !== "verified") return report;
     const { current } = report.sets.value;
     const epoch = current.epoch + 1;
-    const members = current.members.map((member) => ({ ...member, ...said }));
+    const members = current.members.map((member) => ({ ...member, ...change }));
     const value = { current: { ...current, epoch, members }, pending: undefined };
     return { ...report, epoch, sets: { kind: "verified", value } };
   });

@@ -7,14 +7,7 @@ import { performPrefix, planFor } from "./model-checker/operator.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { copyWorld, editRegion, keysFor, type Scenario, type World } from "./model-checker/world.ts";
 import { createWorldCache } from "./model-checker/world-cache.ts";
-
-const scenarioOf = (...specs: readonly Desired[]): Scenario => ({
-  name: "conviction",
-  specs,
-  nodes: 2,
-  deletes: false,
-  namespaced: false,
-});
+import { scenarioOf, traceFrom } from "./testing/model.ts";
 
 /** A swarm that ran with the scenario's first spec, whose seats were then convicted. The last spec is in force. */
 const convicted = (scenario: Scenario, ...seats: readonly string[]): World => ({
@@ -33,10 +26,7 @@ function convict(before: World, ...seats: readonly string[]): World {
 
 /** The sets through which the swarm goes until it matches its spec: power by key. */
 function setsFrom(world: World, scenario: Scenario): readonly Record<string, number>[] {
-  const outcome = converge(world, createWorldCache(scenario), new Set());
-  if (outcome.kind !== "converged")
-    throw new Error(`it ends ${outcome.kind}: ${"reason" in outcome && outcome.reason}`);
-  return outcome.worlds.map(({ chain }) =>
+  return traceFrom(world, scenario).map(({ chain }) =>
     Object.fromEntries(chain?.current.members.map(({ blsKey, power }) => [blsKey, power]) ?? []),
   );
 }
@@ -137,8 +127,8 @@ test("a lost seat's successor waits while the chain would refuse it, and holds u
   for (const volume of editRegion(world, 3).volumes) volume.verdict = "retired";
   const waiting = runUntil(world, 0, scenario);
   expect(reported(waiting, scenario).waits).toContain("RegionWithoutPower");
-  const mended = runUntil(waiting, 1, scenario);
-  expect([holder(mended, "s-r1-0"), holder(mended, "s-r3-0")]).toEqual(["g2 12", "g2 12"]);
+  const repaired = runUntil(waiting, 1, scenario);
+  expect([holder(repaired, "s-r1-0"), holder(repaired, "s-r3-0")]).toEqual(["g2 12", "g2 12"]);
 });
 
 test("a convicted seat gets a little power first, when the members that vote would be no quorum with more", () => {
@@ -146,19 +136,15 @@ test("a convicted seat gets a little power first, when the members that vote wou
   const scenario = scenarioOf(spec, { ...spec, replaced: ["s-r1-0-g1"] });
   const world = convicted(scenario, "s-r1-0");
   for (const volume of editRegion(world, 3).volumes) volume.verdict = "retired";
-  const mended = runUntil(world, 1, scenario);
-  expect([holder(mended, "s-r1-0"), holder(mended, "s-r3-0")]).toEqual(["g2 12", "g2 12"]);
+  const repaired = runUntil(world, 1, scenario);
+  expect([holder(repaired, "s-r1-0"), holder(repaired, "s-r3-0")]).toEqual(["g2 12", "g2 12"]);
 });
 
 test("an operator that may not give power back still replaces lost seats at once", () => {
   const spec = specOf([12, 12, 12, 12], 8);
   const scenario = scenarioOf(spec, { ...spec, replaced: ["s-r1-0-g1"] });
-  const asked = runUntil(
-    convicted(scenario, "s-r1-0"),
-    1,
-    scenario,
-    ({ chain }) => chain?.mempool[0]?.body.kind === "set-members",
-  );
+  const isSubmitted = ({ chain }: World) => chain?.mempool[0]?.body.kind === "set-members";
+  const asked = runUntil(convicted(scenario, "s-r1-0"), 1, scenario, isSubmitted);
   const refused = copyWorld(asked);
   refused.chain?.refused.push(refused.chain.mempool.pop()?.id ?? "");
   const world = performPrefix(refused, planFor(refused, scenario), 9, scenario, false).next;
@@ -194,8 +180,8 @@ describe.each([
 
   test("no seat moves before it is replaced, and the rollback does not return to the convicted key", () => {
     const scenario = scenarioWith(`${seat}-g1`);
-    const waiting = runUntil(
-      convict(runUntil(runningWorld(scenario), 1, scenario, isAt("Shadowing")), seat),
+    const shadowing = runUntil(runningWorld(scenario), 1, scenario, isAt("Shadowing"));
+    const waiting = runUntil(convict(shadowing, seat),
       1,
       scenario,
     );
@@ -207,8 +193,8 @@ describe.each([
 
   test("a rollback keeps the convicted green and its volume until a person has it replaced", () => {
     const scenario = scenarioWith(`${seat}-g2`);
-    const waiting = runUntil(
-      convict(runUntil(runningWorld(scenario), 1, scenario, isAt("Promoted")), seat),
+    const promoted = runUntil(runningWorld(scenario), 1, scenario, isAt("Promoted"));
+    const waiting = runUntil(convict(promoted, seat),
       0,
       scenario,
     );

@@ -23,14 +23,10 @@ export function planConvictions(facts: Facts): readonly Decision[] {
   const convicted = convictedIn(chain);
   if (convicted.length === 0) return [];
   const elsewhere = convicted.find(({ managed }) => !managed);
-  if (elsewhere)
-    return [
-      wait(
-        "Membership",
-        "GovernanceRequired",
-        `The chain took the power of ${elsewhere.id} for equivocation. No other power changes hands until the governance keys have given that seat new keys or removed it.`,
-      ),
-    ];
+  if (elsewhere) {
+    const message = `The chain took the power of ${elsewhere.id} for equivocation. No other power changes hands until the governance keys have given that seat new keys or removed it.`;
+    return [wait( "Membership", "GovernanceRequired", message)];
+  }
   const wanted = seats.filter((seat) => seat.plan && isConvicted(seat));
   const blocked = wanted.flatMap((seat) => findBlocker(facts, chain, seat) ?? []);
   return blocked.length > 0 ? blocked : [waitIfChainBusy(facts, chain) ?? claimPowerRestoration(facts, chain, wanted)];

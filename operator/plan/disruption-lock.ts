@@ -165,9 +165,7 @@ export function refusalOf({ snapshot, now }: Facts): RefusedTransaction | undefi
   for (const { outcomes } of freshReports(snapshot, now)) {
     const outcome = outcomes.kind === "verified" ? outcomes.value.find((each) => each.id === id) : undefined;
     if (outcome?.outcome === "refused")
-      return {
-        id,
-        epoch,
+      return { id, epoch,
         identities: lock.identities,
         reason: outcome.reason,
         at: now,
@@ -215,10 +213,7 @@ const rules: readonly Rule[] = [
   },
   function theRestIsAQuorum(facts, chain, claim) {
     if (claim.transaction || isDown(facts, chain, claim)) return undefined;
-    const left = confirmedPower(
-      chain.current.members.filter(({ id }) => !claim.seats.includes(id)),
-      chain,
-    );
+    const left = confirmedPower(remainingMembers(chain, claim), chain);
     return left >= chain.quorum ? undefined : atRisk(left, chain.quorum, claim);
   },
   function theNextSetHasAQuorum({ desired }, chain, claim) {
@@ -233,9 +228,8 @@ const rules: readonly Rule[] = [
       return { reason: "PowerChangeTooLarge", message: `It moves ${moved} power, above F = ${fault}.` };
     if (moved === 0) return undefined;
     // A new member counts as not voting until it is seen to vote.
-    const stays = next.map((member) => ({ ...member, power: Math.min(member.power, currentPowerOf(chain, member)) }));
-    const left = confirmedPower(stays, chain);
-    const quorum = next.reduce((sum, { power }) => sum + power, 0) - faultPower(next, desired.faultModel);
+    const left = confirmedPower(remainingMembers(chain, claim), chain);
+    const quorum = powerOf(next) - faultPower(next, desired.faultModel);
     return left >= quorum ? undefined : atRisk(left, quorum, claim);
   },
   function regionsKeepTheirCoverage(facts, chain, claim) {

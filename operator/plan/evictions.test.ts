@@ -2,19 +2,12 @@
 import { describe, expect, test } from "vitest";
 import type { Desired } from "./desired-state.ts";
 import { explainPlan } from "./explain.ts";
-import { converge } from "./model-checker/converge.ts";
 import { planFor } from "./model-checker/operator.ts";
-import { runningWorld, specOf } from "./model-checker/scenarios.ts";
+import { createScenario, runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { copyWorld, editRegion, type Scenario, type World } from "./model-checker/world.ts";
-import { createWorldCache } from "./model-checker/world-cache.ts";
+import { traceFrom, conditionIn } from "./testing/model.ts";
 
-const scenarioOf = (spec: Desired, namespaced = false): Scenario => ({
-  name: "drained",
-  specs: [spec],
-  nodes: 3,
-  deletes: false,
-  namespaced,
-});
+const scenarioOf = (spec: Desired, namespaced = false) => createScenario("drain", [spec], { nodes: 3, namespaced });
 const four = specOf([2, 2, 2, 2], 4);
 const covered = { requiredRegions: { r0: 1, r1: 1, r2: 1, r3: 1 }, allowSettlementPause: false };
 
@@ -25,7 +18,7 @@ const inZone = (spec: Desired, last = 1): Desired => ({
 });
 
 const reported = (world: World, scenario: Scenario) =>
-  planFor(world, scenario).status.conditions.find(({ type }) => type === "EvictionAllowed");
+  conditionIn(planFor(world, scenario), "EvictionAllowed");
 
 describe("a drain", () => {
   test.each([
@@ -37,9 +30,7 @@ describe("a drain", () => {
     const world = copyWorld(runningWorld(scenario));
     for (const i of world.regions.keys())
       for (const node of editRegion(world, i).nodes.slice(0, 2)) Object.assign(node, { cordoned, drained: true });
-    const end = converge(world, createWorldCache(scenario), new Set());
-    expect(end.kind).toBe("converged");
-    const last = end.kind === "converged" ? end.worlds.at(-1) : undefined;
+    const last = traceFrom(world, scenario).at(-1);
     const nodes = last?.regions.flatMap(({ pods }) => pods.map(({ node }) => node));
     expect(nodes).toEqual(["r0-n2", "r0-n2", "r1-n2", "r1-n2", "r2-n2", "r2-n2", "r3-n2", "r3-n2"]);
   });

@@ -3,39 +3,28 @@ import { expect, test } from "vitest";
 import type { Desired } from "./desired-state.ts";
 import { converge, diffFromSpec } from "./model-checker/converge.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
-import { copyWorld, type Scenario, type World } from "./model-checker/world.ts";
+import { copyWorld, type World } from "./model-checker/world.ts";
 import { createWorldCache } from "./model-checker/world-cache.ts";
+import { scenarioOf } from "./testing/model.ts";
 
 const relaxed = { surviveRegionLoss: false };
-const scenarioOf = (...specs: readonly Desired[]): Scenario => ({
-  name: "scaled",
-  specs,
-  nodes: 2,
-  deletes: false,
-  namespaced: false,
-});
 
 /** The world after the operator has done what it can for the spec, and the reason why it is stuck, if it is. */
 function convergeTo(
   from: World,
   specs: readonly Desired[],
-  spec: number,
-): { readonly world: World; readonly said: string } {
-  const scenario = scenarioOf(...specs);
-  const outcome = converge(
-    { ...copyWorld(from), spec, generation: from.generation + 1 },
-    createWorldCache(scenario),
-    new Set(),
-  );
+  spec: number) {
+  const start = { ...copyWorld(from), spec, generation: from.generation + 1 };
+  const outcome = converge(start, createWorldCache(scenarioOf(...specs)), new Set());
   const world = "worlds" in outcome ? outcome.worlds.at(-1) : undefined;
-  const said = outcome.kind === "stuck" ? outcome.reason : "";
-  return { world: world ?? from, said };
+  const reason = outcome.kind === "stuck" ? outcome.reason : "";
+  return { world: world ?? from, reason };
 }
 
 test("five seats of the least power: the region that gets the second one is enough", () => {
   const specs = [specOf([1, 1, 1, 1], 4, relaxed), specOf([2, 1, 1, 1], 5, relaxed)];
-  const { world, said } = convergeTo(runningWorld(scenarioOf(...specs)), specs, 1);
-  expect([said, diffFromSpec(world, scenarioOf(...specs))]).toEqual(["", undefined]);
+  const { world, reason } = convergeTo(runningWorld(scenarioOf(...specs)), specs, 1);
+  expect([reason, diffFromSpec(world, scenarioOf(...specs))]).toEqual(["", undefined]);
 });
 
 test.each([
@@ -51,12 +40,12 @@ test.each([
   const start = specOf([1, 1, 1, 1], 4, change);
   const wanted = specOf(weights, replicas, change);
   const first = convergeTo(runningWorld(scenarioOf(start)), [start, wanted], 1);
-  expect(first.said).toContain(way);
-  const more = Number(/replicas to (\d+) first/.exec(first.said)?.[1]);
+  expect(first.reason).toContain(way);
+  const more = Number(/replicas to (\d+) first/.exec(first.reason)?.[1]);
   const between = { ...wanted, ...relaxed, replicas: more };
   const specs = [start, between, { ...wanted, ...relaxed }];
   const second = convergeTo(runningWorld(scenarioOf(start)), specs, 1);
-  expect(second.said).toBe("");
+  expect(second.reason).toBe("");
   const third = convergeTo({ ...second.world, spec: 1 }, specs, 2);
-  expect([third.said, diffFromSpec({ ...third.world, spec: 2 }, scenarioOf(...specs))]).toEqual(["", undefined]);
+  expect([third.reason, diffFromSpec({ ...third.world, spec: 2 }, scenarioOf(...specs))]).toEqual(["", undefined]);
 });

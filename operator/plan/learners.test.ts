@@ -2,17 +2,10 @@
 import { expect, test } from "vitest";
 import { observe } from "./model-checker/observe.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
-import { keysFor, now, type Scenario } from "./model-checker/world.ts";
+import { keysFor, now } from "./model-checker/world.ts";
 import { plan } from "./plan.ts";
 import type { Report, SetLearner } from "./snapshot.ts";
-
-const scenarioOf = (spec: Scenario["specs"][number]): Scenario => ({
-  name: "learners",
-  specs: [spec],
-  nodes: 2,
-  deletes: false,
-  namespaced: false,
-});
+import { scenarioOf } from "./testing/model.ts";
 
 /** The report once an epoch has begun with this learner. */
 function withLearner(report: Report, learner: SetLearner): Report {
@@ -43,8 +36,8 @@ test("a name that is given a second time is admitted with its new keys, in place
   const volumes = seen.volumes.map((volume) => (volume.seat === seat ? { ...volume, name, generation, keys } : volume));
   const reports = seen.reports.map((report): Report => {
     if (report.identity !== "s-r0-0-g1") return withLearner(report, { id: name, peerKey: "lost" });
-    const said = { role: "learner", voting: false, sets: { kind: "absent" } } as const;
-    return { ...report, ...said, identity: name, keys: { kind: "verified", value: keys } };
+    const claimed = { role: "learner", voting: false, sets: { kind: "absent" } } as const;
+    return { ...report, ...claimed, identity: name, keys: { kind: "verified", value: keys } };
   });
   const { actions } = plan(spec, { ...seen, pods, volumes, reports }, now);
   const asked = actions.flatMap((action) => (action.kind === "acquire-lock" ? [action.claim.transaction?.body] : []));

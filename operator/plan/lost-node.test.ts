@@ -1,16 +1,15 @@
 /** What happens to a seat whose node is unreachable, and what the status reports. */
 import { expect, test } from "vitest";
-import { progressEvents } from "./model-checker/events.ts";
 import { observe } from "./model-checker/observe.ts";
-import { performPrefix, planFor } from "./model-checker/operator.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { votingPower } from "./model-checker/voting.ts";
 import { copyWorld, editRegion, now, type Scenario } from "./model-checker/world.ts";
 import { plan } from "./plan.ts";
 import type { Snapshot } from "./snapshot.ts";
+import { scenarioOf, runRounds } from "./testing/model.ts";
 
 const four = specOf([2, 2, 2, 2], 4);
-const base: Scenario = { name: "story", specs: [four], nodes: 2, deletes: true, namespaced: false };
+const base = scenarioOf(four);
 const up = runningWorld(base);
 
 test("a pod whose node was deleted can be released by hand, since that node cannot be declared out of service", () => {
@@ -31,9 +30,7 @@ test("a person can have a seat replaced that votes on a node which only the oper
   Object.assign(editRegion(world, 1).nodes[0] ?? {}, { state: "hidden", since: now });
   const powers = new Set<number>();
   for (let round = 0; round < 40; round += 1) {
-    const planned = planFor(world, asking);
-    world = performPrefix(world, planned, planned.actions.length, asking, true).next;
-    world = progressEvents(world, asking)[0]?.next ?? world;
+    world = runRounds(1, world, asking);
     powers.add(votingPower(world, false));
   }
   expect(world.chain?.current.members.map(({ blsKey }) => blsKey)).toContain("key s-r1-0-g2");

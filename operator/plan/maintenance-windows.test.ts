@@ -2,10 +2,11 @@
 import { describe, expect, test } from "vitest";
 import type { Desired } from "./desired-state.ts";
 import { observe } from "./model-checker/observe.ts";
-import { runningWorld, scenariosOf, specOf } from "./model-checker/scenarios.ts";
-import { now, type Scenario } from "./model-checker/world.ts";
+import { findScenario, runningWorld, specOf } from "./model-checker/scenarios.ts";
+import { now } from "./model-checker/world.ts";
 import { describeWindowWait } from "./maintenance-windows.ts";
 import { plan } from "./plan.ts";
+import { conditionIn } from "./testing/model.ts";
 
 const four = specOf([2, 2, 2, 2], 4);
 const hour = 3_600_000;
@@ -30,13 +31,13 @@ test("a window that never opens is reported, and without windows nothing waits",
 });
 
 describe("a new revision", () => {
-  const base = scenariosOf(4).find(({ name }) => name === "rollout") as Scenario;
+  const base = findScenario("rollout");
   const world = runningWorld(base);
   /** The model's clock stands on a Friday. */
   const planned = (change: Partial<Desired>) =>
     plan({ ...windowed, podRevision: "b", ...change }, observe(world, base), now);
   const healthOf = (change: Partial<Desired>) =>
-    planned(change).status.conditions.find(({ type }) => type === "RolloutHealthy");
+    conditionIn(planned(change), "RolloutHealthy");
 
   test("waits, and the rollout stays healthy", () => {
     expect(planned({}).actions).toEqual([]);

@@ -20,9 +20,10 @@ interface MembershipRequest {
   readonly purpose?: "membership" | "parameters";
   readonly epoch: number;
   readonly what: string;
-  readonly seats: readonly string[];
-  readonly identities: readonly string[];
-  readonly power: number;
+  /** What is at stake, as in `Disruption`; nothing by default. */
+  readonly seats?: readonly string[];
+  readonly identities?: readonly string[];
+  readonly power?: number;
   readonly body: TransactionBody;
   readonly reason: string;
   readonly message: string;
@@ -33,24 +34,11 @@ interface MembershipRequest {
  * same one.
  */
 export function membershipClaim(request: MembershipRequest): Decision {
-  const { topic, epoch, what, seats, identities, power, body, reason, message } = request;
+  const { topic, epoch, what, body, reason, message } = request;
+  const { purpose = "membership", seats = [], identities = [], power = 0 } = request;
   const id = `${epoch} ${body.kind} ${what}`;
-  return {
-    kind: "claim",
-    topic,
-    reason,
-    message,
-    claim: {
-      id,
-      purpose: request.purpose ?? "membership",
-      seats,
-      identities,
-      power,
-      podUid: "",
-      transaction: { id, epoch, body },
-    },
-    steps: () => [],
-  };
+  const claim = { id, purpose, seats, identities, power, podUid: "", transaction: { id, epoch, body } };
+  return { kind: "claim", topic, reason, message, claim, steps: () => [] };
 }
 
 /**
@@ -124,9 +112,7 @@ export function claimAdmission(
     topic,
     epoch: chain.epoch,
     what: names.join(", "),
-    seats: [],
     identities: names,
-    power: 0,
     body: { kind: "change-learners", admit: open, dismiss },
     reason: "LearnersPending",
     message: `To follow the chain without a vote: ${names.join(", ")}.`,
@@ -167,9 +153,6 @@ export function planDismissals(facts: Facts): readonly Decision[] {
       topic: "Membership",
       epoch: chain.epoch,
       what: `without ${dismiss.join(", ")}`,
-      seats: [],
-      identities: [],
-      power: 0,
       body: { kind: "change-learners", admit: [], dismiss },
       reason: "LearnersObsolete",
       message: `No longer wanted as learners: ${dismiss.join(", ")}.`,
@@ -213,13 +196,8 @@ export function planExternalMembers({ chain, desired }: Facts): readonly Decisio
     .concat([...others].filter((each) => !wanted.has(each)));
   const ids = [...new Set(differ.map(name))];
   if (ids.length === 0) return [];
-  return [
-    wait(
-      "Membership",
-      "GovernanceRequired",
-      `spec.members and the chain differ on ${ids.join(", ")}. The operator never changes other institutions' seats: have the governance keys sign the change, or correct spec.members.`,
-    ),
-  ];
+  const message = `spec.members and the chain differ on ${ids.join(", ")}. The operator never changes other institutions' seats: have the governance keys sign the change, or correct spec.members.`;
+  return [wait( "Membership", "GovernanceRequired", message)];
 }
 
 /** Asks the chain for the governed parameters that differ from the spec. */
@@ -239,9 +217,6 @@ export function planParameters(facts: Facts): readonly Decision[] {
       purpose: "parameters",
       epoch: chain.epoch,
       what: names.map((name) => `${name} ${changed[name]}`).join(", "),
-      seats: [],
-      identities: [],
-      power: 0,
       body: { kind: "set-parameters", parameters: changed },
       reason: "ParametersChanged",
       message: `Governed parameters differ from the spec: ${names.join(", ")}.`,

@@ -5,6 +5,7 @@ import { type Desired, splitPower } from "./desired-state.ts";
 import { specOf } from "./model-checker/scenarios.ts";
 import { faultPower, findLostGuarantee, regionPowers, solveLayout } from "./placement.ts";
 import type { Node } from "./snapshot.ts";
+import { keysFor } from "./model-checker/world.ts";
 
 const node = (name: string, region: string, zone: string, change: Partial<Node> = {}): Node => ({
   name,
@@ -68,12 +69,12 @@ describe("seats of a region are spread", () => {
   });
 
   test("not to nodes that are cordoned or do not answer, while there are others", () => {
-    const tired = [
+    const degraded = [
       node("n1", "r0", "a", { cordoned: true }),
       node("n2", "r0", "b", { reachable: false }),
       node("n3", "r0", "c"),
     ];
-    expect(seats(specOf([6], 2, { surviveRegionLoss: false }), tired).map(({ place }) => place.node)).toEqual([
+    expect(seats(specOf([6], 2, { surviveRegionLoss: false }), degraded).map(({ place }) => place.node)).toEqual([
       "n3",
       "n3",
     ]);
@@ -114,15 +115,7 @@ describe("an impossible layout is refused with numbers and the nearest feasible 
   });
 
   test("members run elsewhere count", () => {
-    const elsewhere = {
-      id: "bank-1",
-      power: 3,
-      region: "elsewhere",
-      zones: [],
-      blsKey: "b",
-      peerKey: "p",
-      proofOfPossession: "x",
-    };
+    const elsewhere = { id: "bank-1", power: 3, region: "elsewhere", zones: [], ...keysFor("bank-1") };
     expect(solveLayout(specOf([3, 3, 3], 3, { members: [elsewhere] }), undefined).kind).toBe("placed");
     expect(message(specOf([3, 3, 3], 3, { members: [{ ...elsewhere, power: 9 }] }))).toContain(
       "elsewhere holds 9 > F = 5",

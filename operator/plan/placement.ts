@@ -100,13 +100,9 @@ function describeZoneRisks(all: readonly (WeightedMember & Zoned)[]): string {
   const byRegion = haltedBy((inside) => regionPowers(inside).map(([, held]) => held));
   const warn = (halted: readonly string[], why: string) =>
     halted.length === 0 ? "" : ` Payments private to ${halted.join(" and ")}, and all after them, wait while ${why}.`;
-  return (
-    warn(bySeat, "one of its seats does not sign; with four equal seats they would not") +
-    warn(
-      byRegion.filter((zone) => !bySeat.includes(zone)),
-      "a region of it is away",
-    )
-  );
+  const seatWarning = warn(bySeat, "one of its seats does not sign; with four equal seats they would not");
+  const byRegionOnly = byRegion.filter((zone) => !bySeat.includes(zone));
+  return seatWarning + warn(byRegionOnly, "a region of it is away");
 }
 
 /** Spreads the seats of one region over its zones and their nodes: the least used first, ties by name. */

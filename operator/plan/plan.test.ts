@@ -1,24 +1,15 @@
 /** The planner's next steps for one swarm, with their reasons and waits. */
 import { describe, expect, test } from "vitest";
-import type { Desired } from "./desired-state.ts";
 import { explainPlan } from "./explain.ts";
-import { converge } from "./model-checker/converge.ts";
 import { observe } from "./model-checker/observe.ts";
 import { performPrefix, planFor } from "./model-checker/operator.ts";
 import { runningWorld, specOf } from "./model-checker/scenarios.ts";
-import { copyWorld, editRegion, emptyWorld, now, type Scenario, tick, type World } from "./model-checker/world.ts";
-import { createWorldCache } from "./model-checker/world-cache.ts";
+import { copyWorld, editRegion, emptyWorld, now, tick, type World } from "./model-checker/world.ts";
 import { type Plan, plan } from "./plan.ts";
-import type { ConditionType, Snapshot } from "./snapshot.ts";
+import type { Snapshot } from "./snapshot.ts";
 import { formatTime } from "./time.ts";
+import { scenarioOf, afterSpecChange, traceFrom, conditionIn } from "./testing/model.ts";
 
-const scenarioOf = (...specs: readonly Desired[]): Scenario => ({
-  name: "story",
-  specs,
-  nodes: 2,
-  deletes: true,
-  namespaced: false,
-});
 const four = specOf([2, 2, 2, 2], 4);
 const base = scenarioOf(four, { ...four, podRevision: "b" });
 const up = runningWorld(base);
@@ -31,10 +22,8 @@ function changed(world: World, change: (world: World) => void): World {
 const kinds = ({ actions }: Plan) =>
   actions.map((action) => ("identity" in action ? `${action.kind} ${action.identity}` : action.kind));
 const waits = ({ decisions }: Plan) => decisions.flatMap((each) => (each.kind === "wait" ? [each.reason] : []));
-const condition = ({ status }: Plan, type: ConditionType) => status.conditions.find((each) => each.type === type);
-const revised = changed(up, (world) => {
-  world.spec = 1;
-});
+const successorOf = (seat: string) => ({ seat, generation: 2, volumeSeen: false });
+const revised = { ...up, spec: 1 };
 
 describe("bootstrap", () => {
   test("nothing is created before its generation is in the status", () => {
@@ -70,53 +59,43 @@ describe("bootstrap", () => {
     const three = scenarioOf(specOf([3, 3, 3], 3));
     const refused = planFor(emptyWorld(three), three);
     expect(kinds(refused).filter((kind) => kind.startsWith("create-volume"))).toEqual([]);
-    expect(condition(refused, "PlacementSatisfied")).toMatchObject({ status: "False", reason: "RegionTooHeavy" });
-    expect(condition(refused, "Ready")?.message).toContain("Use four regions");
+    expect(conditionIn(refused, "PlacementSatisfied")).toMatchObject({ status: "False", reason: "RegionTooHeavy" });
+    expect(conditionIn(refused, "Ready")?.message).toContain("Use four regions");
   });
 
   test("a running swarm is left alone", () => {
     const quiet = planFor(up, base);
     expect([kinds(quiet), waits(quiet), quiet.requeueAfterMs]).toEqual([[], [], 60_000]);
-    expect(condition(quiet, "Ready")).toMatchObject({ status: "True", reason: "AllSeatsVoting" });
+    expect(conditionIn(quiet, "Ready")).toMatchObject({ status: "True", reason: "AllSeatsVoting" });
   });
 
   test("a swarm whose gateways take no payments is not ready, and says why", () => {
-    const gateways = {
-      wanted: 2,
-      ready: 0,
-      revision: "a",
-      replaced: true,
-      message: "s-gateway-x: ImagePullBackOff no such image",
-    };
+    const message = "s-gateway-x: ImagePullBackOff no such image";
+    const gateways = { wanted: 2, ready: 0, revision: "a", replaced: true, message };
     const result = plan(four, { ...observe(up, base), gateways }, now);
     const why = { status: "False", reason: "NoGatewayAvailable", message: expect.stringContaining("no such image") };
-    expect([condition(result, "Ready"), condition(result, "GatewaysAvailable")]).toMatchObject([why, why]);
+    expect([conditionIn(result, "Ready"), conditionIn(result, "GatewaysAvailable")]).toMatchObject([why, why]);
     const served = plan(four, { ...observe(up, base), gateways: { ...gateways, ready: 1 } }, now);
-    expect([condition(served, "Ready")?.status, condition(served, "GatewaysAvailable")?.status]).toEqual([
-      "True",
-      "True",
-    ]);
+    for (const type of ["Ready", "GatewaysAvailable"] as const) expect(conditionIn(served, type)?.status).toBe("True");
   });
 });
 
 describe("the disruption lock", () => {
   test("is not released unused by an operator that has no reports yet", () => {
     const governed = scenarioOf(four, { ...four, parameters: { epochBlocks: 200 } });
-    const wanted = changed(runningWorld(governed), (world) => {
-      world.spec = 1;
-    });
+    const wanted = afterSpecChange(governed);
     const planned = planFor(wanted, governed);
     expect(kinds(planned)).toEqual(["acquire-lock"]);
-    const taken = performPrefix(wanted, planned, 1, governed, false).next;
-    const deaf = changed(taken, (world) => {
+    const locked = performPrefix(wanted, planned, 1, governed, false).next;
+    const unreported = changed(locked, (world) => {
       for (const i of world.regions.keys()) {
         const region = editRegion(world, i);
         region.mute = region.pods.map(({ name }) => name);
       }
     });
-    expect(kinds(planFor(deaf, governed))).toEqual([]);
-    expect(kinds(planFor(taken, governed))).toEqual(["submit-governance"]);
-    const later = changed(deaf, (world) => {
+    expect(kinds(planFor(unreported, governed))).toEqual([]);
+    expect(kinds(planFor(locked, governed))).toEqual(["submit-governance"]);
+    const later = changed(unreported, (world) => {
       if (world.lock) world.lock = { ...world.lock, acquiredAt: now - tick };
     });
     expect(kinds(planFor(later, governed))).toEqual(["release-lock"]);
@@ -144,17 +123,19 @@ describe("the disruption lock", () => {
     });
     expect(kinds(planFor(silent, base))).toEqual([]);
     expect(waits(planFor(silent, base))).toContain("TooFewReports");
-    expect(condition(planFor(silent, base), "QuorumAvailable")?.status).toBe("Unknown");
+    expect(conditionIn(planFor(silent, base), "QuorumAvailable")?.status).toBe("Unknown");
   });
+});
 
+describe("restarts of unhealthy pods", () => {
   test("a broken pod never blocks its own fix: it is first, and only as it was seen", () => {
     const broken = changed(revised, (world) => {
       for (const pod of editRegion(world, 2).pods) pod.healthy = false;
     });
     const [acquire] = planFor(broken, base).actions;
     expect(acquire).toMatchObject({ kind: "acquire-lock", claim: { seats: ["s-r2-0"], power: 0 } });
-    const taken = performPrefix(broken, planFor(broken, base), 1, base, false).next;
-    expect(planFor(taken, base).actions).toMatchObject([
+    const locked = performPrefix(broken, planFor(broken, base), 1, base, false).next;
+    expect(planFor(locked, base).actions).toMatchObject([
       { kind: "delete-pod", identity: "s-r2-0-g1", version: expect.stringContaining("false") },
     ]);
   });
@@ -203,18 +184,15 @@ describe("the disruption lock", () => {
     expect(kinds(planFor(rotated, base))).toEqual([]);
     expect(waits(planFor(rotated, base))).toContain("MembershipUnknown");
   });
+});
 
+describe("settlement coverage", () => {
   test("coverage of a required region is kept, unless a pause is allowed", () => {
-    const required = { requiredRegions: { r0: 1, r1: 1, r2: 1, r3: 1 } };
-    const careful = scenarioOf(
-      { ...four, ...required, allowSettlementPause: false },
-      { ...four, ...required, allowSettlementPause: false, podRevision: "b" },
-    );
-    const world = changed(runningWorld(careful), (next) => {
-      next.spec = 1;
-    });
-    expect(kinds(planFor(world, careful))).toEqual([]);
-    expect(waits(planFor(world, careful))).toContain("CoverageAtRisk");
+    const spec = { ...four, requiredRegions: { r0: 1, r1: 1, r2: 1, r3: 1 }, allowSettlementPause: false };
+    const covered = scenarioOf(spec, { ...spec, podRevision: "b" });
+    const world = afterSpecChange(covered);
+    expect(kinds(planFor(world, covered))).toEqual([]);
+    expect(waits(planFor(world, covered))).toContain("CoverageAtRisk");
   });
 
   test("a seat of a residency zone is not restarted while the zone needs it because another is down", () => {
@@ -252,7 +230,7 @@ describe("repair", () => {
   test("a node that does not answer is not waited for once a person has its seat replaced", () => {
     const asking = scenarioOf(four, { ...four, replaced: ["s-r1-0-g1"] });
     const { memory } = planFor({ ...cut, spec: 1 }, asking).status;
-    expect(memory.seats).toContainEqual({ seat: "s-r1-0", generation: 2, volumeSeen: false });
+    expect(memory.seats).toContainEqual(successorOf("s-r1-0"));
   });
 
   test("then a new generation is named, and only then made", () => {
@@ -263,40 +241,32 @@ describe("repair", () => {
     });
     const naming = planFor(late, base);
     expect(kinds(naming)).toEqual([]);
-    expect(naming.status.memory.seats).toContainEqual({ seat: "s-r1-0", generation: 2, volumeSeen: false });
+    expect(naming.status.memory.seats).toContainEqual(successorOf("s-r1-0"));
     const named = performPrefix(late, naming, 0, base, false).next;
     expect(kinds(planFor(named, base))).toEqual(["create-volume s-r1-0-g2"]);
   });
 
   test("an unschedulable identity times out like an unreachable one, with the deadline in the status", () => {
-    const nowhere = changed(up, (world) => {
+    const unscheduled = changed(up, (world) => {
       const region = editRegion(world, 1);
       region.processes = [];
       for (const node of region.nodes) node.cordoned = true;
       for (const pod of region.pods) Object.assign(pod, { state: "unscheduled", node: "", started: false });
     });
-    const counting = planFor(nowhere, base);
+    const counting = planFor(unscheduled, base);
     expect(counting.status.seats.find(({ seat }) => seat === "s-r1-0")?.replacedAt).toBe(formatTime(now + 300_000));
-    const late = changed(nowhere, (world) => {
+    const late = changed(unscheduled, (world) => {
       const { memory } = counting.status;
       world.memory = { ...memory, lost: memory.lost.map((each) => ({ ...each, since: now - tick })) };
     });
-    expect(planFor(late, base).status.memory.seats).toContainEqual({
-      seat: "s-r1-0",
-      generation: 2,
-      volumeSeen: false,
-    });
+    expect(planFor(late, base).status.memory.seats).toContainEqual(successorOf("s-r1-0"));
   });
 
   test("a lost volume is a lost identity: its name is never used again", () => {
     const lost = changed(up, (world) => {
       editRegion(world, 0).volumes = [];
     });
-    expect(planFor(lost, base).status.memory.seats).toContainEqual({
-      seat: "s-r0-0",
-      generation: 2,
-      volumeSeen: false,
-    });
+    expect(planFor(lost, base).status.memory.seats).toContainEqual(successorOf("s-r0-0"));
   });
 
   test("an unneeded successor on an unreachable node: its name is retired before its pod is released", () => {
@@ -324,7 +294,7 @@ describe("repair", () => {
     const gone = changed(up, (world) => {
       for (const r of [0, 1]) Object.assign(editRegion(world, r), { volumes: [], processes: [], pods: [] });
     });
-    expect(condition(planFor(gone, base), "QuorumAvailable")?.message).toContain("spec.restoreFrom");
+    expect(conditionIn(planFor(gone, base), "QuorumAvailable")?.message).toContain("spec.restoreFrom");
     expect(waits(planFor(gone, base))).toContain("QuorumLost");
   });
 });
@@ -337,13 +307,11 @@ describe("scale", () => {
     });
     const tripled = scenarioOf(four, specOf([6, 2, 2, 2], 4, { surviveRegionLoss: false, faultModel: "Crash" }));
     for (const each of [uneven, tripled]) {
-      const world = changed(runningWorld(each), (next) => {
-        next.spec = 1;
-      });
+      const world = afterSpecChange(each);
       const { decisions } = planFor(world, each);
-      const said = decisions.find((decision) => decision.kind === "wait" && decision.reason === "GuaranteeAtRisk");
+      const waiting = decisions.find((decision) => decision.kind === "wait" && decision.reason === "GuaranteeAtRisk");
       const claimed = decisions.some((decision) => decision.kind === "claim");
-      expect(said !== undefined || claimed).toBe(true);
+      expect(waiting !== undefined || claimed).toBe(true);
     }
   });
 
@@ -352,9 +320,7 @@ describe("scale", () => {
       specOf([12], 4, { surviveRegionLoss: false }),
       specOf([12], 7, { surviveRegionLoss: false }),
     );
-    let world = changed(runningWorld(one), (next) => {
-      next.spec = 1;
-    });
+    let world = afterSpecChange(one);
     const { members } = runningWorld(one).chain?.current ?? { members: [] };
     expect(members.map(({ power }) => power)).toEqual([3, 3, 3, 3]);
     for (let round = 0; round < 12; round += 1) world = performPrefix(world, planFor(world, one), 99, one, true).next;
@@ -365,62 +331,51 @@ describe("scale", () => {
 describe("lifecycle and hibernation", () => {
   test("a restart that a person asks for reaches every pod, one after the other, and each once", () => {
     const restarted = scenarioOf(four, { ...four, restart: "now" });
-    const asked = changed(runningWorld(restarted), (next) => {
-      next.spec = 1;
-    });
+    const asked = afterSpecChange(restarted);
     expect(planFor(asked, restarted).decisions[0]).toMatchObject({ reason: "RestartRequested" });
-    const outcome = converge(asked, createWorldCache(restarted), new Set());
-    if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
+    const worlds = traceFrom(asked, restarted);
     const pods = (world: World | undefined) => world?.regions.flatMap((region) => region.pods) ?? [];
-    expect(pods(outcome.worlds.at(-1)).map(({ uid, restart }) => [uid.slice(-2), restart])).toEqual(
+    expect(pods(worlds.at(-1)).map(({ uid, restart }) => [uid.slice(-2), restart])).toEqual(
       Array(4).fill(["p1", "now"]),
     );
-    const fewest = Math.min(...outcome.worlds.map((world) => pods(world).filter(({ deleting }) => !deleting).length));
+    const fewest = Math.min(...worlds.map((world) => pods(world).filter(({ deleting }) => !deleting).length));
     expect(fewest).toBe(3);
   });
 
   test("a region's residency zones change in one transaction that moves no power", () => {
     const regions = four.regions.map((region, i) => ({ ...region, zones: i < 2 ? ["EU"] : [] }));
     const fewer = scenarioOf({ ...four, regions }, four);
-    const asked = changed(runningWorld(fewer), (next) => {
-      next.spec = 1;
-    });
+    const asked = afterSpecChange(fewer);
     expect(planFor(asked, fewer).actions).toMatchObject([{ kind: "acquire-lock", claim: { power: 0, seats: [] } }]);
-    const outcome = converge(asked, createWorldCache(fewer), new Set());
-    if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
-    const set = outcome.worlds.at(-1)?.chain?.current;
+    const set = traceFrom(asked, fewer).at(-1)?.chain?.current;
     expect(set).toMatchObject({ epoch: 1, members: four.regions.map(() => ({ zones: [] })) });
   });
 
   test("paused: no action is taken, but the status is reported", () => {
     const paused = scenarioOf(four, { ...four, podRevision: "b", paused: true });
-    const world = changed(runningWorld(paused), (next) => {
-      next.spec = 1;
-    });
+    const world = afterSpecChange(paused);
     expect(kinds(planFor(world, paused))).toEqual([]);
-    expect(condition(planFor(world, paused), "Progressing")?.reason).toBe("Paused");
+    expect(conditionIn(planFor(world, paused), "Progressing")?.reason).toBe("Paused");
   });
 
   test("hibernation ends every pod and keeps every volume", () => {
-    const sleepy = scenarioOf(four, { ...four, hibernate: true });
-    const world = changed(runningWorld(sleepy), (next) => {
-      next.spec = 1;
-    });
-    expect(kinds(planFor(world, sleepy))).toEqual([0, 1, 2, 3].map((r) => `delete-pod s-r${r}-0-g1`));
+    const hibernating = scenarioOf(four, { ...four, hibernate: true });
+    const world = afterSpecChange(hibernating);
+    expect(kinds(planFor(world, hibernating))).toEqual([0, 1, 2, 3].map((r) => `delete-pod s-r${r}-0-g1`));
   });
 
   test.each(["Retain", "Delete"] as const)("deletion with %s", (retainPolicy) => {
-    const mortal = scenarioOf({ ...four, retainPolicy });
-    let world = changed(runningWorld(mortal), (next) => {
+    const scenario = scenarioOf({ ...four, retainPolicy });
+    let world = changed(runningWorld(scenario), (next) => {
       next.deleting = true;
       for (const r of [0, 1, 2, 3]) Object.assign(editRegion(next, r), { pods: [], processes: [] });
     });
-    const left = kinds(planFor(world, mortal));
+    const left = kinds(planFor(world, scenario));
     expect(left.some((kind) => kind.startsWith("delete-volume"))).toBe(retainPolicy === "Delete");
     expect(left).not.toContain("remove-finalizer");
-    world = performPrefix(world, planFor(world, mortal), 99, mortal, true).next;
+    world = performPrefix(world, planFor(world, scenario), 99, scenario, true).next;
     if (retainPolicy === "Delete") for (const r of [0, 1, 2, 3]) editRegion(world, r).volumes = [];
-    expect(kinds(planFor(world, mortal))).toEqual(["remove-finalizer"]);
+    expect(kinds(planFor(world, scenario))).toEqual(["remove-finalizer"]);
   });
 });
 

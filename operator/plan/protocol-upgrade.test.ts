@@ -10,7 +10,7 @@ import { noticeBlocks, planProtocol } from "./protocol-upgrade.ts";
 import type { RehearsedFork, Report, Snapshot } from "./snapshot.ts";
 
 const base = specOf([2, 2, 2, 2], 4);
-const scenario: Scenario = { name: "story", specs: [base], nodes: 2, deletes: true, namespaced: false };
+const scenario: Scenario = { name: "upgrade", specs: [base], nodes: 2, deletes: true, namespaced: false };
 const snapshot = observe(runningWorld(scenario), scenario);
 const wanted: Desired = { ...base, protocolVersion: 3 };
 

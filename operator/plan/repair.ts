@@ -21,24 +21,14 @@ function planPod(facts: Facts, identity: Identity): readonly Decision[] {
   const { seats } = facts;
   const { name, pod, volume, generation } = identity;
   const seat = seats.find(({ id }) => id === identity.seat);
-  if (pod && hasEnded(identity))
-    return [
-      act("Repair", {
-        kind: "release-pod",
-        identity: name,
-        uid: pod.uid,
-        reason: "PodEnded",
-        message: `The pod of ${name} has certainly ended.`,
-      }),
-    ];
-  if (pod?.state === "unscheduled")
-    return [
-      wait(
-        "Repair",
-        "NotScheduled",
-        `The pod of ${name} has no node yet. If that lasts, see its events: its region needs a node with free capacity that can mount its volume.`,
-      ),
-    ];
+  if (pod && hasEnded(identity)) {
+    const message = `The pod of ${name} has certainly ended.`;
+    return [act("Repair", { kind: "release-pod", identity: name, uid: pod.uid, reason: "PodEnded", message })];
+  }
+  if (pod?.state === "unscheduled") {
+    const message = `The pod of ${name} has no node yet. If that lasts, see its events: its region needs a node with free capacity that can mount its volume.`;
+    return [wait( "Repair", "NotScheduled", message)];
+  }
   if (pod)
     return pod.deleting && !isNodeReachable(pod, facts.snapshot) ? [waitForTermination(pod, facts.snapshot)] : [];
   if (!volume || identity.loss?.reason === "volume-gone" || seat?.memory === undefined) return [];

@@ -5,7 +5,7 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { affectsOnlyNewPods, type Change, entryKeys, rowOf } from "../api/change-classes.ts";
-import { parseStored } from "../api/common.ts";
+import { isObject, parseStored } from "../api/common.ts";
 import { quantityPattern, toMillionths } from "../api/rules/quantities.ts";
 import { spec as schema, type ValidatorSwarmSpec } from "../api/spec/spec.ts";
 import type { DesiredCanary } from "./desired-state.ts";
@@ -130,10 +130,10 @@ function pickFields(value: unknown, path: string, wanted: (row: Change) => boole
   if (Array.isArray(value))
     return compactRecord(
       value
-        .filter(isRecord)
+        .filter(isObject)
         .map((each) => [String(each[entryKeys[path] ?? ""]), pickFields(each, `${path}[]`, wanted)]),
     );
-  if (!isRecord(value)) return undefined;
+  if (!isObject(value)) return undefined;
   return compactRecord(
     Object.entries(value).map(([name, each]) => [name, pickFields(each, `${under}${name}`, wanted)]),
   );
@@ -142,7 +142,7 @@ function pickFields(value: unknown, path: string, wanted: (row: Change) => boole
 /** Omits empty values, which the schema fills in, and normalizes quantities. */
 function normalize(value: unknown, path: string): unknown {
   if (Array.isArray(value)) return value.length === 0 ? undefined : value;
-  if (isRecord(value)) return compactRecord(Object.entries(value).map(([name, each]) => [name, normalize(each, path)]));
+  if (isObject(value)) return compactRecord(Object.entries(value).map(([name, each]) => [name, normalize(each, path)]));
   return path === "resources" ? normalizeQuantity(value) : value;
 }
 
@@ -167,8 +167,8 @@ function normalizeQuantity(value: unknown): unknown {
 function withRollingFields(now: unknown, then: unknown, path: string): unknown {
   const row = path === "" ? undefined : rowOf(path);
   if (row) return isRolling(row) ? then : now;
-  if (!isRecord(now)) return now;
-  const before = isRecord(then) ? then : {};
+  if (!isObject(now)) return now;
+  const before = isObject(then) ? then : {};
   const under = path === "" ? "" : `${path}.`;
   const names = new Set([...Object.keys(now), ...Object.keys(before)]);
   return Object.fromEntries(
@@ -176,13 +176,10 @@ function withRollingFields(now: unknown, then: unknown, path: string): unknown {
   );
 }
 
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-
 /** JSON with sorted keys; absent fields are left out. */
 function canonical(value: unknown): string {
   return JSON.stringify(value, (_, each: unknown) =>
-    typeof each === "object" && each !== null && !Array.isArray(each)
+    isObject(each)
       ? Object.fromEntries(Object.entries(each).toSorted(([a], [b]) => (a < b ? -1 : 1)))
       : each,
   );

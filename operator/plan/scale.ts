@@ -24,9 +24,9 @@ export function planScale(facts: Facts): readonly Decision[] {
   const busy = waitIfChainBusy(facts, chain);
   const blockers = joining.map(({ identity }) => ({
     identity,
-    hurdle: ensureAdmitted(facts, chain, identity) ?? waitForCatchUp(chain, identity),
+    blocker: ensureAdmitted(facts, chain, identity) ?? waitForCatchUp(chain, identity),
   }));
-  const ready = new Map(blockers.filter(({ hurdle }) => !hurdle).map(({ identity }) => [identity.seat, identity]));
+  const ready = new Map(blockers.filter(({ blocker }) => !blocker).map(({ identity }) => [identity.seat, identity]));
   const goal = goalOf(facts, chain, ready);
   const changes = diffPowers(chain.current.members, goal);
   const regions = requiredNow(desired.requiredRegions, goal);
@@ -34,9 +34,9 @@ export function planScale(facts: Facts): readonly Decision[] {
   if (changes.length === 0 && joining.length === 0 && rules) return [];
   if (busy) return [busy];
   // Admissions come first: they move no power, and the learners catch up during the other steps.
-  const admissions = blockers.flatMap(({ hurdle }) => (hurdle?.kind === "claim" ? [hurdle] : []));
+  const admissions = blockers.flatMap(({ blocker }) => (blocker?.kind === "claim" ? [blocker] : []));
   if (admissions.length > 0) return admissions.slice(0, 1);
-  const waits = blockers.flatMap(({ hurdle }) => (hurdle ? [hurdle] : []));
+  const waits = blockers.flatMap(({ blocker }) => (blocker ? [blocker] : []));
   if (changes.length === 0 && rules) return waits;
   return [...waits, nextStep(facts, chain, goal, ready)];
 }

@@ -17,6 +17,7 @@ import { faultPower, regionPowers } from "./placement.ts";
 import { admissionRequired } from "./repair.ts";
 import type { Condition, ConditionType, PlannerState, SeatMemory } from "./snapshot.ts";
 import { formatTime } from "./time.ts";
+import { conditionOf } from "./checkpoint-status.ts";
 
 export interface SeatStatus {
   readonly seat: string;
@@ -145,14 +146,11 @@ function latestRefusal(facts: Facts): PlannerState["refused"] {
   return seen && (known?.id !== seen.id || known.epoch !== seen.epoch || known.at < submittedAt) ? seen : known;
 }
 
-interface ConditionValue {
-  readonly status: Condition["status"];
-  readonly reason: string;
-  readonly message: string;
-}
+type ConditionValue = Pick<Condition, "status" | "reason" | "message">;
 const yes = (reason: string, message: string): ConditionValue => ({ status: "True", reason, message });
 const no = (reason: string, message: string): ConditionValue => ({ status: "False", reason, message });
 const unknown = (reason: string, message: string): ConditionValue => ({ status: "Unknown", reason, message });
+const hibernating = no("Hibernating", "The swarm hibernates. Set spec.hibernate to false to start it again.");
 
 function computeConditions(
   facts: Facts,
@@ -173,28 +171,17 @@ function computeConditions(
     GatewaysAvailable: gatewaysCondition(facts),
     CheckpointFresh: unknown("NotScheduled", "The spec asks for no checkpoints outside the validators' volumes."),
   };
-  return (Object.entries(findings) as [ConditionType, ConditionValue][]).map(([type, finding]) => {
-    const old = snapshot.conditions.find((each) => each.type === type);
-    const time = formatTime(now);
-    return {
-      type,
-      ...finding,
-      observedGeneration: snapshot.swarm.generation,
-      lastTransitionTime: old?.status === finding.status ? old.lastTransitionTime : time,
-    };
-  });
+  return Object.entries(findings).map(([type, finding]) => conditionOf(snapshot.conditions, { type, ...finding }, snapshot.swarm.generation, now));
 }
 
 const firstWait = (decisions: readonly Decision[], ...topics: readonly Topic[]) =>
-  decisions.find((each) => each.kind === "wait" && topics.includes(each.topic)) as
-    | Extract<Decision, { kind: "wait" }>
-    | undefined;
+  decisions.filter((each) => each.kind === "wait").find(({ topic }) => topics.includes(topic));
 
 function readyCondition(facts: Facts, decisions: readonly Decision[]): ConditionValue {
   const { chain, desired, layout, snapshot, seats } = facts;
   if (snapshot.swarm.deleting) return no("Deleting", "The swarm is being deleted.");
   if (desired.hibernate)
-    return no("Hibernating", "The swarm hibernates. Set spec.hibernate to false to start it again.");
+    return hibernating;
   if (layout.kind === "refused" && !chain) return no(layout.reason, layout.message);
   if (!chain)
     return no("Starting", firstWait(decisions, "Bootstrap")?.message ?? "Volumes and pods are being created.");
@@ -293,7 +280,7 @@ function placementCondition(facts: Facts): ConditionValue {
 
 function quorumCondition({ chain, desired, snapshot }: Facts, decisions: readonly Decision[]): ConditionValue {
   if (desired.hibernate)
-    return no("Hibernating", "The swarm hibernates. Set spec.hibernate to false to start it again.");
+    return hibernating;
   if (!chain) return no("NoChain", "The chain has not started.");
   if (chain.available >= chain.quorum) return yes("QuorumVoting", quorumNumbers(chain));
   // No local validator sees the chain any more, but it continues elsewhere.
@@ -329,7 +316,7 @@ function gatewaysCondition({ snapshot, desired }: Facts): ConditionValue {
   if (wanted === 0) return yes("NoGatewaysRequested", "The spec asks for no gateway.");
   if (ready > 0) return yes("GatewaysServing", `${ready} of ${wanted} gateways take payments.`);
   if (desired.hibernate)
-    return no("Hibernating", "The swarm hibernates. Set spec.hibernate to false to start it again.");
+    return hibernating;
   if (!snapshot.genesis) return no("Starting", "Gateways start after the chain.");
   return no("NoGatewayAvailable", `None of ${wanted} gateways takes payments. ${message}`.trimEnd());
 }

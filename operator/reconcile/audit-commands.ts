@@ -2,7 +2,7 @@
 import type { Expectations } from "../apply/expectations.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import { configMaps, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
-import { isRecord, type StoredObject, textAt } from "../kube/objects.ts";
+import { isRecord, type StoredObject, textAt, objectKey } from "../kube/objects.ts";
 import type { Writer } from "../kube/writer.ts";
 import { auditedCommandsName, orderedByAnnotation } from "../objects/names.ts";
 import type { Platform } from "../objects/platform.ts";
@@ -32,10 +32,7 @@ export async function auditUserCommands({ options, run, object, writes }: AuditC
     .list(swarmCheckpoints)
     .filter((each) => each.metadata.namespace === namespace && textAt(each["spec"], "swarm") === name);
   const commands = readUserCommands(object, checkpoints);
-  const record = objects.get(
-    configMaps,
-    namespace === undefined ? auditedCommandsName(name) : `${namespace}/${auditedCommandsName(name)}`,
-  );
+  const record = objects.get(configMaps, objectKey(namespace, auditedCommandsName(name)));
   const audited = new Map(Object.entries(isRecord(record?.["data"]) ? record["data"] : {}));
   const fresh = commands.filter(({ kind, text }) => audited.get(kind) !== text);
   if (fresh.length === 0) return;

@@ -57,12 +57,8 @@ export async function executePlan(
     return retryAfter(left);
   }
   const rest = observed.genesis && !isIdle ? await ensureResources(context, observed, updated, refused) : ensured;
-  const stopped = await performAll(
-    context,
-    observed,
-    createPerformContext(context, observed, prepared, updated),
-    refused,
-  );
+  const performContext = createPerformContext(context, observed, prepared, updated);
+  const stopped = await performAll(context, observed, performContext, refused);
   if (stopped) return stopped;
   await refused.flush();
   return rest.kind === "failed" ? retryAfter(rest) : { kind: "again", afterMs: nextRequeueMs(observed, updated) };

@@ -33,9 +33,9 @@ function read(node: number): readonly AuditRecord[] {
 /** Returns the blocks that these records prove to anyone who knows the chain's genesis document. */
 function blocksOn(records: readonly AuditRecord[], swarm: Pick<Swarm, "chain"> = recorded.swarm) {
   const blocks: FinalBlock[] = [];
-  const shown = createChainReader(anchorOf(swarm), (proven) => blocks.push(...proven));
-  for (const record of records) shown.addRecord(record);
-  shown.end();
+  const reader = createChainReader(anchorOf(swarm), (proven) => blocks.push(...proven));
+  for (const record of records) reader.addRecord(record);
+  reader.end();
   return blocks;
 }
 
@@ -93,8 +93,8 @@ describe("the chain anchors trails", () => {
 test("memory stays bounded for any chain length, and each final block is emitted once, in order", () => {
   const reported: number[] = [];
   const anchor = { config: recorded.swarm.genesisConfig, verifyCertificate: () => true };
-  const shown = createChainReader(anchor, (blocks) => reported.push(...blocks.map(({ header }) => header.height)));
-  let most = 0;
+  const reader = createChainReader(anchor, (blocks) => reported.push(...blocks.map(({ header }) => header.height)));
+  let maxHeld = 0;
   let parent: Block = testBlock(0);
   const last = 5 * maxHeaders;
   for (let at = 1; at <= last; at++) {
@@ -107,29 +107,29 @@ test("memory stays bounded for any chain length, and each final block is emitted
     });
     // Two trails have it.
     for (const party of ["seat-0", "seat-1"])
-      shown.addRecord({ kind: "message", direction: "received", time: header.time, party, content });
-    most = Math.max(most, shown.held);
+      reader.addRecord({ kind: "message", direction: "received", time: header.time, party, content });
+    maxHeld = Math.max(maxHeld, reader.held);
     parent = block;
   }
-  shown.end();
-  expect(most).toBe(2 * maxHeaders);
+  reader.end();
+  expect(maxHeld).toBe(2 * maxHeaders);
   expect(reported).toEqual(Array.from({ length: last - 1 }, (_, i) => i + 1));
 });
 
 test("the newest block is final, even if a member that is behind repeats an older finalization", () => {
   const reported: number[] = [];
   const anchor = { config: recorded.swarm.genesisConfig, verifyCertificate: () => true };
-  const shown = createChainReader(anchor, (blocks) => reported.push(...blocks.map(({ header }) => header.height)));
-  const heed = (party: string, message: Gossip) =>
-    shown.addRecord({ kind: "message", direction: "received", time: 1, party, content: encodeGossip(message) });
+  const reader = createChainReader(anchor, (blocks) => reported.push(...blocks.map(({ header }) => header.height)));
+  const receive = (party: string, message: Gossip) =>
+    reader.addRecord({ kind: "message", direction: "received", time: 1, party, content: encodeGossip(message) });
   const one = testBlock(1);
   const { header, body } = testBlock(2);
   const two = sealBlock({ ...header, parent: one.hash }, body, undefined);
   for (const block of [one, two])
-    heed("seat-0", { kind: "proposal", proposal: { block, signature: new Uint8Array(64), finalization: undefined } });
-  heed("seat-0", { kind: "certificate", certificate: testCertificate("finalize", 2, two.hash) });
-  heed("seat-1", { kind: "certificate", certificate: testCertificate("finalize", 1, one.hash) });
-  shown.end();
+    receive("seat-0", { kind: "proposal", proposal: { block, signature: new Uint8Array(64), finalization: undefined } });
+  receive("seat-0", { kind: "certificate", certificate: testCertificate("finalize", 2, two.hash) });
+  receive("seat-1", { kind: "certificate", certificate: testCertificate("finalize", 1, one.hash) });
+  reader.end();
   expect(reported).toEqual([1, 2]);
 });
 

@@ -17,18 +17,18 @@ const vote = (n: number, seat: 0 | 1, isAfterGap = false): RecordWithOrigin => (
 });
 
 test.each([100, 16_384, 16_400])("of a long trail that lacks one message, number %i, that one is found", (missing) => {
-  const stories = createTrailCrossCheck();
+  const crossCheck = createTrailCrossCheck();
   for (let n = 0; n < 17_000; n++) {
-    if (n !== missing) stories.addRecord(vote(n, 0));
-    stories.addRecord(vote(n, 1));
+    if (n !== missing) crossCheck.addRecord(vote(n, 0));
+    crossCheck.addRecord(vote(n, 1));
   }
-  expect(stories.contradictions()).toEqual([{ origin: "chain/seat-0", by: "chain/seat-1", entry: missing }]);
+  expect(crossCheck.contradictions()).toEqual([{ origin: "chain/seat-0", by: "chain/seat-1", entry: missing }]);
 });
 
 test("messages reordered next to a gap are not a contradiction", () => {
-  const stories = createTrailCrossCheck();
+  const crossCheck = createTrailCrossCheck();
   const all = Array.from({ length: 1_000 }, (_, n) => n);
-  for (const n of all) if (n < 300 || n >= 340) stories.addRecord(vote(n, 0, n === 340));
-  for (const n of all.with(299, 300).with(300, 299)) stories.addRecord(vote(n, 1));
-  expect(stories.contradictions()).toEqual([]);
+  for (const n of all) if (n < 300 || n >= 340) crossCheck.addRecord(vote(n, 0, n === 340));
+  for (const n of all.with(299, 300).with(300, 299)) crossCheck.addRecord(vote(n, 1));
+  expect(crossCheck.contradictions()).toEqual([]);
 });

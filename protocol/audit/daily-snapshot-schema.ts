@@ -3,55 +3,56 @@ import { z } from "zod";
 
 const amount = z.int();
 const digest = z.string().regex(/^[0-9a-f]{64}$/);
+const count = z.int().min(0);
+const names = z.array(z.string());
+const totals = z.array(z.strictObject({ currency: z.string(), balance: amount, paid: amount }));
 
 export const dailySnapshotSchema = z.strictObject({
   chainId: digest,
   /** UTC day, `YYYY-MM-DD`, of the block whose header has the root. */
   day: z.iso.date(),
-  height: z.int().min(0),
+  height: count,
   /** Time of that block, ms since the Unix epoch. */
-  time: z.int().min(0),
+  time: count,
   stateRoot: digest,
   /** Number of payments settled since genesis. */
-  settledPayments: z.int().min(0),
+  settledPayments: count,
   /** Minor units: sum of all balances in the currency, and what was paid from them so far on that day. */
-  totals: z.array(z.strictObject({ currency: z.string(), balance: amount, paid: amount })),
+  totals,
   institutions: z.array(
-    z.strictObject({
-      bic: z.string(),
+    z.strictObject({ bic: z.string(),
       suspended: z.boolean(),
-      accounts: z.array(z.strictObject({ currency: z.string(), balance: amount, paid: amount })),
+      accounts: totals,
     }),
   ),
   /**
    * Number of the day's payments by residency zone, rejected ones included; "" is no zone. Absent if the auditor's trails lacked
    * a block of the day.
    */
-  zones: z.array(z.strictObject({ zone: z.string(), payments: z.int().min(0) })).optional(),
+  zones: z.array(z.strictObject({ zone: z.string(), payments: count })).optional(),
   /**
    * Blocks of the day, views that ended without one, and the longest time between two blocks, ms. Absent when `zones` is.
    */
   blocks: z
-    .strictObject({ final: z.int().min(0), viewsWithout: z.int().min(0), longestPause: z.int().min(0) })
+    .strictObject({ final: count, viewsWithout: count, longestPause: count })
     .optional(),
   /** Limits of which nine tenths or more were used, minor units: by the payments of the day, or by debt at its end. */
   limits: z.array(
-    z.strictObject({
-      bic: z.string(),
+    z.strictObject({ bic: z.string(),
       currency: z.string(),
       of: z.enum(["day", "debt"]),
       limit: amount,
       used: amount,
     }),
   ),
-  epoch: z.int().min(0),
+  epoch: count,
   members: z.array(
     z.strictObject({
       seat: z.string(),
       region: z.string(),
       power: z.int(),
       /** Residency zones whose private data the member may hold. */
-      zones: z.array(z.string()),
+      zones: names,
     }),
   ),
   /**
@@ -59,17 +60,16 @@ export const dailySnapshotSchema = z.strictObject({
    * new set made final.
    */
   changes: z.array(
-    z.strictObject({
-      epoch: z.int().min(0),
-      time: z.int().min(0),
-      joined: z.array(z.string()),
-      left: z.array(z.string()),
-      changed: z.array(z.string()),
+    z.strictObject({ epoch: count,
+      time: count,
+      joined: names,
+      left: names,
+      changed: names,
     }),
   ),
   /** Seats proven to have equivocated in the epoch, and regions that settlement does not wait for. */
-  offenders: z.array(z.string()),
-  degradedRegions: z.array(z.string()),
+  offenders: names,
+  degradedRegions: names,
   /** Proof from genesis that the block is final, with later blocks, whose headers name the heads of audit trails. */
   finality: z.unknown(),
 });

@@ -19,6 +19,10 @@ export function renderIncidentDraft(
   unread: readonly string[],
 ): string {
   const { from, until, late, longest, open, silent, degraded, acts } = incident;
+  const failures = [
+    ...silent.map((each) => [each.seat, iso(each.from), iso(each.until)]),
+    ...degraded.map((each) => [`region ${each.region}`, iso(each.from), each.until === 0 ? "now" : iso(each.until)]),
+  ];
   return renderPage(`Incident of ${iso(from).slice(0, 16).replace("T", " ")} UTC: draft`, [
     renderDefinitions([
       ["Chain", chainId],
@@ -38,18 +42,7 @@ export function renderIncidentDraft(
       ["More payments may have waited than this draft has"],
       unread.map((each) => [each]),
     ),
-    renderTable(
-      "What failed",
-      ["Who", "From", "Until"],
-      [
-        ...silent.map((each) => [each.seat, iso(each.from), iso(each.until)]),
-        ...degraded.map((each) => [
-          `region ${each.region}`,
-          iso(each.from),
-          each.until === 0 ? "now" : iso(each.until),
-        ]),
-      ],
-    ),
+    renderTable("What failed", ["Who", "From", "Until"], failures),
     renderTable(
       "What was done",
       ["When", "Where", "By", "What"],

@@ -14,24 +14,24 @@ import { batchRecord, type Files, verifyFiles } from "./testing/trails.ts";
 import { createValuation } from "./valuation.ts";
 import { iterateRecords } from "./verify.ts";
 
-const away = 20_000;
+const outageMs = 20_000;
 let swarm: Swarm;
 const trails: Files[] = [];
 
 /** Reads the trails of the members that are there, up to a time. */
 function report(options: Partial<IncidentOptions> = {}, end = Number.POSITIVE_INFINITY) {
   const incidents = createIncidentAnalyzer({ from: 0, until: Number.MAX_SAFE_INTEGER, late: 5_000, ...options });
-  const shown = createChainReader(anchorOf(swarm), incidents.addFinalBlocks);
+  const reader = createChainReader(anchorOf(swarm), incidents.addFinalBlocks);
   const reading = trails.map((contents, i) => {
     const files = { read: (path: string) => contents.get(path) };
     return { origin: `seat-${i}`, records: iterateRecords(files, verifyFiles(contents)) };
   });
   readAll(mergeTrails(reading), ({ origin, record }) => {
     if (record.time > end) return;
-    shown.addRecord(record);
+    reader.addRecord(record);
     incidents.addRecord(origin, record);
   });
-  shown.end();
+  reader.end();
   return incidents.report();
 }
 
@@ -46,8 +46,8 @@ beforeAll(async () => {
   // The gateway has no answer from one validator yet, and asks another, which packs the payments with one more.
   const sent = [swarm.submit(0, during), swarm.submit(1, other), swarm.submit(1, during)];
   await swarm.until(() => sent.every(({ result }) => result !== undefined), 10_000);
-  const end = swarm.world.now() + away;
-  await swarm.until(() => swarm.world.now() >= end, 2 * away);
+  const end = swarm.world.now() + outageMs;
+  await swarm.until(() => swarm.world.now() >= end, 2 * outageMs);
   await swarm.start(2);
   await swarm.until(allSettled(swarm, 14, [0, 1, 2]), 60_000);
   // Blocks that the last member misses.
@@ -67,7 +67,7 @@ test("reports the delayed payment, its delay and the absent members", () => {
   expect([...incident.late].sort()).toEqual(uetrs.sort());
   expect(incident.open).toEqual([]);
   expect([...new Set(incident.silent.map(({ seat }) => seat))].sort()).toEqual(["seat-2", "seat-3"]);
-  expect(incident.longest).toBeGreaterThanOrEqual(away - 1_000);
+  expect(incident.longest).toBeGreaterThanOrEqual(outageMs - 1_000);
   expect(incident.until - incident.from).toBe(incident.longest);
   const page = renderIncidentDraft(incident, "0.03 EUR", swarm.chain.chainId, []);
   for (const text of [...uetrs, "all became final, once", "0.03 EUR"]) expect(page).toContain(text);
@@ -75,9 +75,9 @@ test("reports the delayed payment, its delay and the absent members", () => {
 
 test("an ongoing incident lists pending payments, and none that was final before", () => {
   const { from, late } = report()!;
-  const lasting = report({}, from + away / 2)!;
+  const lasting = report({}, from + outageMs / 2)!;
   expect([...lasting.open].sort()).toEqual([...late].sort());
-  expect(lasting.longest).toBeGreaterThan(away / 4);
+  expect(lasting.longest).toBeGreaterThan(outageMs / 4);
   expect(report({}, from + 1_000)).toBeUndefined();
 });
 
@@ -111,13 +111,8 @@ test("reports the last of several incidents, or all since a given time", () => {
       const block = testBlock(at, [batch], at * hour + 10_000);
       const proposal = { block, signature: new Uint8Array(64), finalization: undefined };
       const content = encodeGossip({ kind: "proposal", proposal });
-      incidents.addRecord("seat-0", {
-        kind: "message",
-        direction: "sent",
-        time: block.header.time,
-        party: "",
-        content,
-      });
+      const { time } = block.header;
+      incidents.addRecord("seat-0", { kind: "message", direction: "sent", time, party: "", content });
       incidents.addFinalBlocks([{ hash: block.hash, header: block.header, set: swarm.genesisConfig }]);
     }
     return incidents.report();
@@ -131,5 +126,5 @@ test("reports the last of several incidents, or all since a given time", () => {
 test("a period without delayed payments is not an incident", () => {
   const { from } = report()!;
   expect(report({ until: from - 1 })).toBeUndefined();
-  expect(report({ late: 10 * away })).toBeUndefined();
+  expect(report({ late: 10 * outageMs })).toBeUndefined();
 });

@@ -151,6 +151,8 @@ interface AcceptedBatch {
   end: number | undefined;
 }
 
+type Generation = Map<string, AcceptedBatch>;
+
 interface Wait {
   /** When a validator first accepted the payment. */
   readonly time: number;
@@ -171,11 +173,7 @@ function createDelayTracker({ from, until, late }: IncidentOptions) {
   /** By payment. */
   const waits = new Map<string, Wait>();
   /** Batches by digest, one generation per call of `turn`, oldest first. The middle generation is evaluated. */
-  let generations = [
-    new Map<string, AcceptedBatch>(),
-    new Map<string, AcceptedBatch>(),
-    new Map<string, AcceptedBatch>(),
-  ] as const;
+  let generations: readonly [Generation, Generation, Generation] = [new Map(), new Map(), new Map()];
   /** Batches that were not final when they were evaluated. */
   const open = new Map<string, AcceptedBatch>();
   const ends = createCache<string, number>(maxEndTimes);
@@ -252,16 +250,9 @@ function selectLastIncident(waits: LatePayments["waited"]): LatePayments {
   return { waited: sorted.slice(first), earlier };
 }
 
-function groupByBatch(
-  payments: readonly { readonly uetr: string; readonly batch: string }[],
-): ReadonlyMap<string, readonly string[]> {
-  const batches = new Map<string, string[]>();
-  for (const { uetr, batch } of payments) {
-    const known = batches.get(batch);
-    if (known) known.push(uetr);
-    else batches.set(batch, [uetr]);
-  }
-  return batches;
+function groupByBatch(payments: LatePayments["waited"]): Incident["batches"] {
+  const groups = Map.groupBy(payments, ({ batch }) => batch);
+  return new Map([...groups].map(([batch, group]) => [batch, group.map(({ uetr }) => uetr)]));
 }
 
 /** Finds the periods in which a member was silent while others voted. */

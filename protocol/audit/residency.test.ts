@@ -20,12 +20,12 @@ test.each([50, maxHeaders])("of %i blocks proven at once, each payment of a zone
   const { genesisConfig: set } = createSwarm({ seed: 1, zones: [["EU"], ["EU"], ["EU"], []] });
   const anchor = { config: set, verifyCertificate: () => true };
   const residency = createResidencyAnalyzer(() => true);
-  const shown: ZonedBatch[] = [];
+  const reported: ZonedBatch[] = [];
   let proven: FinalBlock[] = [];
-  let most = 0;
+  let maxHeld = 0;
   for (let at = 1; at <= blocks; at++) {
     const time = at * blockMs;
-    const heed = (message: Gossip) =>
+    const receive = (message: Gossip) =>
       residency.addRecord({ kind: "message", direction: "received", time, party: "", content: encodeGossip(message) });
     const batch = digestOf(`batch ${at}`);
     residency.addRecord(batchRecord(time, batch, uetrOf(at)));
@@ -33,23 +33,23 @@ test.each([50, maxHeaders])("of %i blocks proven at once, each payment of a zone
     const batches = body.batches.map((reference) => ({ ...reference, zone: "EU" }));
     const block = sealBlock(header, { ...body, batches }, undefined);
     const proposal = { block, signature: new Uint8Array(64), finalization: undefined };
-    heed({ kind: "proposal", proposal });
+    receive({ kind: "proposal", proposal });
     proven.push({ hash: block.hash, header: block.header, set });
     if (at % atOnce === 0) {
-      shown.push(...residency.addFinalBlocks(proven, anchor));
+      reported.push(...residency.addFinalBlocks(proven, anchor));
       proven = [];
     }
     if (at % signedBlocks === 0) {
       const certificate = { ...testCertificate("finalize", at, block.hash), signers: [0, 1, 2].map(seatIndex) };
-      heed({ kind: "certificate", certificate });
+      receive({ kind: "certificate", certificate });
     }
-    most = Math.max(most, residency.held);
+    maxHeld = Math.max(maxHeld, residency.held);
   }
   // However long the chain is.
-  expect(most).toBeLessThan(1_000 + 3 * atOnce);
-  shown.push(...residency.addFinalBlocks(proven, anchor), ...residency.end());
-  expect(shown.map(({ height }) => height)).toEqual(Array.from({ length: blocks }, (_, i) => i + 1));
-  for (const { height, payments, signed } of shown) {
+  expect(maxHeld).toBeLessThan(1_000 + 3 * atOnce);
+  reported.push(...residency.addFinalBlocks(proven, anchor), ...residency.end());
+  expect(reported.map(({ height }) => height)).toEqual(Array.from({ length: blocks }, (_, i) => i + 1));
+  for (const { height, payments, signed } of reported) {
     expect(payments).toEqual([uetrOf(height)]);
     expect(signed.map(({ seat }) => seat)).toEqual(["seat-0", "seat-1", "seat-2"]);
   }

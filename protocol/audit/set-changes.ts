@@ -12,7 +12,7 @@ export function listSetChangesOnDay(
   from: number,
   { config }: TrustAnchor,
   handovers: readonly { readonly bytes: Uint8Array }[],
-): NonNullable<Day["changes"]> {
+): Day["changes"] {
   const later = handovers.flatMap(({ bytes }): SetInTime[] => {
     const handover = decodeHandover(bytes);
     const set = handover && parseHandoverSet(handover);
@@ -32,7 +32,7 @@ interface SetInTime {
  * Returns the changes within a period, ms since the Unix epoch. `sets` begin with the one of genesis; an epoch may be
  * missing, whose changes then count with the next.
  */
-export function listSetChanges(sets: readonly SetInTime[], from: number, until: number): NonNullable<Day["changes"]> {
+export function listSetChanges(sets: readonly SetInTime[], from: number, until: number): Day["changes"] {
   return sets.flatMap(({ epoch, time, members }, i) => {
     const before = new Map(sets[i - 1]?.members.map((member) => [member.id, textOf(member)]));
     if (i === 0 || time < from || time >= until) return [];

@@ -33,12 +33,8 @@ test("paths are those of tlog-tiles", () => {
 });
 
 test("appended records are read back, whatever their batching and length", () => {
-  const lengths = fc.array(
-    fc.oneof({ weight: 40, arbitrary: fc.nat(400) }, { weight: 1, arbitrary: fc.nat(200_000) }),
-    {
-      maxLength: 900,
-    },
-  );
+  const length = fc.oneof({ weight: 40, arbitrary: fc.nat(400) }, { weight: 1, arbitrary: fc.nat(200_000) });
+  const lengths = fc.array(length, { maxLength: 900 });
   fc.assert(
     fc.property(lengths, fc.array(fc.integer({ min: 1, max: 300 }), { maxLength: 5 }), (sizes, cuts) => {
       const records = sizes.map((size, i) => sampleRecord(i, size));
@@ -55,23 +51,21 @@ test("appended records are read back, whatever their batching and length", () =>
 describe("tampering is detected", () => {
   const records = Array.from({ length: 700 }, (_, i) => sampleRecord(i));
   const { files: whole } = buildTrail(records);
-  const touched = (change: (files: Files) => void) => {
+  const verifyTampered = (change: (files: Files) => void) => {
     const files = new Map(whole);
     change(files);
     return verifyFiles(files);
   };
 
   test("any byte of any file", () => {
-    const places = fc
-      .constantFrom(...whole.keys())
-      .chain((path) =>
-        fc.tuple(fc.constant(path), fc.nat(whole.get(path)!.length - 1), fc.integer({ min: 1, max: 255 })),
-      );
+    const flipIn = (path: string) =>
+      fc.tuple(fc.constant(path), fc.nat(whole.get(path)!.length - 1), fc.integer({ min: 1, max: 255 }));
+    const flips = fc.constantFrom(...whole.keys()).chain(flipIn);
     fc.assert(
-      fc.property(places, ([path, at, mask]) => {
+      fc.property(flips, ([path, at, mask]) => {
         const bytes = Uint8Array.from(whole.get(path)!);
         bytes[at]! ^= mask;
-        expect(touched((files) => files.set(path, bytes)).damage).toBeDefined();
+        expect(verifyTampered((files) => files.set(path, bytes)).damage).toBeDefined();
       }),
       { numRuns: 150 },
     );
@@ -79,16 +73,16 @@ describe("tampering is detected", () => {
 
   test("any file that is missing, truncated or swapped", () => {
     for (const path of whole.keys()) {
-      expect(touched((files) => files.delete(path)).damage, path).toBeDefined();
-      expect(touched((files) => files.set(path, files.get(path)!.subarray(0, -1))).damage, path).toBeDefined();
+      expect(verifyTampered((files) => files.delete(path)).damage, path).toBeDefined();
+      expect(verifyTampered((files) => files.set(path, files.get(path)!.subarray(0, -1))).damage, path).toBeDefined();
       for (const other of whole.keys())
-        if (other !== path) expect(touched((files) => files.set(path, whole.get(other)!)).damage, path).toBeDefined();
+        if (other !== path) expect(verifyTampered((files) => files.set(path, whole.get(other)!)).damage, path).toBeDefined();
     }
   });
 
   /** The third bundle (records 512 to 701) is open, the second is full. */
   const rewritten = (change: (entries: Uint8Array[]) => void) =>
-    touched((files) => {
+    verifyTampered((files) => {
       const entries = [...decodeEntryBundle(files.get("tile/entries/001")!).entries];
       change(entries);
       files.set("tile/entries/001", encodeEntryBundle(entries));
@@ -99,8 +93,8 @@ describe("tampering is detected", () => {
     expect(changed.damage).toMatchObject({ kind: "changed", entry: 263, last: 263 });
     expect(rewritten((entries) => entries.splice(7, 1)).damage).toMatchObject({ kind: "left-out", entry: 263 });
     expect(rewritten((entries) => entries.splice(7)).damage).toMatchObject({ kind: "cut", entry: 263 });
-    expect(rewritten((entries) => entries.splice(7, 0, encodeRecord(sampleRecord(9_999))[0]!)).damage).toMatchObject({
-      kind: "added",
+    const added = rewritten((entries) => entries.splice(7, 0, encodeRecord(sampleRecord(9_999))[0]!));
+    expect(added.damage).toMatchObject({ kind: "added",
       entry: 263,
     });
     const swapped = rewritten((entries) => entries.splice(7, 2, entries[8]!, entries[7]!));
@@ -112,7 +106,7 @@ describe("tampering is detected", () => {
   test("a stale head or checkpoint", () => {
     const { files: before } = buildTrail(records.slice(0, 400));
     const back = (...paths: string[]) =>
-      touched((files) => {
+      verifyTampered((files) => {
         for (const path of paths) files.set(path, before.get(path)!);
       });
     expect(back("head").damage).toMatchObject({ kind: "changed", file: "head" });

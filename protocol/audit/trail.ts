@@ -122,10 +122,6 @@ export function decodeHead(source: Uint8Array): Head | undefined {
     at = end;
   }
   if (at !== file.length || width >= tileWidth - 1 || lowest > bundles) return undefined;
-  return {
-    trail: { bundles, key: file.subarray(numbersLength, numbersLength + keyLength), tiles, open: [], width },
-    given,
-    lowest,
-    bytes,
-  };
+  const key = file.subarray(numbersLength, numbersLength + keyLength);
+  return { trail: { bundles, key, tiles, open: [], width }, given, lowest, bytes  };
 }

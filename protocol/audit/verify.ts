@@ -66,16 +66,16 @@ export function verifyTrail({ visit, ...options }: VerifyOptions & { readonly vi
 
 /** Like `verifyTrail`, but lazy, for reading several trails at once. */
 export function* verifyRecords(options: VerifyOptions): Generator<TrailRecord, TrailVerdict> {
-  const frame = readTrailMetadata(options);
+  const metadata = readTrailMetadata(options);
   const none = { size: 0, from: 0, gaps: [], signed: 0, sealed: undefined, keyNamed: undefined };
-  if ("damage" in frame) return { ...none, ...frame };
-  const reading = yield* readBundles(options, frame);
-  const damage = reading.damage ?? checkRoot(frame, reading, options.files);
+  if ("damage" in metadata) return { ...none, ...metadata };
+  const reading = yield* readBundles(options, metadata);
+  const damage = reading.damage ?? checkRoot(metadata, reading, options.files);
   const { size, gaps, sealed, keyNamed } = reading;
   const [first] = gaps;
   const from = first?.entry === 0 ? first.last + 1 : 0;
-  const signed = frame.checkpoint?.size ?? 0;
-  return { origin: frame.origin, size, from, gaps, signed, sealed: options.firstKey && sealed, keyNamed, damage };
+  const signed = metadata.checkpoint?.size ?? 0;
+  return { origin: metadata.origin, size, from, gaps, signed, sealed: options.firstKey && sealed, keyNamed, damage };
 }
 
 export function readTrailMetadata({
@@ -243,7 +243,7 @@ function checkBundle({ files, index, bytes, width, key, root }: Bundle): Checked
     entry = first,
     until = last,
     where = file,
-  ): CheckedBundle => ({
+  ) => ({
     entries: [],
     hashes: new Uint8Array(0),
     damage: { kind, entry, last: until, file: where, message },
@@ -259,24 +259,14 @@ function checkBundle({ files, index, bytes, width, key, root }: Bundle): Checked
     if (key && !sealed)
       return damage("changed", "their seal is another: the records and their hashes were written anew");
     if (root && !rooted && !key) return damage("changed", "they, or the hashes above them, were written anew");
-    if (root && !rooted)
-      return damage(
-        "changed",
-        "they are as they were sealed; the hashes above them are not",
-        first,
-        last,
-        tilePath(1, Math.floor(index / tileWidth)),
-      );
+    if (root && !rooted) {
+      const above = tilePath(1, Math.floor(index / tileWidth));
+      return damage("changed", "they are as they were sealed; the hashes above them are not", first, last, above);
+    }
     return { entries, hashes };
   }
-  if (sealed || rooted || expected?.length !== width * hashLength)
-    return damage(
-      "changed",
-      sealed || rooted ? "they are as they were; their hashes are not" : "their hashes are gone",
-      first,
-      last,
-      tile,
-    );
+  if (sealed || rooted) return damage("changed", "they are as they were; their hashes are not", first, last, tile);
+  if (expected?.length !== width * hashLength) return damage("changed", "their hashes are gone", first, last, tile);
   const [kind, at] = diffHashes(hashes, expected);
   return damage(kind, violationMessages[kind], first + at, first + at);
 }

@@ -1,4 +1,5 @@
 /** Each line breaks one bound or rule, and names the reason for the refusal. */
+import { unwrap } from "./testing/unwrap.ts";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { describe, expect, test } from "vitest";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
@@ -94,12 +95,8 @@ describe("bodies", () => {
   });
 
   test("a transaction larger than any block carries", () => {
-    const body = {
-      batches: [],
-      governance: [{ bytes: new Uint8Array(64 * 1024 + 1), closesEpoch: false }],
-      coverage: [],
-    };
-    expect(decodeBody(encodeBody(body)).kind).toBe("refused");
+    const governance = [{ bytes: new Uint8Array(64 * 1024 + 1), closesEpoch: false }];
+    expect(decodeBody(encodeBody({ batches: [], governance, coverage: [] })).kind).toBe("refused");
   });
 
   test("a body under another block's header", () => {
@@ -124,6 +121,8 @@ describe("certificates", () => {
   ])("%s", (_, damaged) => expect(reasonOf(decodeCertificate(damaged))).toBe("malformed: certificate: invalid layout"));
 });
 
+const bundleFields = { chainId: zeroDigest, zone: 0, delegate: sequentialBytes(0, 32), signedAt: 0 };
+
 describe("payment messages", () => {
   const { bytes } = samplePayments;
   test.each<[string, Uint8Array, string]>([
@@ -143,17 +142,7 @@ describe("payment messages", () => {
   const bundle = sampleBundle.bytes;
   const rewritten = (at: number) => {
     const entries = patched(sampleBundle.records, at, 1);
-    return buildBundle(
-      {
-        chainId: zeroDigest,
-        zone: 0,
-        delegate: sequentialBytes(0, 32),
-        signedAt: 0,
-        privateRoot: sequentialBytes(0, 32),
-      },
-      entries,
-      () => sequentialBytes(0, 64),
-    );
+    return buildBundle({ ...bundleFields, privateRoot: sequentialBytes(0, 32) }, entries, () => sequentialBytes(0, 64));
   };
   const headless = "not-canonical: message: a bundle's header names an institution or flags";
   test.each<[string, Uint8Array, string]>([
@@ -207,21 +196,14 @@ describe("batches", () => {
     ],
   ])("%s", (_, damaged, reason) => expect(reasonOf(checkBatch(damaged))).toBe(reason));
 
-  const fields = {
-    chainId: zeroDigest,
-    zone: 0,
-    delegate: sequentialBytes(0, 32),
-    signedAt: 0,
-    privateRoot: new Uint8Array(32),
-  };
+  const fields = { ...bundleFields, privateRoot: new Uint8Array(32) };
   const largest = {
     message: large(maxMessagePayments),
     bundle: buildBundle(fields, new Uint8Array(maxBundleEntries * entryLength), () => new Uint8Array(64)),
   };
   test.each(Object.entries(largest))("the largest %s is a batch of its own", (_, bytes) => {
-    const message = checkMessage(bytes);
-    if (message.kind === "refused") throw new Error(message.error.reason);
-    const batch = buildBatch(0, [message.value]);
+    const message = unwrap(checkMessage(bytes));
+    const batch = buildBatch(0, [message]);
     expect(batch.bytes.length).toBeLessThanOrEqual(maxBatchBytes);
     expect(checkBatch(batch.bytes)).toEqual({ kind: "ok", value: batch });
   });
@@ -285,19 +267,16 @@ describe("gossip", () => {
     zone: "EU",
     holders: [seatIndex(3)],
   };
-  const vote = {
-    kind: "finalize",
-    epoch: 1n,
+  const vote = { epoch: 1n,
     view: 1n,
     block: new Uint8Array(32),
     signer: 0,
     signature: sequentialBytes(0, 96),
   };
-  const wireVote = (change: object) =>
-    toBinary(
-      BroadcastSchema,
-      create(BroadcastSchema, { content: { case: "vote", value: { ...vote, kind: 3, ...change } } }),
-    );
+  const wireVote = (change: object) => {
+    const value = { ...vote, kind: 3, ...change };
+    return toBinary(BroadcastSchema, create(BroadcastSchema, { content: { case: "vote", value } }));
+  };
 
   test("a vote's fields have their sizes", () => {
     expect(decodeGossip(wireVote({})).kind).toBe("ok");

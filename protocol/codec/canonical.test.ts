@@ -1,4 +1,5 @@
 /** Everything that is signed or hashed has one encoding: it survives a round trip, and no other bytes decode to it. */
+import { unwrap } from "./testing/unwrap.ts";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type Batch, checkBatch, parseBatch } from "./batch.ts";
@@ -35,9 +36,8 @@ function* damages(bytes: Uint8Array): Generator<readonly [string, Uint8Array]> {
 
 /** Expects every damaged encoding to be refused, or to decode to a value with another name. */
 function everyByteCounts<T>(bytes: Uint8Array, decode: (bytes: Uint8Array) => Decoded<T>, name: (value: T) => unknown) {
-  const genuine = decode(bytes);
-  if (genuine.kind === "refused") throw new Error(genuine.error.reason);
-  const own = name(genuine.value);
+  const genuine = unwrap(decode(bytes));
+  const own = name(genuine);
   for (const [what, damaged] of damages(bytes)) {
     const read = decode(damaged);
     if (read.kind === "ok") expect(name(read.value), what).not.toEqual(own);
@@ -79,10 +79,8 @@ describe("round trips", () => {
 
 describe("every byte counts", () => {
   test("of a header: its hash covers all of it", () => {
-    fc.assert(
-      fc.property(headers, (header) => everyByteCounts(encodeHeader(header), decodeHeader, blockHash)),
-      few,
-    );
+    const property = fc.property(headers, (header) => everyByteCounts(encodeHeader(header), decodeHeader, blockHash));
+    fc.assert(property, few);
   });
 
   test("of a block: a body that its header does not commit to is refused", () => {
@@ -90,46 +88,35 @@ describe("every byte counts", () => {
       const { header, body } = encodeBlock(block);
       for (const [what, damaged] of damages(body))
         expect(decodeBlock({ header, body: damaged }).kind, what).toBe("refused");
-      everyByteCounts(
-        header,
-        (bytes) => decodeBlock({ header: bytes, body }),
-        ({ hash }) => hash,
-      );
+      const decode = (bytes: Uint8Array) => decodeBlock({ header: bytes, body });
+      everyByteCounts(header, decode, ({ hash }) => hash);
     });
     fc.assert(property, few);
   });
 
   test("of a certificate: what decodes re-encodes to the same bytes", () => {
-    fc.assert(
-      fc.property(certificates, (certificate) =>
+    const property = fc.property(certificates, (certificate) =>
         everyByteCounts(encodeCertificate(certificate), decodeCertificate, (value) => value),
-      ),
-      few,
-    );
+      );
+    fc.assert(property, few);
   });
 
   test("of a message: its records are refused under another root, and its hash covers the rest", () => {
-    fc.assert(
-      fc.property(messages, ({ bytes }) =>
+    const property = fc.property(messages, ({ bytes }) =>
         everyByteCounts(bytes, checkMessage, (value) => hex(messageHash(value.bytes))),
-      ),
-      few,
-    );
+      );
+    fc.assert(property, few);
   });
 
   test("of a batch: its digest covers all of it", () => {
-    fc.assert(
-      fc.property(batches, ({ bytes }) => everyByteCounts(bytes, checkBatch, (value) => value.digest)),
-      few,
-    );
+    const property = fc.property(batches, ({ bytes }) => everyByteCounts(bytes, checkBatch, (value) => value.digest));
+    fc.assert(property, few);
   });
 
   test("of a private payload: what decodes re-encodes to the same bytes", () => {
-    fc.assert(
-      fc.property(privatePayloads, (items) =>
+    const property = fc.property(privatePayloads, (items) =>
         everyByteCounts(encodePrivatePayload(items), decodePrivatePayload, (value) => hex(encodePrivatePayload(value))),
-      ),
-      few,
-    );
+      );
+    fc.assert(property, few);
   });
 });

@@ -2,6 +2,7 @@
  * Measures codecs and cryptography: `node protocol/codec/codec.bench.ts`. The figure is this process's CPU time, the
  * best of several runs, so that a busy machine changes little.
  */
+import { unwrap } from "./testing/unwrap.ts";
 import { randomFillSync } from "node:crypto";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { hashOf } from "../consensus/testing/cluster.ts";
@@ -70,9 +71,7 @@ function block(batches: number): Block {
 
 const thousand = message(1_000);
 const checked = [thousand, message(1)].map((bytes) => {
-  const read = checkMessage(bytes);
-  if (read.kind === "refused") throw new Error(read.error.reason);
-  return read.value;
+  return unwrap(checkMessage(bytes));
 });
 const batch = buildBatch(
   0,

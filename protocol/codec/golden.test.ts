@@ -2,6 +2,7 @@
  * The golden vectors of docs/reference/formats.md, on which other implementations and existing disks depend. `npx vitest run
  * protocol/codec/golden.test.ts -u` rewrites them; review the difference.
  */
+import { unwrap } from "./testing/unwrap.ts";
 import { createHash } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -10,7 +11,6 @@ import { checkBatch } from "./batch.ts";
 import { decodeBlock, encodeBlock } from "./block.ts";
 import { hashEntry, readEntry, writeEntry } from "./bundle.ts";
 import { ballotBytes, decodeCertificate, encodeCertificate, revealBytes, signedBytes } from "./certificate.ts";
-import type { Decoded } from "./decode-result.ts";
 import { buildMerkleTree, mixedRoot, treeRoot } from "./merkle.ts";
 import { checkMessage, messageHash, messageSignedBytes, readRecord } from "./payment-message.ts";
 import { decodePrivatePayload, encodePrivatePayload, privateLeaf, privateRoot } from "./private-payload.ts";
@@ -76,8 +76,7 @@ const vectors: Readonly<Record<string, unknown>> = {
     entryHashes: [0, 1, 2].map((i) => hashEntry(entryAt(i))),
     messageHash: messageHash(sampleBundle.bytes),
   },
-  "batch.json": {
-    bytes: sampleBatch.bytes,
+  "batch.json": { bytes: sampleBatch.bytes,
     digest: sampleBatch.digest,
     messageHashes: sampleBatch.hashes,
   },
@@ -159,8 +158,3 @@ test("hashes and signed bytes match docs/reference/formats.md, computed with an 
 });
 
 const ascii = (text: string) => Buffer.from(text, "ascii");
-
-function unwrap<T>(read: Decoded<T>): T {
-  if (read.kind === "refused") throw new Error(read.error.reason);
-  return read.value;
-}

@@ -2,20 +2,9 @@
 import { describe, expect, test } from "vitest";
 import { selectBatches } from "./batch-index.ts";
 import { maxIndexedBatches } from "./state.ts";
-import { asVerified, hashOf } from "./testing/cluster.ts";
-import {
-  block,
-  casts,
-  certificate,
-  config,
-  leaderOfFirst,
-  others,
-  propose,
-  self,
-  startMember,
-} from "./testing/member.ts";
-import type { Block, Input, SeatIndex } from "./types.ts";
-import { height } from "./types.ts";
+import { hashOf } from "./testing/cluster.ts";
+import { certified, block, casts, config, leaderOfFirst, others, propose, self, startMember } from "./testing/member.ts";
+import { type SeatIndex, height } from "./types.ts";
 
 const batch = (name: string) => ({ digest: hashOf(name), payments: 1, bytes: 300, zone: "" });
 const held = (name: string, creator: SeatIndex | undefined) =>
@@ -33,12 +22,9 @@ test("batches that only a dead block names are forgotten, and its leader is name
   const invented = Array.from({ length: 256 }, (_, i) => batch(`invented ${i}`));
   one.feed(propose(block(1, { body: { batches: invented } })));
   expect(one.state().fetchingBatches.size).toBe(256);
-  const nullified = {
-    kind: "certificate-verified",
-    certificate: asVerified(certificate("nullify", 1, undefined)),
-  } as const;
-  const [said] = one.observed(nullified).filter(({ kind }) => kind === "withheld");
-  expect(said).toEqual({ kind: "withheld", view: 1, leader: leaderOfFirst, batches: 256 });
+  const nullified = certified("nullify", 1, undefined);
+  const [event] = one.observed(nullified).filter(({ kind }) => kind === "withheld");
+  expect(event).toEqual({ kind: "withheld", view: 1, leader: leaderOfFirst, batches: 256 });
   expect(one.state().fetchingBatches.size).toBe(0);
   expect(one.state().payload.size).toBe(0);
 });
@@ -47,7 +33,7 @@ test("batches of a notarized block are waited for after its view", () => {
   const one = startMember();
   const first = block(1, { body: { batches: [batch("slow")] } });
   one.feed(propose(first));
-  one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 1, first)) });
+  one.feed(certified("notarize", 1, first));
   expect([...one.state().fetchingBatches.keys()]).toEqual([batch("slow").digest]);
 });
 
@@ -73,10 +59,7 @@ test("a member that rejects repeated batches stores one again before it finalize
   const one = startMember(config, self, { ...before, finalBatches });
   expect(casts(one.feed(propose(first)))).toEqual([]);
   expect(one.state().fetchingBatches.size).toBe(0);
-  const notarized = {
-    kind: "certificate-verified",
-    certificate: asVerified(certificate("notarize", 1, first)),
-  } as const;
+  const notarized = certified("notarize", 1, first);
   expect(casts(one.feed(notarized))).toEqual([]);
   expect([...one.state().fetchingBatches.keys()]).toEqual([batch("old").digest]);
   expect(casts(one.feed(held("old", undefined)))).toEqual(["finalize 1"]);
@@ -103,16 +86,12 @@ describe("a full index accepts the batches of a block", () => {
       payload: new Map(pile.map((each) => [each.batch.digest, each])),
     });
   };
-  const notarized = (of: Block): Input => ({
-    kind: "certificate-verified",
-    certificate: asVerified(certificate("notarize", 1, of)),
-  });
 
   test("even if its proposer has the most batches, one of which is evicted", () => {
     const one = full((i) => idOf(i < 10 ? other : proposer));
     const first = block(1, { body: { batches: [batch("new")] } });
     one.feed(propose(first));
-    one.feed(notarized(first));
+    one.feed(certified("notarize", 1, first));
     expect(one.observed(held("new", undefined))).toContainEqual({ kind: "batch-dropped", maker: idOf(proposer) });
     expect(one.state().payload.has(batch("new").digest)).toBe(true);
     expect(one.state().payload.size).toBe(maxIndexedBatches);
@@ -124,34 +103,27 @@ describe("a full index accepts the batches of a block", () => {
     const last = Array.from({ length: 100 }, (_, i) => batch(`${maxIndexedBatches - 1 - i}`));
     const first = block(1, { body: { batches: [...last, batch("new")] } });
     one.feed(propose(first));
-    one.feed(notarized(first));
+    one.feed(certified("notarize", 1, first));
     expect(casts(one.feed(held("new", undefined)))).toEqual(["finalize 1"]);
     expect([...last, batch("new")].every(({ digest }) => one.state().payload.has(digest))).toBe(true);
   });
 });
 
 test("a block with more payments than members can check quickly gets no vote", () => {
-  const judged = (count: number) => {
+  const votesFor = (count: number) => {
     const batches = Array.from({ length: count }, (_, i) => ({ ...batch(`full ${i}`), payments: 8_000 }));
     const one = startMember();
     for (const each of batches) one.feed({ kind: "batch-held", batch: each, creator: leaderOfFirst });
     return casts(one.feed(propose(block(1, { body: { batches } }))));
   };
-  expect(judged(8)).toEqual(["notarize 1"]);
-  expect(judged(9)).toEqual(["nullify 1"]);
+  expect(votesFor(8)).toEqual(["notarize 1"]);
+  expect(votesFor(9)).toEqual(["nullify 1"]);
 });
 
 test("a block includes members' batches round robin", () => {
-  const entry = (name: string, maker: string) => ({
-    batch: batch(name),
-    maker,
-    holders: new Set<SeatIndex>(),
-    readyAt: 0,
-    dueAt: 0,
-  });
   const pile = Array.from({ length: 100 }, (_, i) => entry(`pile ${i}`, "a"));
-  const taken = selectBatches([...pile, entry("x", "b"), entry("y", "c"), entry("z", "b")], 6);
-  expect(taken.map(({ maker }) => maker).join("")).toBe("abcaba");
+  const selected = selectBatches([...pile, entry("x", "b"), entry("y", "c"), entry("z", "b")], 6);
+  expect(selected.map(({ maker }) => maker).join("")).toBe("abcaba");
   // Few batches can have more payments than a block takes.
   const full = ["a", "a", "a", "a", "a", "a", "a", "a", "b"].map((maker, i) => ({
     ...entry(`full ${i}`, maker),

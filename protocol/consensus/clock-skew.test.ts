@@ -2,11 +2,11 @@
 import { expect, test } from "vitest";
 import { electLeader } from "./leader-election.ts";
 import { asVerified } from "./testing/cluster.ts";
-import { batch, block, casts, certificate, config, others, propose, self, startMember } from "./testing/member.ts";
+import { certified, type TestMember, batch, block, casts, certificate, config, others, propose, self, startMember } from "./testing/member.ts";
 import { type Header, height, view } from "./types.ts";
 
-const nullify = (one: ReturnType<typeof startMember>, at: number) =>
-  one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("nullify", at, undefined)) });
+const nullify = (one: TestMember, at: number) =>
+  one.feed(certified("nullify", at, undefined));
 
 const { maxClockDrift } = config.parameters;
 /** Wall clock of the test's members at the start, ms. */
@@ -16,7 +16,7 @@ const wall = 100_000;
  * Feeds a proposal in each of the first views, which are all nullified afterwards. Returns the member's vote for each.
  */
 function proposals(
-  one: ReturnType<typeof startMember>,
+  one: TestMember,
   time: (at: number) => number,
   { first = 1, on = {} }: { readonly first?: number; readonly on?: Partial<Header> } = {},
 ): readonly string[] {
@@ -54,10 +54,7 @@ test("a member whose clock is more than a minute behind finalizes what the other
   if (at > 13) nullify(one, 13);
   const next = block(at, { time: ahead });
   expect(casts(one.feed(propose(next)))).toEqual([]);
-  const notarized = {
-    kind: "certificate-verified",
-    certificate: asVerified(certificate("notarize", at, next)),
-  } as const;
+  const notarized = certified("notarize", at, next);
   expect(casts(one.feed(notarized))).toEqual([`finalize ${at}`]);
 });
 
@@ -77,7 +74,7 @@ test("when chain time is ahead of every clock, a block advances it only by the m
     const one = startMember();
     one.feed(propose(first));
     for (const kind of ["notarize", "finalize"] as const)
-      one.feed({ kind: "certificate-verified", certificate: asVerified(certificate(kind, 1, first)) });
+      one.feed(certified(kind, 1, first));
     return casts(one.feed(propose(block(2, { height: height(2), parentView: view(1), parent: first.hash, time }))));
   };
   expect(after(ahead + 1)).toEqual(["notarize 2"]);
@@ -106,7 +103,7 @@ test("a fast leader's sample expires after a minute, so a Byzantine member alone
 });
 
 /** Gives the leader of the current view a payment. Returns the time of its block. */
-function ownTime(one: ReturnType<typeof startMember>): number | undefined {
+function ownTime(one: TestMember): number | undefined {
   const proposed = one.feed({ kind: "batch-held", batch, creator: others[0] }).find(({ kind }) => kind === "propose");
   return proposed?.kind === "propose" ? proposed.header.time : undefined;
 }
@@ -128,7 +125,7 @@ test("one block from before an outage sets no leader back: members without a sam
   one.wait(60_000);
   const old = block(1, { time: wall });
   one.feed(propose(old));
-  one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 1, old)) });
+  one.feed(certified("finalize", 1, old));
   for (let at = 2; electLeader(config, view(at)) !== self; at++) nullify(one, at);
   expect(ownTime(one)).toBe(wall + 60_000);
 });
@@ -148,7 +145,7 @@ test("blocks of past views that are resent after an outage set no leader back", 
 });
 
 /** Feeds so many blocks with this time of each other member, and only then the certificates that end their views. */
-function feedTimesFromAll(one: ReturnType<typeof startMember>, time: number, times: number): void {
+function feedTimesFromAll(one: TestMember, time: number, times: number): void {
   const sampleCounts = new Map(others.map((seat) => [seat, 0]));
   let last = 0;
   while (

@@ -11,6 +11,13 @@ const everySettled = (cluster: Cluster, height: number) => () =>
 const pending = (cluster: Cluster) =>
   cluster.nodes.filter((node) => node.up).some((node) => node.state.payload.size > 0);
 
+function runLoad(cluster: Cluster, load: { batches: number; creators: number; intervalMs: number }): void {
+  for (let i = 0; i < load.batches; i++) {
+    cluster.batch(i % load.creators);
+    cluster.runFor(load.intervalMs);
+  }
+}
+
 describe("four members, a quiet network", () => {
   test("a batch is final and settled on every member within a few message delays", () => {
     const cluster = createCluster({ ...four, seed: 1 });
@@ -68,22 +75,13 @@ describe("a member dies", () => {
     ["dead", (cluster: Cluster) => cluster.crash(2)],
     // A member that signs nothing still follows, and its peers receive its certificates.
     ["that signs nothing", (cluster: Cluster) => cluster.input(2, { kind: "disk", healthy: false })],
-  ])("a leader %s is waited for once or twice, then skipped", (_, ails) => {
+  ])("a leader %s is waited for once or twice, then skipped", (_, injectFault) => {
     const cluster = createCluster({ ...four, seed: 4 });
-    for (let i = 0; i < 100; i++) {
-      cluster.batch(i % 4);
-      cluster.runFor(10);
-    }
-    ails(cluster);
-    for (let i = 0; i < 100; i++) {
-      cluster.batch(i % 2);
-      cluster.runFor(10);
-    }
+    runLoad(cluster, { batches: 100, creators: 4, intervalMs: 10 });
+    injectFault(cluster);
+    runLoad(cluster, { batches: 100, creators: 2, intervalMs: 10 });
     const late = cluster.trace.length;
-    for (let i = 0; i < 300; i++) {
-      cluster.batch(i % 2);
-      cluster.runFor(10);
-    }
+    runLoad(cluster, { batches: 300, creators: 2, intervalMs: 10 });
     const timeouts = cluster.trace.slice(late).filter((line) => line.includes("timed-out"));
     expect(timeouts).toEqual([]);
   });
@@ -124,10 +122,7 @@ test("a core's memory does not grow with an epoch, however old the roots are tha
     return { kind: "proposal", proposal: { ...message.proposal, block: { ...block, header, hash: hashOf(header) } } };
   };
   const cluster = createCluster({ ...four, seed: 6, intercept });
-  for (let i = 0; i < 400; i++) {
-    cluster.batch(i % 4);
-    cluster.runFor(50);
-  }
+  runLoad(cluster, { batches: 400, creators: 4, intervalMs: 50 });
   expect(cluster.height(0)).toBeGreaterThan(200);
   for (const { state } of cluster.nodes) expect(largerThan(2 * lateViews, state)).toEqual([]);
 });

@@ -11,8 +11,7 @@ import {
   uncoveredRegions,
 } from "./coverage.ts";
 import { hashOf, testConfig } from "./testing/cluster.ts";
-import type { Block, CoverageState } from "./types.ts";
-import { height, seatIndex, view } from "./types.ts";
+import { type Block, type CoverageState, height, seatIndex, view } from "./types.ts";
 
 const config = testConfig({
   powers: [1, 1, 1, 1],
@@ -51,28 +50,21 @@ function settledAfter(
   degraded: readonly string[] = [],
 ): CoverageTracker {
   const state = { modeSeq: degraded.length, degraded };
-  return chain.reduce(
-    (tracker, [zone, signers], i) => {
-      const final = block(i + 1, zone);
-      const added = addFinalBlocks(tracker, [final]);
-      return settleCovered(
-        addFinalization(added, config, final, seats(...signers), state, state, final.header.time),
-        config,
-      );
-    },
-    initialCoverage(config, undefined),
-  );
+  let tracker = initialCoverage(config, undefined);
+  for (const [i, [zone, signers]] of chain.entries()) {
+    const final = block(i + 1, zone);
+    tracker = addFinalBlocks(tracker, [final]);
+    tracker = addFinalization(tracker, config, final, seats(...signers), state, state, final.header.time);
+    tracker = settleCovered(tracker, config);
+  }
+  return tracker;
 }
 
 describe("regions", () => {
   test("a block without one region's signature waits; a descendant that all regions signed settles both", () => {
-    expect(settledAfter([["", [0, 1, 2]]]).settled).toBe(0);
-    expect(
-      settledAfter([
-        ["", [0, 1, 2]],
-        [undefined, [0, 1, 2, 3]],
-      ]).settled,
-    ).toBe(2);
+    const waiting = ["", [0, 1, 2]] as const;
+    expect(settledAfter([waiting]).settled).toBe(0);
+    expect(settledAfter([waiting, [undefined, [0, 1, 2, 3]]]).settled).toBe(2);
   });
 
   test("a degraded region is not waited for", () => {
@@ -98,8 +90,8 @@ describe("regions", () => {
     const silent = (blocks: number) => settledAfter(Array.from({ length: blocks }, () => ["", [0, 1, 2]] as const));
     expect(regionBallots(silent(7), config, healthy)).toEqual([]);
     expect(regionBallots(silent(8), config, healthy)).toEqual([{ kind: "suspect", region: "eu-north" }]);
-    const hasty = { ...config, parameters: { ...config.parameters, suspectAfter: 60_000 } };
-    expect(regionBallots(silent(8), hasty, healthy)).toEqual([]);
+    const slower = { ...config, parameters: { ...config.parameters, suspectAfter: 60_000 } };
+    expect(regionBallots(silent(8), slower, healthy)).toEqual([]);
   });
 
   test("a degraded region is sighted after as many signed finalizations, whatever becomes of other regions", () => {
@@ -163,23 +155,8 @@ describe("residency", () => {
   });
 
   test("it never degrades: EU data waits for its zone though the region is degraded, and later blocks wait behind it", () => {
-    expect(
-      settledAfter(
-        [
-          ["EU", [0, 1, 2]],
-          ["", [0, 1, 2]],
-        ],
-        ["eu-north"],
-      ).settled,
-    ).toBe(0);
-    expect(
-      settledAfter(
-        [
-          ["EU", [0, 1, 2]],
-          ["", [0, 1, 2, 3]],
-        ],
-        ["eu-north"],
-      ).settled,
-    ).toBe(2);
+    const waiting = ["EU", [0, 1, 2]] as const;
+    expect(settledAfter([waiting, ["", [0, 1, 2]]], ["eu-north"]).settled).toBe(0);
+    expect(settledAfter([waiting, ["", [0, 1, 2, 3]]], ["eu-north"]).settled).toBe(2);
   });
 });

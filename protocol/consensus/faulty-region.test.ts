@@ -2,8 +2,7 @@
 import { expect, test } from "vitest";
 import { regionDigest } from "./coverage.ts";
 import { type Cluster, createCluster } from "./testing/cluster.ts";
-import type { Broadcast, Certificate, Vote } from "./types.ts";
-import { seatIndex } from "./types.ts";
+import { type Broadcast, type Certificate, type Vote, seatIndex } from "./types.ts";
 
 const [a, b, c, byzantine] = [seatIndex(0), seatIndex(1), seatIndex(2), seatIndex(3)];
 const honest = [a, b, c];
@@ -66,14 +65,8 @@ test("a region that accuses itself and signs for one member only does not delay 
     // So often that this member never misses the region.
     if (step % 50 === 0 && kept.vote) cluster.input(a, { kind: "vote", from: byzantine, vote: kept.vote });
     const { epoch } = cluster.config;
-    const suspicion = {
-      kind: "suspect",
-      epoch,
-      modeSeq: 0,
-      region,
-      signer: byzantine,
-      signature: new Uint8Array(0),
-    } as const;
+    const ballot = { kind: "suspect", epoch, modeSeq: 0, region } as const;
+    const suspicion = { ...ballot, signer: byzantine, signature: new Uint8Array(0) };
     for (const seat of [b, c]) cluster.input(seat, { kind: "region-vote", from: byzantine, vote: suspicion });
     if (cluster.height(a) > newest) [newest, seen] = [cluster.height(a), cluster.now()];
     longest = Math.max(longest, cluster.now() - seen);

@@ -3,10 +3,10 @@ import { expect, test } from "vitest";
 import { ImmutableBoundedMap } from "./immutable-bounded-map.ts";
 
 test("has the newest entries, whatever the number that came at a time, and forgets old ones", () => {
-  const most = 400;
+  const capacity = 400;
   fc.assert(
     fc.property(fc.array(fc.integer({ min: 0, max: 300 }), { minLength: 1, maxLength: 20 }), (sizes) => {
-      let map = new ImmutableBoundedMap<number, string>(most);
+      let map = new ImmutableBoundedMap<number, string>(capacity);
       let next = 0;
       for (const size of sizes) {
         const before = map;
@@ -16,8 +16,8 @@ test("has the newest entries, whatever the number that came at a time, and forge
         next += size;
       }
       const keys = Array.from({ length: next }, (_, key) => key);
-      expect(keys.slice(-most).filter((key) => map.get(key) !== `${key}`)).toEqual([]);
-      expect(keys.filter((key) => map.has(key)).length).toBeLessThan(most + 256);
+      expect(keys.slice(-capacity).filter((key) => map.get(key) !== `${key}`)).toEqual([]);
+      expect(keys.filter((key) => map.has(key)).length).toBeLessThan(capacity + 256);
     }),
     { numRuns: 50 },
   );

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { electLeader } from "./leader-election.ts";
 import { maxParentWaitMs } from "./propose.ts";
 import { asVerified, hashOf, testConfig } from "./testing/cluster.ts";
-import {
+import { childOf, certified,
   batch,
   block,
   casts,
@@ -17,8 +17,7 @@ import {
   self,
   startMember,
 } from "./testing/member.ts";
-import type { Block, Effect } from "./types.ts";
-import { height, seatIndex, view } from "./types.ts";
+import { type Block, type Effect, height, seatIndex, view } from "./types.ts";
 import { currentTimeout } from "./view-timers.ts";
 
 describe("an unreachable leader", () => {
@@ -52,8 +51,7 @@ const proposals = (effects: readonly Effect[]) => effects.filter((effect) => eff
 
 describe("a leader's block", () => {
   test("includes as many governance transactions as fit, and leaves the rest for the next", () => {
-    const one = createMember(leaderOfFirst);
-    one.feed({ kind: "start" });
+    const one = startMember(config, leaderOfFirst);
     const large = (n: number) => ({ bytes: new Uint8Array(60_000).fill(n), closesEpoch: false });
     const proposals = [1, 2, 3].flatMap((n) => one.feed({ kind: "governance", transaction: large(n), chargedTo: "" }));
     expect(proposals.filter((effect) => effect.kind === "propose")).toHaveLength(1);
@@ -70,7 +68,7 @@ describe("a leader's block", () => {
     const afterNotarization = (bytes: number) => {
       const one = startMember(config, leads);
       one.feed(propose(parent));
-      one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 1, parent)) });
+      one.feed(certified("notarize", 1, parent));
       const held = one.feed({ kind: "batch-held", batch: { ...batch, bytes }, creator: seatIndex((leads + 1) % 4) });
       const hinted = one.feed({ kind: "batch-hinted", digest: batch.digest, holders: [seatIndex((leads + 2) % 4)] });
       return { one, effects: [...held, ...hinted] };
@@ -90,29 +88,20 @@ describe("a leader's block", () => {
     const often = { ...config, parameters: { ...config.parameters, checkpointInterval: 2 } };
     const one = startMember(often);
     const chain = [block(1)];
-    for (let v = 2; v <= 4; v++) {
-      const parent = chain.at(-1) as Block;
-      chain.push(block(v, { height: height(v), parentView: view(v - 1), parent: parent.hash, time: 2_000 + v }));
-    }
+    for (let v = 2; v <= 4; v++) chain.push(childOf(chain.at(-1)!, { time: 2_000 + v }));
     for (const next of chain) {
       one.feed(propose(next));
-      one.feed({
-        kind: "certificate-verified",
-        certificate: asVerified(certificate("finalize", next.header.view, next)),
-      });
+      one.feed(certified("finalize", next.header.view, next));
     }
     for (let h = 1; h <= 3; h++)
       one.feed({ kind: "executed", height: height(h), root: hashOf(h), coverage, sequence: 0 });
     let at = 5;
     while (electLeader(config, view(at)) !== self) {
-      one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("nullify", at, undefined)) });
+      one.feed(certified("nullify", at, undefined));
       at += 1;
     }
-    const effects = one.feed({
-      kind: "batch-held",
-      batch: { digest: hashOf("b"), payments: 1, bytes: 1, zone: "" },
-      creator: others[0],
-    });
+    const small = { digest: hashOf("b"), payments: 1, bytes: 1, zone: "" };
+    const effects = one.feed({ kind: "batch-held", batch: small, creator: others[0] });
     const proposed = effects.find((effect) => effect.kind === "propose");
     expect(proposed?.kind === "propose" && proposed.header.rootHeight).toBe(2);
   });
@@ -128,10 +117,10 @@ test.each([
   let last = block(1, { time: 100_000 });
   const finalize = (of: Block) => {
     one.feed(propose(of));
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", of.header.view, of)) });
+    one.feed(certified("finalize", of.header.view, of));
   };
   const nullify = (at: number) =>
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("nullify", at, undefined)) });
+    one.feed(certified("nullify", at, undefined));
   const next = (at: number, time: number) =>
     block(at, { height: height(last.header.height + 1), parentView: last.header.view, parent: last.hash, time });
   finalize(last);
@@ -163,17 +152,17 @@ test("a leader's block has a large batch once a quorum holds it, and payments wi
   const holds = (seat: number) =>
     ({ kind: "batch-hinted", digest: file.batch.digest, holders: [seatIndex((leaderOfFirst + seat) % 4)] }) as const;
   const leading = () => startMember(config, leaderOfFirst);
-  const notified = leading();
-  expect(proposals(notified.feed(file))).toBe(0);
-  expect(proposals(notified.feed(holds(2)))).toBe(1);
+  const hinted = leading();
+  expect(proposals(hinted.feed(file))).toBe(0);
+  expect(proposals(hinted.feed(holds(2)))).toBe(1);
   const paid = leading();
   paid.feed(file);
   const [proposed] = paid.feed(held("a payment", 300)).filter((effect) => effect.kind === "propose");
   expect(proposed?.kind === "propose" && proposed.body.batches.map(({ bytes }) => bytes)).toEqual([300]);
-  const untold = leading();
-  untold.feed(file);
-  untold.wait(1_000);
-  expect(proposals(untold.feed({ kind: "timer", timer: "idle", view: view(1) }))).toBe(1);
+  const unhinted = leading();
+  unhinted.feed(file);
+  unhinted.wait(1_000);
+  expect(proposals(unhinted.feed({ kind: "timer", timer: "idle", view: view(1) }))).toBe(1);
 });
 
 describe("leaders", () => {

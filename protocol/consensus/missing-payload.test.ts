@@ -1,17 +1,18 @@
 /** Tests rule 3 on a single member: which payments it has to have before it signs for its region. */
 import { describe, expect, test } from "vitest";
 import { startEpoch } from "./step.ts";
-import { asVerified, hashOf } from "./testing/cluster.ts";
-import { batch, block, casts, certificate, config, coverage, propose, self, startMember } from "./testing/member.ts";
+import { hashOf } from "./testing/cluster.ts";
+import { certified, type TestMember, batch, block, casts, config, coverage, propose, self, startMember } from "./testing/member.ts";
 import { type Block, height, view } from "./types.ts";
+
+const first = block(1, { body: { batches: [batch] } });
 
 describe("rule 3: a region that signs counts as having all payments up to the block", () => {
   test("no finalize of a final block before its payload is held: its region would count as having it", () => {
     const one = startMember();
-    const first = block(1, { body: { batches: [batch] } });
     one.feed(propose(first));
     expect(
-      casts(one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 1, first)) })),
+      casts(one.feed(certified("finalize", 1, first))),
     ).toEqual([]);
     expect(casts(one.feed({ kind: "batch-held", batch, creator: undefined }))).toEqual(["finalize 1"]);
   });
@@ -19,27 +20,22 @@ describe("rule 3: a region that signs counts as having all payments up to the bl
   test.each([
     ["counts as having the payload", [], ["finalize 1"]],
     ["without its private part does not", [batch.digest], []],
-  ])("execution %s", (_, lacking, said) => {
+  ])("execution %s", (_, lacking, expected) => {
     const one = startMember();
-    const first = block(1, { body: { batches: [batch] } });
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 1, first)) });
+    one.feed(certified("finalize", 1, first));
     const executed = { height: height(1), root: hashOf("mine"), coverage, sequence: 0 };
-    expect(casts(one.feed({ kind: "executed", ...executed, lacking }))).toEqual(said);
+    expect(casts(one.feed({ kind: "executed", ...executed, lacking }))).toEqual(expected);
   });
 
-  const first = block(1, { body: { batches: [batch] } });
   const second = block(2, { height: height(2), parentView: view(1), parent: first.hash, time: 3_000 });
 
   /** Proposes and notarizes these blocks of views from 1 on. Returns how the member votes. */
-  const notarized = (one: ReturnType<typeof startMember>, blocks: readonly Block[]) =>
+  const notarized = (one: TestMember, blocks: readonly Block[]) =>
     blocks.flatMap((of) => [
       ...casts(one.feed(propose(of))),
       ...casts(
-        one.feed({
-          kind: "certificate-verified",
-          certificate: asVerified(certificate("notarize", of.header.view, of)),
-        }),
+        one.feed(certified("notarize", of.header.view, of)),
       ),
     ]);
 
@@ -69,22 +65,21 @@ describe("rule 3: a region that signs counts as having all payments up to the bl
   test.each([
     ["goes on", "something of the last one still is", new Map([[batch.digest, height(1)]]), [block(1)], ["finalize 1"]],
     ["begins anew", "nothing is", new Map(), [first, second], []],
-  ])("that second %s in the next epoch if %s missing", (_, __, awaitedBatches, blocks, said) => {
+  ])("that second %s in the next epoch if %s missing", (_, __, awaitedBatches, blocks, expected) => {
     const before = { ...lacking().state(), awaitedBatches };
     const executed = { height: height(0), root: config.anchor.root, coverage, sequence: 0 };
     const one = startMember(config, self, startEpoch(config, self, executed, before));
     one.wait(1_000);
-    expect(notarized(one, blocks).filter((vote) => vote.startsWith("finalize"))).toEqual(said);
+    expect(notarized(one, blocks).filter((vote) => vote.startsWith("finalize"))).toEqual(expected);
   });
 });
 
 test("a batch without its private payloads is enough to notarize, and not to finalize", () => {
   const one = startMember();
-  const first = block(1, { body: { batches: [batch] } });
   one.feed(propose(first));
   expect(casts(one.feed({ kind: "batch-partial", batch }))).toEqual(["notarize 1"]);
   expect(
-    casts(one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 1, first)) })),
+    casts(one.feed(certified("notarize", 1, first))),
   ).toEqual([]);
   expect(casts(one.feed({ kind: "batch-held", batch, creator: undefined }))).toEqual(["finalize 1"]);
   expect(one.ignored({ kind: "batch-partial", batch })).toBe("batch-not-needed");

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { regionDigest, regionKey } from "./coverage.ts";
 import { recover } from "./recover.ts";
 import { asVerified, hashOf } from "./testing/cluster.ts";
-import {
+import { childOf, certified, type TestMember,
   block,
   casts,
   certificate,
@@ -16,8 +16,7 @@ import {
   vote,
   voteInput,
 } from "./testing/member.ts";
-import type { Block, Input, RegionVote, SeatIndex } from "./types.ts";
-import { height, view } from "./types.ts";
+import { type Block, type Effect, type Input, type RegionVote, type SeatIndex, height, view } from "./types.ts";
 
 const [a, b, c] = others as [SeatIndex, SeatIndex, SeatIndex];
 const first = block(1);
@@ -39,20 +38,17 @@ test("a vote on a region says nothing of the view that its member is in", () => 
   expect(viewOf(a)).toBe(viewOf(b));
 });
 
+const addedSigners = (effects: readonly Effect[]) =>
+  effects.flatMap((effect) => (effect.kind === "extend" ? [effect.votes.map(({ signer }) => signer)] : []));
+
 describe("finalize votes already held", () => {
   test("extend a finalization that comes without them", () => {
     const one = startMember();
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 1, first)) });
+    one.feed(certified("notarize", 1, first));
     one.feed(voteInput(a, vote("finalize", 1, a, first)));
-    const came = {
-      kind: "certificate-verified",
-      certificate: asVerified(certificate("finalize", 1, first, [b, c, self])),
-    } as const;
-    const extended = one
-      .feed(came)
-      .flatMap((effect) => (effect.kind === "extend" ? [effect.votes.map((v) => v.signer)] : []));
-    expect(extended).toEqual([[a]]);
+    const received = certified("finalize", 1, first, [b, c, self]);
+    expect(addedSigners(one.feed(received))).toEqual([[a]]);
   });
 
   test("extend also a later finalization that has a region which the first lacks", () => {
@@ -63,8 +59,8 @@ describe("finalize votes already held", () => {
       [[a, c, self], []],
       [[b, c, self], [{ certificate: [b, c, self], votes: [a] }]],
     ] as const) {
-      const came = asVerified(certificate("finalize", 1, first, signers));
-      const effects = one.feed({ kind: "certificate-verified", certificate: came });
+      const received = asVerified(certificate("finalize", 1, first, signers));
+      const effects = one.feed({ kind: "certificate-verified", certificate: received });
       expect(
         effects.flatMap((effect) =>
           effect.kind === "extend"
@@ -84,31 +80,23 @@ describe("finalize votes already held", () => {
       one.feed({ kind: "certificate-verified", certificate: asVerified(without) }).map(({ kind }) => kind),
     ).toContain("extend");
     const again = one.feed({ kind: "assembly-refused", ballot: without, bad: [b] });
-    expect(again.flatMap((effect) => (effect.kind === "extend" ? [effect.votes.map((v) => v.signer)] : []))).toEqual([
-      [a],
-    ]);
+    expect(addedSigners(again)).toEqual([[a]]);
   });
 });
 
 /** Builds a chain of blocks, each finalized by these signers. */
 function finalize(
-  one: ReturnType<typeof startMember>,
+  one: TestMember,
   from: Block,
   count: number,
   signers: readonly SeatIndex[],
 ): Block {
   let parent = from;
   for (let i = 0; i < count; i++) {
-    const { view: at, height: parentHeight, time } = parent.header;
-    const next = block(at + 1, {
-      height: height(parentHeight + 1),
-      parentView: at,
-      parent: parent.hash,
-      time: time + 1_000,
-    });
+    const next = childOf(parent, { time: parent.header.time + 1_000 });
     one.feed(propose(next));
     for (const kind of ["notarize", "finalize"] as const)
-      one.feed({ kind: "certificate-verified", certificate: asVerified(certificate(kind, at + 1, next, signers)) });
+      one.feed(certified(kind, next.header.view, next, signers));
     parent = next;
   }
   return parent;
@@ -118,10 +106,7 @@ describe("suspicions", () => {
   test("are withdrawn when the region signs again, so silences months apart do not add up", () => {
     const one = startMember();
     one.feed(propose(first));
-    one.feed({
-      kind: "certificate-verified",
-      certificate: asVerified(certificate("finalize", 1, first, [b, c, self])),
-    });
+    one.feed(certified("finalize", 1, first, [b, c, self]));
     for (const seat of [b, c]) one.feed(suspect(seat, a));
     const last = finalize(one, first, 1, [a, b, c, self].sort());
     expect(one.state().coverage.slots.get(regionKey(suspicion(b, a)))).toBeUndefined();
@@ -131,33 +116,24 @@ describe("suspicions", () => {
       region: regionOf(a),
       certificate: { ...ballot, signers: [b, c, self] },
     } as const;
-    const { view: at, time } = last.header;
-    const degrading = block(at + 1, {
-      height: height(3),
-      parentView: at,
-      parent: last.hash,
-      time: time + 1,
-      body: { coverage: [change] },
-    });
-    expect(casts(one.feed(propose(degrading)))).toEqual([`nullify ${at + 1}`]);
+    const degrading = childOf(last, { body: { coverage: [change] } });
+    expect(casts(one.feed(propose(degrading)))).toEqual([`nullify ${degrading.header.view}`]);
   });
 
   test("are answered with the region's signature, whatever finalizations a degraded region shows instead", () => {
     const one = startMember();
     const root = hashOf("root 1");
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 1, first)) });
+    one.feed(certified("finalize", 1, first));
     const mode = { modeSeq: 1, degraded: [regionOf(a)] };
     one.feed({ kind: "executed", height: height(1), root, coverage: mode, sequence: 0 });
-    const { hash: parent, header } = first;
-    const above = { height: height(2), parentView: header.view, parent, time: header.time + 1 };
-    const second = block(2, { ...above, rootHeight: height(1), root });
+    const second = childOf(first, { rootHeight: height(1), root });
     one.feed(propose(second));
     for (const signers of [
       [b, c, self],
       [a, b, self],
     ])
-      one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 2, second, signers)) });
+      one.feed(certified("finalize", 2, second, signers));
     const accused = one.feed({ kind: "region-vote", from: b, vote: { ...suspicion(b, c), modeSeq: 1 } });
     const shown = accused.flatMap((effect) =>
       effect.kind === "broadcast" && effect.message.kind === "certificate" ? [effect.message.certificate.signers] : [],
@@ -168,17 +144,14 @@ describe("suspicions", () => {
   test("start afresh after a restart: regions are not blamed for the unobserved time", () => {
     const one = startMember();
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 1, first)) });
+    one.feed(certified("finalize", 1, first));
     const last = finalize(one, first, 20, [a, b, c]);
     const finalization = asVerified(certificate("finalize", last.header.view, last));
     const executed = [{ height: height(0), root: config.anchor.root, coverage, sequence: 0 }];
     const record = { votes: [], proposals: [], statements: [], blocks: [], certificates: [], unsettled: [], executed };
     const settled = height(0);
-    const again = startMember(
-      undefined,
-      self,
-      recover(config, self, { ...record, settled, finalized: { block: last, finalization } }),
-    );
+    const finalized = { block: last, finalization };
+    const again = startMember(config, self, recover(config, self, { ...record, settled, finalized }));
     finalize(again, last, 7, [b, c, self]);
     expect(again.state().coverage.cast.size).toBe(0);
     expect(again.state().finalized.view).toBe(view(28));

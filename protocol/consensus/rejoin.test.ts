@@ -5,7 +5,7 @@ import { withoutCarriers } from "./block-tree.ts";
 import { electLeader } from "./leader-election.ts";
 import { recover } from "./recover.ts";
 import { asVerified, createCluster, hashOf } from "./testing/cluster.ts";
-import {
+import { certified,
   block,
   casts,
   certificate,
@@ -17,8 +17,7 @@ import {
   vote,
   voteInput,
 } from "./testing/member.ts";
-import type { SeatIndex } from "./types.ts";
-import { height, seatIndex, view, zeroDigest } from "./types.ts";
+import { type SeatIndex, height, seatIndex, view, zeroDigest } from "./types.ts";
 import { currentTimeout } from "./view-timers.ts";
 
 test("a member that missed ten thousand views asks for their certificates, and votes", () => {
@@ -27,8 +26,8 @@ test("a member that missed ten thousand views asks for their certificates, and v
   while (electLeader(config, view(last + 1)) === self) last++;
   const nullified = (at: number) => asVerified(certificate("nullify", at, undefined));
   one.feed({ kind: "certificate-verified", certificate: nullified(last) });
-  const asked = one.feed(propose(block(last + 1))).filter(({ kind }) => kind === "fetch-views");
-  expect(asked).toEqual([
+  const fetches = one.feed(propose(block(last + 1))).filter(({ kind }) => kind === "fetch-views");
+  expect(fetches).toEqual([
     { kind: "fetch-views", above: 0, below: last + 1, from: electLeader(config, view(last + 1)) },
   ]);
   const certificates = Array.from({ length: last - 1 }, (_, i) => nullified(i + 1));
@@ -41,10 +40,10 @@ test("a member that missed ten thousand views asks for their certificates, and v
 test("a member that knows the parent asks only for later certificates", () => {
   const one = startMember();
   const parent = block(5);
-  const certified = [certificate("notarize", 5, parent), certificate("nullify", 6, undefined)];
+  const earlier = [certificate("notarize", 5, parent), certificate("nullify", 6, undefined)];
   let last = 20;
   while (electLeader(config, view(last + 1)) === self) last++;
-  const certificates = [...certified, certificate("nullify", last, undefined)].map(asVerified);
+  const certificates = [...earlier, certificate("nullify", last, undefined)].map(asVerified);
   one.feed({ kind: "views", certificates });
   const child = block(last + 1, { parent: parent.hash, parentView: view(5), height: height(2), time: 3_000 });
   expect(one.feed(propose(child))).toContainEqual(expect.objectContaining({ kind: "fetch-views", above: 6 }));
@@ -57,10 +56,7 @@ test("timeouts that grew during a member's absence reset when it returns, but no
     for (let i = 0; i < views; i++) {
       one.wait(10_000);
       one.feed(voteInput(b, vote("nullify", one.state().view, b, undefined)));
-      one.feed({
-        kind: "certificate-verified",
-        certificate: asVerified(certificate("nullify", one.state().view, undefined)),
-      });
+      one.feed(certified("nullify", one.state().view, undefined));
     }
   };
   pass(10);
@@ -95,8 +91,8 @@ test.each([
   const before = viewOf(0);
   while (viewOf(0) < before + 60) {
     const ballot = { kind: "nullify", epoch: config.epoch, view: viewOf(0), block: zeroDigest } as const;
-    const said = { ...ballot, signer: byzantine, signature: new Uint8Array(0) };
-    for (const seat of [0, 1]) cluster.input(seat, { kind: "vote", from: byzantine, vote: said });
+    const nullify = { ...ballot, signer: byzantine, signature: new Uint8Array(0) };
+    for (const seat of [0, 1]) cluster.input(seat, { kind: "vote", from: byzantine, vote: nullify });
     cluster.runFor(500);
   }
   const height = cluster.height(0);
@@ -104,25 +100,15 @@ test.each([
   cluster.until(() => [0, 1, 2].every((seat) => cluster.height(seat) > height), 5_000);
 });
 
+const record = { votes: [], statements: [], proposals: [], blocks: [], certificates: [], settled: height(0) };
+
 test("a member continues from a block that a later one made final, and signs finalize in neither's place", () => {
   const first = block(1);
   const third = block(3, { height: height(2), parentView: view(1), parent: first.hash, time: 3_000 });
   const finalization = asVerified(certificate("finalize", 3, third));
-  const record = {
-    votes: [],
-    statements: [],
-    proposals: [],
-    blocks: [],
-    certificates: [],
-    settled: height(0),
-    unsettled: [],
-  };
   const { executed } = startMember().state();
-  const one = startMember(
-    undefined,
-    self,
-    recover(config, self, { ...record, executed, finalized: { block: first, finalization } }),
-  );
+  const finalized = { block: first, finalization };
+  const one = startMember(config, self, recover(config, self, { ...record, executed, finalized, unsettled: [] }));
   expect(casts(one.feed({ kind: "blocks", blocks: [third], finalization: undefined }))).toEqual(["finalize 3"]);
 });
 
@@ -133,7 +119,6 @@ test("a member restarts at once, however many final blocks wait for a signature"
     return { ...first, header: { ...first.header, height: height(i + 1) } };
   });
   const finalized = { block: first, finalization: asVerified(certificate("finalize", 1, first)) };
-  const record = { votes: [], statements: [], proposals: [], blocks: [], certificates: [], settled: height(0) };
   const { executed } = startMember().state();
   const { coverage } = recover(config, self, { ...record, executed, finalized, unsettled });
   expect(coverage.unsettled.length).toBe(unsettled.length);

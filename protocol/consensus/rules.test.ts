@@ -1,7 +1,7 @@
 /** Tests the rules one by one on a single member; the test plays its peers. */
 import { describe, expect, test } from "vitest";
 import { asVerified, hashOf } from "./testing/cluster.ts";
-import {
+import { childOf, certified,
   batch,
   block,
   casts,
@@ -16,9 +16,11 @@ import {
   vote,
   voteInput,
 } from "./testing/member.ts";
-import type { Block, Effect, Input, SeatIndex } from "./types.ts";
-import { height, view } from "./types.ts";
+import { type Block, type Effect, type Input, type SeatIndex, height, view } from "./types.ts";
 import { voteGraceMs } from "./vote-grace-period.ts";
+
+const [a, b, c] = others as [SeatIndex, SeatIndex, SeatIndex];
+const first = block(1);
 
 describe("rule 1: at most one notarize", () => {
   test("a second proposal of the leader is evidence, and the view is given up", () => {
@@ -33,22 +35,20 @@ describe("rule 1: at most one notarize", () => {
 describe("rule 2: never both nullify and finalize", () => {
   test("a member that nullified does not finalize the block notarized after all", () => {
     const one = startMember();
-    const first = block(1);
     one.feed(propose(first));
     one.wait(60_000);
     expect(casts(one.feed({ kind: "timer", timer: "view", view: view(1) }))).toEqual(["nullify 1"]);
     expect(
-      casts(one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 1, first)) })),
+      casts(one.feed(certified("notarize", 1, first))),
     ).toEqual([]);
     expect(one.state().view).toBe(2);
   });
 
   test("a member that finalized has left the view: its timer means nothing any more", () => {
     const one = startMember();
-    const first = block(1);
     one.feed(propose(first));
     expect(
-      casts(one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 1, first)) })),
+      casts(one.feed(certified("notarize", 1, first))),
     ).toEqual(["finalize 1"]);
     one.wait(60_000);
     expect(one.ignored({ kind: "timer", timer: "view", view: view(1) })).toBe("timer-of-another-view");
@@ -69,7 +69,7 @@ describe("rules 3 and 4: what a vote rests on", () => {
     const first = block(1, { body: { batches: [batch] } });
     one.feed(propose(first));
     expect(
-      casts(one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 1, first)) })),
+      casts(one.feed(certified("notarize", 1, first))),
     ).toEqual([]);
     expect(casts(one.feed({ kind: "batch-held", batch, creator: undefined }))).toEqual(["finalize 1"]);
   });
@@ -81,7 +81,7 @@ describe("rules 3 and 4: what a vote rests on", () => {
       one.feed({ kind: "batch-held", batch, creator: undefined });
       one.feed(propose(first));
       for (const kind of ["notarize", "finalize"] as const)
-        one.feed({ kind: "certificate-verified", certificate: asVerified(certificate(kind, 1, first)) });
+        one.feed(certified(kind, 1, first));
       const parent = { height: height(2), parentView: view(1), parent: first.hash, time: 3_000 };
       return one.feed(propose(block(2, { ...parent, body: { batches } })));
     };
@@ -91,12 +91,12 @@ describe("rules 3 and 4: what a vote rests on", () => {
 
   test("a parent below a view that is not nullified waits for the nullification", () => {
     const one = startMember();
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("nullify", 2, undefined)) });
+    one.feed(certified("nullify", 2, undefined));
     expect(one.state().view).toBe(3);
     const third = block(3);
     expect(casts(one.feed(propose(third)))).toEqual([]);
     expect(
-      casts(one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("nullify", 1, undefined)) })),
+      casts(one.feed(certified("nullify", 1, undefined))),
     ).toEqual(["notarize 3"]);
   });
 
@@ -128,9 +128,7 @@ describe("rules 3 and 4: what a vote rests on", () => {
 describe("votes", () => {
   test("the third of four crosses the quorum, once", () => {
     const one = startMember();
-    const first = block(1);
     one.feed(propose(first));
-    const [a, b, c] = others as [SeatIndex, SeatIndex, SeatIndex];
     expect(one.feed(voteInput(a, vote("notarize", 1, a, first)))).toEqual([]);
     expect(one.feed(voteInput(b, vote("notarize", 1, b, first)))).toEqual([]);
     expect(one.feed(voteInput(c, vote("notarize", 1, c, first))).map((effect) => effect.kind)).toEqual(["assemble"]);
@@ -139,14 +137,11 @@ describe("votes", () => {
 
   test("a member cannot fill another's slot", () => {
     const one = startMember();
-    const [a, b] = others as [SeatIndex, SeatIndex];
     expect(one.ignored(voteInput(a, vote("notarize", 1, b, block(1))))).toBe("vote-not-by-its-sender");
   });
 
   test("a bad signature found in the aggregate empties its slot, and the rest is tried again with the next vote", () => {
     const one = startMember();
-    const first = block(1);
-    const [a, b, c] = others as [SeatIndex, SeatIndex, SeatIndex];
     for (const seat of [a, b, c]) one.feed(voteInput(seat, vote("notarize", 1, seat, first)));
     const ballot = { kind: "notarize", epoch: config.epoch, view: view(1), block: first.hash } as const;
     expect(one.feed({ kind: "assembly-refused", ballot, bad: [b] })).toEqual([]);
@@ -158,7 +153,6 @@ describe("votes", () => {
 
   test("switching sides is evidence once both signatures are verified, and cannot buy a quorum", () => {
     const one = startMember();
-    const [a] = others as [SeatIndex];
     const first = vote("notarize", 1, a, block(1));
     const second = vote("notarize", 1, a, block(1, { time: 2_002 }));
     one.feed(voteInput(a, first));
@@ -174,11 +168,10 @@ describe("votes", () => {
 
   test("a forged vote before it hides no double vote", () => {
     const one = startMember();
-    const [a] = others as [SeatIndex];
     const [forged, first, second] = [1, 2, 3].map((n) => vote("notarize", 1, a, block(1, { time: 2_000 + n })));
-    for (const said of [forged!, first!]) one.feed(voteInput(a, said));
+    for (const each of [forged!, first!]) one.feed(voteInput(a, each));
     one.feed({ kind: "vote-refused", vote: forged! });
-    for (const said of [first!, second!]) one.feed(voteInput(a, said));
+    for (const each of [first!, second!]) one.feed(voteInput(a, each));
     one.feed({ kind: "vote-verified", vote: asVerified(first!) });
     expect(one.feed({ kind: "vote-verified", vote: asVerified(second!) })).toMatchObject([
       { kind: "report-evidence", evidence: { first, second }, offender: a },
@@ -187,22 +180,19 @@ describe("votes", () => {
 
   test("a late finalize extends the finalization where it adds coverage", () => {
     const one = startMember();
-    const first = block(1);
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 1, first)) });
+    one.feed(certified("finalize", 1, first));
     const effects = one.feed(voteInput(self, vote("finalize", 1, self, first)));
     expect(effects.map((effect) => effect.kind)).toEqual(["extend"]);
   });
 });
 
 describe("finalize votes beyond the quorum", () => {
-  const first = block(1);
-  const [a, b, c] = others as [SeatIndex, SeatIndex, SeatIndex];
   /** Every region has one member, so that a finalization of three leaves one uncovered. */
   const notarized = () => {
     const one = startMember();
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 1, first)) });
+    one.feed(certified("notarize", 1, first));
     return one;
   };
   const finalize = (seat: SeatIndex) => voteInput(seat, vote("finalize", 1, seat, first));
@@ -225,7 +215,7 @@ describe("finalize votes beyond the quorum", () => {
     one.feed({ kind: "assembled", certificate: asVerified(certificate("finalize", 1, first, [self, a, b])) });
     const second = block(2, { height: height(2), parentView: view(1), parent: first.hash, time: 2_001 });
     one.feed(propose(second));
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 2, second)) });
+    one.feed(certified("notarize", 2, second));
     const votes = [self, a, b].map((seat) => voteInput(seat, vote("finalize", 2, seat, second)));
     expect(votes.flatMap((input) => assembled(one.feed(input)))).toEqual([3]);
     one.wait(1);
@@ -235,7 +225,6 @@ describe("finalize votes beyond the quorum", () => {
 });
 
 describe("fetched blocks", () => {
-  const first = block(1);
   const second = block(2, { parent: first.hash, parentView: view(1), height: height(2), time: 3_000 });
   const blocks = [first, second];
 
@@ -256,50 +245,39 @@ describe("fetched blocks", () => {
 });
 
 describe("certificates collected here", () => {
-  const [a, b, c] = others as [SeatIndex, SeatIndex, SeatIndex];
   const sent = (effects: readonly Effect[]) =>
     effects.flatMap((effect) =>
       effect.kind === "broadcast" && effect.message.kind === "certificate" ? [effect.message.certificate.kind] : [],
     );
   const collected = () => {
     const one = startMember();
-    const first = block(1);
     one.feed(propose(first));
     expect(sent(one.feed({ kind: "assembled", certificate: asVerified(certificate("notarize", 1, first)) }))).toEqual(
       [],
     );
-    return { one, first };
+    return one;
   };
   const share: Input = { kind: "timer", timer: "share", view: view(2) };
 
   test("are sent after a delay if a member may lack them", () => {
-    const { one, first } = collected();
+    const one = collected();
     for (const seat of [a, b]) one.feed(voteInput(seat, vote("finalize", 1, seat, first)));
     expect(sent(one.feed(share))).toEqual(["notarize"]);
   });
 
   test("are not sent when everyone has shown that it holds them", () => {
-    const { one, first } = collected();
+    const one = collected();
     for (const seat of [a, b, c]) one.feed(voteInput(seat, vote("finalize", 1, seat, first)));
     expect(sent(one.feed(share))).toEqual([]);
   });
 });
 
 describe("roots", () => {
-  const first = block(1);
-  const second = (root: string) =>
-    block(2, {
-      height: height(2),
-      parentView: view(1),
-      parent: first.hash,
-      time: 2_001,
-      rootHeight: height(1),
-      root: hashOf(root),
-    });
+  const second = (root: string) => childOf(first, { rootHeight: height(1), root: hashOf(root) });
   const finalFirst = () => {
     const one = startMember();
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 1, first)) });
+    one.feed(certified("finalize", 1, first));
     one.feed({ kind: "executed", height: height(1), root: hashOf("mine"), coverage, sequence: 0 });
     return one;
   };
@@ -314,10 +292,7 @@ describe("roots", () => {
     const one = finalFirst();
     const forked = second("theirs");
     one.feed(propose(forked));
-    const effects = one.feed({
-      kind: "certificate-verified",
-      certificate: asVerified(certificate("notarize", 2, forked)),
-    });
+    const effects = one.feed(certified("notarize", 2, forked));
     expect(effects.map((effect) => effect.kind)).toContain("quarantine");
     one.wait(100_000);
     expect(casts(one.feed({ kind: "timer", timer: "view", view: view(3) }))).toEqual([]);
@@ -326,7 +301,7 @@ describe("roots", () => {
   test("a proposal that names a root not executed here yet waits for execution", () => {
     const one = startMember();
     one.feed(propose(first));
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 1, first)) });
+    one.feed(certified("finalize", 1, first));
     expect(casts(one.feed(propose(second("mine"))))).toEqual([]);
     expect(
       casts(one.feed({ kind: "executed", height: height(1), root: hashOf("mine"), coverage, sequence: 0 })),
@@ -335,11 +310,11 @@ describe("roots", () => {
 
   test("old ones are forgotten, whichever a faulty leader's blocks name", () => {
     const one = finalFirst();
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("nullify", 99, undefined)) });
+    one.feed(certified("nullify", 99, undefined));
     const above = { height: height(2), parentView: view(1), parent: first.hash, time: 2_001 };
     const next = block(100, { ...above, rootHeight: height(1), root: hashOf("mine") });
     one.feed(propose(next));
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("finalize", 100, next)) });
+    one.feed(certified("finalize", 100, next));
     one.feed(propose(block(101, { rootHeight: height(0) })));
     one.feed({ kind: "executed", height: height(2), root: hashOf("next"), coverage, sequence: 0 });
     expect(one.state().executed.map((state) => state.height)).toEqual([1, 2]);
@@ -363,18 +338,15 @@ describe("epochs", () => {
       body: { governance: [{ bytes: new Uint8Array([1]), closesEpoch: true }] },
     });
     expect(casts(one.feed(propose(closing)))).toEqual(["notarize 1"]);
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("notarize", 1, closing)) });
+    one.feed(certified("notarize", 1, closing));
     const after = { parentView: view(1), parent: closing.hash, time: 2_001 };
     const payment = { digest: hashOf("late"), payments: 1, bytes: 300, zone: "" };
     const full = block(2, { ...after, closing: true, body: { batches: [payment] } });
     expect(casts(one.feed(propose(full)))).toEqual(["nullify 2"]);
-    one.feed({ kind: "certificate-verified", certificate: asVerified(certificate("nullify", 2, undefined)) });
+    one.feed(certified("nullify", 2, undefined));
     const carrier = block(3, { ...after, closing: true });
     expect(casts(one.feed(propose(carrier)))).toEqual(["notarize 3"]);
-    const effects = one.feed({
-      kind: "certificate-verified",
-      certificate: asVerified(certificate("finalize", 3, carrier)),
-    });
+    const effects = one.feed(certified("finalize", 3, carrier));
     const commits = effects.filter((effect) => effect.kind === "commit").map((effect) => effect.block.hash);
     expect(commits).toEqual([closing.hash]);
     expect(one.state().finalized.closed).toBe(true);

@@ -8,10 +8,6 @@ test.each([
   [[1, 1, 1, 1, 1, 1, 1, 0], 2, 2],
   [[12, 12], -9, 0],
 ])("powers %j with a budget of %i tolerate any %i failures", (powers, budget, expected) => {
-  expect(
-    countTolerableFailures(
-      powers.map((power) => ({ power })),
-      budget,
-    ),
-  ).toBe(expected);
+  const members = powers.map((power) => ({ power }));
+  expect(countTolerableFailures(members, budget)).toBe(expected);
 });

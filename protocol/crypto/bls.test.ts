@@ -4,8 +4,7 @@ import { describe, expect, test } from "vitest";
 import { concat } from "../codec/bytes.ts";
 import { decodeCertificate, encodeCertificate } from "../codec/certificate.ts";
 import { hashOf } from "../consensus/testing/cluster.ts";
-import type { Ballot, Certificate, SeatIndex } from "../consensus/types.ts";
-import { seatIndex, view, zeroDigest } from "../consensus/types.ts";
+import { type Ballot, type Certificate, type SeatIndex, seatIndex, view, zeroDigest } from "../consensus/types.ts";
 import { memberKeys, verifyPossession, verifyReveal } from "./bls.ts";
 import { assembleCertificate, extendCertificate, verifyCertificate, verifyVote } from "./certificates.ts";
 import { sha256 } from "./hash.ts";
@@ -18,11 +17,8 @@ const ballot: Ballot = { kind: "finalize", epoch: config.epoch, view: view(7), b
 const seats = (...indexes: number[]) => indexes.map(seatIndex);
 
 function assembled(...signers: number[]): Certificate {
-  const made = assembleCertificate(
-    members,
-    ballot,
-    signers.map((seat) => vote(seat, ballot)),
-  );
+  const votes = signers.map((seat) => vote(seat, ballot));
+  const made = assembleCertificate(members, ballot, votes);
   if (made.kind === "bad") throw new Error("the votes are bad");
   return made.certificate;
 }
@@ -105,12 +101,8 @@ describe("certificates", () => {
 
   test("voting power counts, not the number of signers", () => {
     const weighted = testMembers([3, 3, 1, 1, 1]);
-    const of = (...signers: number[]) =>
-      assembleCertificate(
-        weighted.members,
-        ballot,
-        signers.map((seat) => weighted.vote(seat, ballot)),
-      );
+    const votesOf = (signers: number[]) => signers.map((seat) => weighted.vote(seat, ballot));
+    const of = (...signers: number[]) => assembleCertificate(weighted.members, ballot, votesOf(signers));
     expect(of(0, 1, 4).kind).toBe("assembled");
     expect(() => of(0, 2, 3, 4)).toThrow("a certificate is assembled from a quorum");
   });
@@ -124,7 +116,9 @@ describe("certificates", () => {
     expect(extendCertificate(members, certificate, [stolen])).toEqual({ kind: "bad", bad: [3] });
     expect(extendCertificate(members, certificate, [vote(1, ballot)])).toEqual({ kind: "assembled", certificate });
   });
+});
 
+describe("forged certificates", () => {
   const forgeries: readonly [string, (genuine: Certificate) => Certificate][] = [
     ["below the quorum", () => aggregated(0, 1)],
     ["a signer who did not sign", (genuine) => ({ ...genuine, signers: seats(0, 1, 2, 3) })],

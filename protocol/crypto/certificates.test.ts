@@ -1,3 +1,4 @@
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { expect, test } from "vitest";
 import { decodeCertificate, encodeCertificate } from "../codec/certificate.ts";
 import { hashOf } from "../consensus/testing/cluster.ts";
@@ -39,11 +40,10 @@ test.each([
   const { certificate } = made;
   expect([votes[0]?.signature.length, certificate.signature.length]).toEqual([ofVote, ofCertificate]);
   for (const each of votes) expect(verifyVote(members, each)).toEqual(each);
-  const read = decodeCertificate(encodeCertificate(certificate));
-  if (read.kind === "refused") throw new Error(read.error.reason);
-  expect(read.value).toEqual({ ...certificate, signature: new Uint8Array(certificate.signature) });
-  expect(verifyCertificate(members, read.value)).toBeDefined();
-  expect(verifyCertificate(four.members, read.value) !== undefined).toBe(kind === "finalize");
+  const read = unwrap(decodeCertificate(encodeCertificate(certificate)));
+  expect(read).toEqual({ ...certificate, signature: new Uint8Array(certificate.signature) });
+  expect(verifyCertificate(members, read)).toBeDefined();
+  expect(verifyCertificate(four.members, read) !== undefined).toBe(kind === "finalize");
   const changed = certificate.signature.map((byte, i) => (i === 70 ? byte ^ 1 : byte));
   for (const signature of [changed, certificate.signature.slice(1), new Uint8Array(0)])
     expect(verifyCertificate(members, { ...certificate, signature })).toBeUndefined();

@@ -36,9 +36,9 @@ export interface AccountColumns {
   readonly dayDelegated: Float64Array;
 }
 
-export interface Accounts extends AccountColumns {
+export interface Accounts {
   readonly count: number;
-  /** The arrays themselves, for loops. `open` replaces them. */
+  /** `open` may replace these arrays. */
   readonly columns: AccountColumns;
   /** Marks a leaf for the next `root`. */
   touch(index: number): void;
@@ -132,33 +132,6 @@ export function createAccounts(initial: readonly AccountFields[]): Accounts {
     },
     get columns() {
       return columns;
-    },
-    get institution() {
-      return columns.institution;
-    },
-    get currency() {
-      return columns.currency;
-    },
-    get balance() {
-      return columns.balance;
-    },
-    get debitCap() {
-      return columns.debitCap;
-    },
-    get perPaymentLimit() {
-      return columns.perPaymentLimit;
-    },
-    get perDayLimit() {
-      return columns.perDayLimit;
-    },
-    get day() {
-      return columns.day;
-    },
-    get dayTotal() {
-      return columns.dayTotal;
-    },
-    get dayDelegated() {
-      return columns.dayDelegated;
     },
     touch,
     open,

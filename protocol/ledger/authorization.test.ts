@@ -16,8 +16,8 @@ import { type TestChain, testChain } from "./testing/chain.ts";
 
 const signerOf = (fill: number) => ed25519Signer(new Uint8Array(32).fill(fill));
 const keyOf = (fill: number) => bytesToHex(signerOf(fill).publicKey);
-const as = (key: number, fill: number) => ({ key, sign: (bytes: Uint8Array) => signerOf(fill).sign(bytes) });
-const [governor, operator, stranger] = [1, 2, 3];
+const signAs = (key: number, fill: number) => ({ key, sign: (bytes: Uint8Array) => signerOf(fill).sign(bytes) });
+const [governor, operator, outsider] = [1, 2, 3];
 const bic = "QSWADEFFXXX";
 const crypto = { verifyEd25519, verifyBls: () => true, provesPossession: () => true };
 const governance = { threshold: 1, keys: [keyOf(governor)], operators: [keyOf(operator)] };
@@ -30,11 +30,14 @@ const chainOf = (changes: Partial<GenesisDocument> = {}): TestChain =>
 type Transaction = ReturnType<typeof buildTransaction>;
 
 /** Returns why the chain refuses the transaction; "" if it grants it. */
-const answer = (chain: TestChain, transaction: Transaction): string | undefined =>
+const execute = (chain: TestChain, transaction: Transaction): string | undefined =>
   chain.execute([], { governance: [transaction] }, { closing: transaction.closesEpoch }).governance[0]?.reason;
 
-const governed = (chain: TestChain, action: ActionDocument) =>
-  buildTransaction(chain.chainId, chain.ledger.state.governance.sequence, action, [as(0, governor)]);
+const byGovernance = (chain: TestChain, action: ActionDocument) =>
+  buildTransaction(chain.chainId, chain.ledger.state.governance.sequence, action, [signAs(0, governor)]);
+
+const byBank = (chain: TestChain, action: ActionDocument, key = 11) =>
+  buildInstitutionTransaction(chain.chainId, action, (bytes) => signerOf(key).sign(bytes));
 
 describe("an operator", () => {
   const executeAsOperator = (
@@ -42,7 +45,7 @@ describe("an operator", () => {
     action: ActionDocument,
     epoch: number = chain.ledger.state.set.epoch,
     who = operator,
-  ) => answer(chain, buildOperatorTransaction(chain.chainId, epoch, action, as(0, who)));
+  ) => execute(chain, buildOperatorTransaction(chain.chainId, epoch, action, signAs(0, who)));
   const slower: ActionDocument = { kind: "set-parameters", parameters: { minTimeout: 400 } };
   const membersOf = ({ ledger }: TestChain) => {
     const { members, possession } = ledger.state.set;
@@ -58,7 +61,7 @@ describe("an operator", () => {
     const chain = chainOf();
     expect(executeAsOperator(chain, slower)).toBe("");
     expect(executeAsOperator(chain, slower, 0)).toBe("it is for epoch 0, the chain is in 1");
-    expect(executeAsOperator(chain, slower, chain.ledger.state.set.epoch, stranger)).toBe(
+    expect(executeAsOperator(chain, slower, chain.ledger.state.set.epoch, outsider)).toBe(
       "not a good signature of an operator",
     );
     const money: readonly ActionDocument[] = [
@@ -107,9 +110,9 @@ describe("an operator", () => {
     const chain = chainOf({ governance: { threshold: 1, keys: [keyOf(governor)] } });
     expect(executeAsOperator(chain, slower)).toBe("not a good signature of an operator");
     const name = (more: Partial<Extract<Action, { kind: "set-governance" }>>) =>
-      answer(chain, governed(chain, { kind: "set-governance", threshold: 1, keys: [keyOf(governor)], ...more }));
+      execute(chain, byGovernance(chain, { kind: "set-governance", threshold: 1, keys: [keyOf(governor)], ...more }));
     expect(name({ operators: [keyOf(operator)] })).toBe("");
-    expect(name({ keys: [keyOf(governor), keyOf(stranger)] })).toBe("");
+    expect(name({ keys: [keyOf(governor), keyOf(outsider)] })).toBe("");
     expect(executeAsOperator(chain, slower)).toBe("");
     expect(name({ operators: [] })).toBe("");
     expect(executeAsOperator(chain, { ...slower, parameters: { minTimeout: 500 } })).toBe(
@@ -120,7 +123,7 @@ describe("an operator", () => {
   test("governs a chain that has no governance keys for money", () => {
     const chain = chainOf({ governance: { threshold: 1, keys: [], operators: [keyOf(operator)] } });
     const fund: ActionDocument = { kind: "fund", institution: bic, currency: "EUR", amount: 1 };
-    expect(answer(chain, governed(chain, fund))).toBe("too few good signatures of the governance set");
+    expect(execute(chain, byGovernance(chain, fund))).toBe("too few good signatures of the governance set");
     expect(executeAsOperator(chain, slower)).toBe("");
   });
 });
@@ -133,41 +136,38 @@ describe("an institution's key", () => {
     key: keyOf(to),
     overlapSeconds,
   });
-  const byBank = (chain: TestChain, action: ActionDocument, with_: number) =>
-    answer(
-      chain,
-      buildInstitutionTransaction(chain.chainId, action, (bytes) => signerOf(with_).sign(bytes)),
-    );
+  const executeAsBank = (chain: TestChain, action: ActionDocument, key: number) =>
+    execute(chain, byBank(chain, action, key));
   const bank = ({ ledger }: TestChain) => ledger.state.institutions[0];
 
   test("is rotated by the previous key or by governance; no key is reused and nothing is replayed", () => {
     const chain = chainOf();
-    expect(byBank(chain, next(11, 12), 12)).toBe(`not a good signature of ${bic}`);
-    expect(byBank(chain, next(11, 12, 60), 11)).toBe("");
+    expect(executeAsBank(chain, next(11, 12), 12)).toBe(`not a good signature of ${bic}`);
+    expect(executeAsBank(chain, next(11, 12, 60), 11)).toBe("");
     const { time } = chain.blocks.at(-1)!.header;
     expect(bank(chain)).toMatchObject({ key: keyOf(12), retired: [{ key: keyOf(11), until: time + 60_000 }] });
-    expect(byBank(chain, next(11, 12, 60), 11)).toBe(`not a good signature of ${bic}`);
-    expect(byBank(chain, next(12, 11), 12)).toBe("a key is never used again");
-    expect(answer(chain, governed(chain, next(11, 13)))).toBe(`${bic} has another key now`);
+    expect(executeAsBank(chain, next(11, 12, 60), 11)).toBe(`not a good signature of ${bic}`);
+    expect(executeAsBank(chain, next(12, 11), 12)).toBe("a key is never used again");
+    expect(execute(chain, byGovernance(chain, next(11, 13)))).toBe(`${bic} has another key now`);
     // Revoking a key also ends the overlap of earlier keys.
-    expect(answer(chain, governed(chain, next(12, 13)))).toBe("");
+    expect(execute(chain, byGovernance(chain, next(12, 13)))).toBe("");
     const revoked = chain.blocks.at(-1)!.header.time;
     expect(bank(chain)?.retired?.every(({ until }) => until <= revoked)).toBe(true);
   });
 
   test("can be rotated only by governance while the institution is suspended, which resumes with the new key", () => {
     const chain = chainOf();
-    expect(answer(chain, governed(chain, { kind: "suspend-institution", bic }))).toBe("");
-    expect(byBank(chain, next(11, 12), 11)).toBe(`${bic} is unknown or suspended`);
-    expect(answer(chain, governed(chain, next(11, 12)))).toBe("");
-    expect(answer(chain, governed(chain, { kind: "resume-institution", bic }))).toBe("");
+    expect(execute(chain, byGovernance(chain, { kind: "suspend-institution", bic }))).toBe("");
+    expect(executeAsBank(chain, next(11, 12), 11)).toBe(`${bic} is unknown or suspended`);
+    expect(execute(chain, byGovernance(chain, next(11, 12)))).toBe("");
+    expect(execute(chain, byGovernance(chain, { kind: "resume-institution", bic }))).toBe("");
     expect(bank(chain)).toMatchObject({ key: keyOf(12), suspended: false });
   });
 
   test("authorizes actions for that institution only", () => {
     const chain = chainOf();
     const fund: ActionDocument = { kind: "fund", institution: bic, currency: "EUR", amount: 1 };
-    expect(byBank(chain, fund, 11)).toBe("fund is the governance set's to ask for");
+    expect(executeAsBank(chain, fund, 11)).toBe("fund is the governance set's to ask for");
     expect(closesEpoch(next(11, 12))).toBe(false);
   });
 });
@@ -180,25 +180,23 @@ describe("an institution's delegate", () => {
     ...(delegate !== undefined && { delegate: { key: keyOf(delegate), limits } }),
     ...(signedAt !== undefined && { signedAt }),
   });
-  const byBank = (chain: TestChain, action: ActionDocument, with_ = 11) =>
-    buildInstitutionTransaction(chain.chainId, action, (bytes) => signerOf(with_).sign(bytes));
   const delegateOf = ({ ledger }: TestChain) => ledger.state.institutions[0]?.delegate?.key;
 
   test("is named and revoked by the institution's key or by governance; an old one cannot be replayed", () => {
     const chain = chainOf();
     const start = chain.genesis.time;
     const first = byBank(chain, name(21, start + 1));
-    expect(answer(chain, byBank(chain, name(21, start + 1), 21))).toBe(`not a good signature of ${bic}`);
-    expect(answer(chain, byBank(chain, name(21)))).toBe(`not a good signature of ${bic}`);
-    expect(answer(chain, first)).toBe("");
+    expect(execute(chain, byBank(chain, name(21, start + 1), 21))).toBe(`not a good signature of ${bic}`);
+    expect(execute(chain, byBank(chain, name(21)))).toBe(`not a good signature of ${bic}`);
+    expect(execute(chain, first)).toBe("");
     expect(delegateOf(chain)).toBe(keyOf(21));
-    expect(answer(chain, byBank(chain, name(undefined, start + 2)))).toBe("");
+    expect(execute(chain, byBank(chain, name(undefined, start + 2)))).toBe("");
     expect(delegateOf(chain)).toBeUndefined();
-    expect(answer(chain, first)).toBe(`not a good signature of ${bic}`);
+    expect(execute(chain, first)).toBe(`not a good signature of ${bic}`);
     expect(chain.ledger.admissionStatus(first).kind).toBe("void");
     const kept = byBank(chain, name(22, start + 3));
-    expect(answer(chain, governed(chain, name(23)))).toBe("");
-    expect(answer(chain, kept)).toBe(`not a good signature of ${bic}`);
+    expect(execute(chain, byGovernance(chain, name(23)))).toBe("");
+    expect(execute(chain, kept)).toBe(`not a good signature of ${bic}`);
     expect(delegateOf(chain)).toBe(keyOf(23));
   });
 
@@ -206,8 +204,8 @@ describe("an institution's delegate", () => {
     const chain = chainOf();
     chain.execute([], {}, { minutes: 2 * 24 * 60 });
     const { time } = chain.blocks.at(-1)!.header;
-    expect(answer(chain, byBank(chain, name(21, time - 86_400_000)))).toBe("it was signed more than a day ago");
-    expect(answer(chain, byBank(chain, name(21, time + 600_000)))).toBe("it was signed by a clock that is ahead");
+    expect(execute(chain, byBank(chain, name(21, time - 86_400_000)))).toBe("it was signed more than a day ago");
+    expect(execute(chain, byBank(chain, name(21, time + 600_000)))).toBe("it was signed by a clock that is ahead");
     expect(delegateOf(chain)).toBeUndefined();
   });
 });
@@ -215,8 +213,8 @@ describe("an institution's delegate", () => {
 test("rules that lack an action refuse it, and no block may carry it", () => {
   const older = { ...ruleBook.get(1)!, knows: ({ kind }: Action) => kind !== "route-parties" };
   const chain = testChain({ governance, institutions, accounts }, { crypto, rules: new Map([[1, older]]) });
-  const transaction = governed(chain, { kind: "route-parties", parties: ["KLNBDE33XXX"], through: bic });
+  const transaction = byGovernance(chain, { kind: "route-parties", parties: ["KLNBDE33XXX"], through: bic });
   expect(chain.ledger.isAdmissibleInBlock(transaction)).toBe(false);
   expect(chain.ledger.admissionStatus(transaction)).toMatchObject({ kind: "void" });
-  expect(answer(chain, transaction)).toBe("the rules in force have no such action");
+  expect(execute(chain, transaction)).toBe("the rules in force have no such action");
 });

@@ -1,9 +1,10 @@
 /**
  * Measures what a single payment costs a validator that receives its batch, as a message of its own and as a bundle
- * entry: `node validator/ledger/bundle-entries.bench.ts [payments a batch]`. The figure is this process's CPU time for
+ * entry: `node protocol/ledger/bundle-entries.bench.ts [payments a batch]`. The figure is this process's CPU time for
  * checking bytes and signatures, execution and the roots. Network and disk are not included.
  */
 
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { buildBatch, checkBatch } from "../codec/batch.ts";
 import { buildBundle, messageToEntry } from "../codec/bundle.ts";
@@ -27,39 +28,31 @@ const chain = testChain({
 });
 let made = 0;
 
-function read(bytes: Uint8Array): PaymentMessage {
-  const checked = checkMessage(bytes);
-  if (checked.kind === "refused") throw new Error(checked.error.reason);
-  return checked.value;
-}
-
 function single(): PaymentMessage {
   const { bytes } = message(chain, `m${made}`, [{ id: made++, amount: 1 }]);
   setSignature(bytes, sign(messageSignedBytes(bytes)));
-  return read(bytes);
+  return unwrap(checkMessage(bytes));
 }
 
 function bundleOf(singles: readonly PaymentMessage[]): PaymentMessage {
-  const { chainId } = chain;
-  const fields = {
-    chainId,
+  const { chainId, genesis } = chain;
+  const fields = { chainId,
     zone: 0,
     delegate: publicKey,
-    signedAt: chain.genesis.time,
+    signedAt: genesis.time,
     privateRoot: new Uint8Array(32),
   };
-  return read(buildBundle(fields, concat(...singles.map(messageToEntry)), sign));
+  return unwrap(checkMessage(buildBundle(fields, concat(...singles.map(messageToEntry)), sign)));
 }
 
 /** Returns microseconds of CPU for each payment. */
 function cost(messages: readonly PaymentMessage[]): number {
   const { bytes } = buildBatch(0, messages);
   const before = process.cpuUsage();
-  const checked = checkBatch(bytes);
-  if (checked.kind === "refused") throw new Error(checked.error.reason);
-  for (const { bytes: signed, header } of checked.value.messages)
+  const checked = unwrap(checkBatch(bytes));
+  for (const { bytes: signed, header } of checked.messages)
     if (!verifyEd25519(publicKey, messageSignedBytes(signed), header.signature)) throw new Error("a bad signature");
-  const executed = chain.execute([checked.value]);
+  const executed = chain.execute([checked]);
   const { user, system } = process.cpuUsage(before);
   const settled = executed.messages.reduce((sum, outcome) => sum + outcome.settled, 0);
   if (settled !== payments) throw new Error(`${payments - settled} payments did not settle`);

@@ -3,10 +3,9 @@ import { describe, expect, test } from "vitest";
 import { hashEntry } from "../codec/bundle.ts";
 import { toHex } from "../codec/bytes.ts";
 import { outcomesOf } from "./bundle-entries.ts";
-import { buildTransaction } from "./governance-transaction.ts";
 import { decodeOutcome, encodeOutcome } from "./outcome.ts";
 import { type ReceiptName, receiptOf } from "./receipts.ts";
-import {
+import { signAction,
   batchOf,
   bundle,
   delegate,
@@ -18,7 +17,7 @@ import {
 } from "./testing/chain.ts";
 
 const names = (codes: Uint8Array | undefined) => [...(codes ?? [])].map((code) => receiptOf(code)?.name);
-const paying = (chain: TestChain, ...entries: readonly EntryFields[]) =>
+const executeEntries = (chain: TestChain, ...entries: readonly EntryFields[]) =>
   names(chain.execute([batchOf(bundle(chain, entries))]).messages[0]?.codes);
 
 const dollars = { debtor: 1, creditor: 3, currency: 840 } as const;
@@ -34,7 +33,7 @@ test("payments of many institutions settle under one signature, and outcomes nam
   const executed = chain.execute([batchOf(made)]);
   const [outcome] = executed.messages;
   expect(outcome).toMatchObject({ institution: 0xffff_ffff, payments: 3, settled: 2, creditors: [1, 2] });
-  expect([0, 2, 4].map((account) => chain.ledger.accounts.balance[account])).toEqual([
+  expect([0, 2, 4].map((account) => chain.ledger.accounts.columns.balance[account])).toEqual([
     99_999_750, 100_000_150, 100_000_100,
   ]);
   const entryOutcomes = Buffer.from(outcome?.entries ?? []);
@@ -60,14 +59,10 @@ test("a large bundle executes in steps of 256 entries, yielding to votes in betw
   const batch = batchOf(bundle(chain, entries));
   other.execute([batch]);
   const { ledger } = chain;
-  const paid = () => 100_000_000 - ledger.accounts.balance[0]!;
+  const paid = () => 100_000_000 - ledger.accounts.columns.balance[0]!;
   ledger.begin(other.blocks[0]!);
-  expect(
-    Array.from(
-      ledger.apply(batch, () => true),
-      paid,
-    ),
-  ).toEqual([256, 512, 600]);
+  const steps = ledger.apply(batch, () => true);
+  expect(Array.from(steps, paid)).toEqual([256, 512, 600]);
 });
 
 describe("a bad entry is rejected without affecting the others", () => {
@@ -91,12 +86,11 @@ describe("a bad entry is rejected without affecting the others", () => {
     });
     const chain = testChain({ ...genesis, institutions });
     const bic = institutions[2]?.bic ?? "";
-    const suspend = buildTransaction(chain.chainId, 0, { kind: "suspend-institution", bic }, [
-      { key: 0, sign: () => new Uint8Array(64) },
-    ]);
+    const suspend = signAction(chain, { kind: "suspend-institution", bic }, 0);
     chain.execute([], { governance: [suspend] });
     const good = { message: "good", id: 1 };
-    expect(paying(chain, good, { message: "bad", id: 2, ...changes }, { message: "last", id: 3 })).toEqual([
+    const receipts = executeEntries(chain, good, { message: "bad", id: 2, ...changes }, { message: "last", id: 3 });
+    expect(receipts).toEqual([
       "settled",
       name,
       "settled",
@@ -126,9 +120,7 @@ describe("a delegate", () => {
     const { bic } = chain.genesis.institutions[0]!;
     const limits = [{ currency: "EUR", perPaymentLimit: 1_000 }];
     const order = [undefined, { key: delegate, limits }].map((named, sequence) =>
-      buildTransaction(chain.chainId, sequence, { kind: "delegate-institution", bic, delegate: named }, [
-        { key: 0, sign: () => new Uint8Array(64) },
-      ]),
+      signAction(chain, { kind: "delegate-institution", bic, delegate: named }, sequence),
     );
     const entry = { message: "m", id: 1 };
     chain.execute([], { governance: order });
@@ -142,7 +134,8 @@ describe("a delegate", () => {
   test("pays up to its limit of a day, which the institution's own payments do not use up", () => {
     const chain = testChain(delegating(1_000, 1_500));
     const entry = (id: number, amount: number) => ({ message: `m${id}`, id, amount });
-    expect(paying(chain, entry(1, 1_000), entry(2, 501), entry(3, 500), entry(4, 1))).toEqual([
+    const receipts = executeEntries(chain, entry(1, 1_000), entry(2, 501), entry(3, 500), entry(4, 1));
+    expect(receipts).toEqual([
       "settled",
       "delegate-limit",
       "settled",
@@ -152,7 +145,7 @@ describe("a delegate", () => {
     const expiry = chain.genesis.time + 26 * 3_600_000;
     // The institution's own first payment of a day also resets the delegate's daily total.
     chain.execute([batchOf(message(chain, "next", [{ id: 6 }], { expiry }))], {}, { minutes: 24 * 60 });
-    expect(paying(chain, { ...entry(7, 1_000), expiry })).toEqual(["settled"]);
+    expect(executeEntries(chain, { ...entry(7, 1_000), expiry })).toEqual(["settled"]);
   });
 });
 
@@ -160,7 +153,8 @@ describe("an entry has the same outcome as the message that it stands for", () =
   test("once: in another bundle, as its institution's own message, or before one", () => {
     const chain = testChain(delegating());
     const entry = { message: "m", id: 1 };
-    expect(paying(chain, entry, { message: "poor", id: 2, amount: 900_000_000 })).toEqual([
+    const receipts = executeEntries(chain, entry, { message: "poor", id: 2, amount: 900_000_000 });
+    expect(receipts).toEqual([
       "settled",
       "insufficient-funds",
     ]);
@@ -169,7 +163,7 @@ describe("an entry has the same outcome as the message that it stands for", () =
     const gift = { message: "gift", id: 4, institution: 1, debtor: 2, creditor: 0, amount: 90_000_000 };
     // A rejected entry stays rejected, even if money has arrived since.
     const again = [entry, { message: "poor", id: 2, amount: 900_000_000 }, { message: "own", id: 9 }];
-    expect(paying(chain, gift, ...again)).toEqual(["settled", ...again.map(() => "repeated-message")]);
+    expect(executeEntries(chain, gift, ...again)).toEqual(["settled", ...again.map(() => "repeated-message")]);
     const { root } = chain.ledger.executed;
     expect(chain.execute([batchOf(bundle(chain, again))]).messages).toEqual([]);
     expect(chain.ledger.executed.root).not.toBe(root);
@@ -192,13 +186,13 @@ describe("an entry has the same outcome as the message that it stands for", () =
         (blocks) => {
           const [together, alone] = [testChain(delegating(2 ** 53 - 1)), testChain(delegating())];
           for (const entries of blocks) {
-            const codes = paying(together, ...entries).filter((name) => name !== "repeated-message");
+            const codes = executeEntries(together, ...entries).filter((name) => name !== "repeated-message");
             const messages = entries.map(({ message: id, institution, expiry, ...fields }) =>
               message(alone, id, [fields], { institution, expiry }),
             );
             const outcomes = alone.execute([batchOf(...messages)]).messages;
             expect(codes).toEqual(outcomes.flatMap(({ codes: one }) => names(one)));
-            expect(together.ledger.accounts.balance).toEqual(alone.ledger.accounts.balance);
+            expect(together.ledger.accounts.columns.balance).toEqual(alone.ledger.accounts.columns.balance);
           }
         },
       ),

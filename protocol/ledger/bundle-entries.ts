@@ -195,11 +195,7 @@ export function encodeEntryOutcomes(
 ): Uint8Array {
   const entry = recordWords(message);
   const outcomes = new Uint8Array(entryOutcomeLength * codes.length);
-  const [view, records, hashes] = [outcomes, message.records, entryHashes].map(viewOf) as [
-    DataView,
-    DataView,
-    DataView,
-  ];
+  const [view, records, hashes] = [viewOf(outcomes), viewOf(message.records), viewOf(entryHashes)];
   for (let i = 0; i < codes.length; i++) {
     const at = entryOutcomeLength * i;
     const credited =

@@ -1,3 +1,4 @@
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
@@ -70,27 +71,26 @@ function proposal(chain: TestChain, time: number): Proposal {
 }
 
 /** Returns the ledger that a restart makes from a snapshot. */
-function restored({ genesis, chainId, ledger }: TestChain) {
+function restartLedger({ genesis, chainId, ledger }: TestChain) {
   const crypto = { verifyEd25519, verifyBls, provesPossession: verifyPossession };
   const options = { genesis, chainId, keys: createMemoryKeys(), crypto };
-  const restarted = restoreLedger(options, ledger.snapshot(), ledger.executed.root);
-  if (restarted.kind === "refused") throw new Error(restarted.error.reason);
-  return restarted.value;
+  return unwrap(restoreLedger(options, ledger.snapshot(), ledger.executed.root));
 }
 
 const powers = (chain: TestChain) => chain.ledger.state.set.members.map((member) => member.power);
 
+const kinds: Record<string, (chain: TestChain) => Evidence> = {
+  "two notarize votes": (chain) => doubleVote(chain),
+  "nullify and finalize": ({ chainId }) => votes(vote(chainId, "finalize", a), vote(chainId, "nullify", zeroDigest)),
+  "two finalize votes": ({ chainId }) => votes(vote(chainId, "finalize", a), vote(chainId, "finalize", b)),
+  "two proposals": (chain) => ({
+    kind: "conflicting-proposals",
+    first: proposal(chain, 1_767_225_600_001),
+    second: proposal(chain, 1_767_225_600_002),
+  }),
+};
+
 describe("evidence in a block", () => {
-  const kinds: Record<string, (chain: TestChain) => Evidence> = {
-    "two notarize votes": (chain) => doubleVote(chain),
-    "nullify and finalize": ({ chainId }) => votes(vote(chainId, "finalize", a), vote(chainId, "nullify", zeroDigest)),
-    "two finalize votes": ({ chainId }) => votes(vote(chainId, "finalize", a), vote(chainId, "finalize", b)),
-    "two proposals": (chain) => ({
-      kind: "conflicting-proposals",
-      first: proposal(chain, 1_767_225_600_001),
-      second: proposal(chain, 1_767_225_600_002),
-    }),
-  };
   test.each(Object.keys(kinds))("%s take the seat's power, with the epoch", (name) => {
     const chain = chainOf();
     const evidence = evidenceTransaction(chain.chainId, memberOf(chain, 3), kinds[name]!(chain))!;
@@ -111,15 +111,12 @@ describe("evidence in a block", () => {
     const chain = chainOf();
     const { chainId } = chain;
     const more = votes(vote(chainId, "notarize", a, 9), vote(chainId, "notarize", b, 9));
-    const [one, other] = [doubleVote(chain), more].map(
-      (evidence) => evidenceTransaction(chainId, memberOf(chain, 3), evidence)!,
-    );
+    const member = memberOf(chain, 3);
+    const [one, other] = [doubleVote(chain), more].map((evidence) => evidenceTransaction(chainId, member, evidence));
     chain.execute([], { governance: [one!] });
     const again = chain.execute([], { governance: [one!, other!] });
-    expect(again.governance).toMatchObject([
-      { granted: false, reason: "it was proven before" },
-      { granted: false, reason: "it was proven before" },
-    ]);
+    const refusal = { granted: false, reason: "it was proven before" };
+    expect(again.governance).toMatchObject([refusal, refusal]);
     // The evidence is still valid in a proposal, because members that have executed less cannot know.
     expect(chain.ledger.isAdmissibleInBlock(other!)).toBe(true);
   });
@@ -160,10 +157,9 @@ describe("evidence in a block", () => {
     }
     expect(parseEvidence(bytes.subarray(0, 367)).kind).toBe("refused");
     expect(parseEvidence(Uint8Array.of(...bytes, 0)).kind).toBe("refused");
-    const proof = parseEvidence(bytes);
-    if (proof.kind === "refused") throw new Error(proof.error.reason);
-    const [first, second] = proof.value.statements;
-    expect(parseEvidence(encodeEvidence({ ...proof.value, statements: [second, first] })).kind).toBe("refused");
+    const proof = unwrap(parseEvidence(bytes));
+    const [first, second] = proof.statements;
+    expect(parseEvidence(encodeEvidence({ ...proof, statements: [second, first] })).kind).toBe("refused");
   });
 
   test("has these bytes", () => {
@@ -233,7 +229,7 @@ test("evidence against the keys that a seat has just given up still counts", () 
   for (const n of [1, 2]) rotate(n);
   expect(chain.ledger.isAdmissibleInBlock(evidence)).toBe(true);
   expect(chain.ledger.admissionStatus(evidence).kind).toBe("waits");
-  expect(restored(chain).isAdmissibleInBlock(evidence)).toBe(true);
+  expect(restartLedger(chain).isAdmissibleInBlock(evidence)).toBe(true);
   expect(chain.execute([], { governance: [evidence] }).governance[0]?.reason).toBe("");
   chain.execute([], {}, { closing: true });
   expect(powers(chain)).toEqual([1, 1, 1, 0]);

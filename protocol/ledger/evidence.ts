@@ -31,6 +31,7 @@ import { accountableKeys, type ValidatorSet } from "./chain-state.ts";
 
 /** A statement without epoch, view and signer, which the whole proof shares. */
 type EvidenceStatement = Pick<Statement, "kind" | "block" | "signature">;
+type Claim = Pick<Statement, "kind" | "block">;
 
 export interface EquivocationProof {
   readonly chainId: Digest;
@@ -90,16 +91,16 @@ export function areContradictory(one: Statement, other: Statement): boolean {
   return one.view === other.view && one.epoch === other.epoch && contradicts(...sortPair(one, other));
 }
 
-function sortPair<S extends Pick<EvidenceStatement, "kind" | "block">>(one: S, other: S): readonly [S, S] {
+function sortPair<S extends Claim>(one: S, other: S): readonly [S, S] {
   return sortKey(one) < sortKey(other) ? [one, other] : [other, one];
 }
 
-const sortKey = ({ kind, block }: Pick<EvidenceStatement, "kind" | "block">) => `${statementCode(kind)} ${block}`;
+const sortKey = ({ kind, block }: Claim) => `${statementCode(kind)} ${block}`;
 
 /** Returns true for two blocks in one view, and for nullify with finalize (rules 0, 1 and 2). */
 function contradicts(
-  first: Pick<EvidenceStatement, "kind" | "block">,
-  second: Pick<EvidenceStatement, "kind" | "block">,
+  first: Claim,
+  second: Claim,
 ): boolean {
   if (first.kind === second.kind) return first.kind !== "nullify" && first.block !== second.block;
   return first.kind === "nullify" && second.kind === "finalize";
@@ -146,13 +147,8 @@ function parse(bytes: Uint8Array): Decoded<EquivocationProof> {
   };
   const [first, second] = [read(), read()];
   if (input.failed || input.remaining > 0 || !first || !second) return refused("evidence: invalid layout");
-  const proof: EquivocationProof = {
-    chainId,
-    epoch: epoch(epochNumber),
-    view: view(viewNumber),
-    blsKey,
-    statements: [first, second],
-  };
+  const statements = [first, second] as const;
+  const proof: EquivocationProof = { chainId, epoch: epoch(epochNumber), view: view(viewNumber), blsKey, statements };
   if (sortKey(first) >= sortKey(second) || !bytesEqual(encodeEvidence(proof), bytes))
     return refused("evidence: not canonical", "not-canonical");
   const nullified = proof.statements.some(({ kind, block }) => kind === "nullify" && block !== zeroDigest);

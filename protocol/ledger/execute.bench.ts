@@ -3,6 +3,7 @@
  * message] [atomic]`. Messages have 1,000 payments, batches at most 8,000; there are 1,000 accounts, and every payment
  * settles. Only apply and end are timed, not building the messages. `--cpu-prof` shows where the time goes.
  */
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { randomFillSync } from "node:crypto";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { type Batch, buildBatch } from "../codec/batch.ts";
@@ -11,7 +12,7 @@ import { buildMessage, checkMessage, creditTransfer, messageKey, recordLength } 
 import { epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { createLedger } from "./execute.ts";
 import { createMemoryKeys } from "./memory-keys.ts";
-import { testGenesis } from "./testing/chain.ts";
+import { acceptingCrypto, testGenesis } from "./testing/chain.ts";
 
 const blocks = Number(process.argv[2] ?? 60);
 const batchesPerBlock = Number(process.argv[3] ?? 4);
@@ -37,9 +38,8 @@ const { genesis, chainId } = testGenesis({
   })),
 });
 const keys = createMemoryKeys(1 << 22);
-const crypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => true };
-const ledger = createLedger({ genesis, chainId, keys, crypto });
-const numeric = Array.from(ledger.accounts.currency);
+const ledger = createLedger({ genesis, chainId, keys, crypto: acceptingCrypto });
+const numeric = Array.from(ledger.accounts.columns.currency);
 
 let made = 0;
 function batch(): Batch {
@@ -68,9 +68,7 @@ function batch(): Batch {
       expiry: genesis.time + 3_600_000,
       privateRoot: new Uint8Array(32),
     };
-    const checked = checkMessage(buildMessage(header, records, () => new Uint8Array(64)));
-    if (checked.kind === "refused") throw new Error(checked.error.reason);
-    return checked.value;
+    return unwrap(checkMessage(buildMessage(header, records, () => new Uint8Array(64))));
   });
   return buildBatch(0, messages);
 }
@@ -111,20 +109,9 @@ for (let i = 1; i <= blocks; i++) {
 }
 const warm = times.slice(Math.floor(blocks / 3));
 const median = (values: readonly number[]) => [...values].sort((a, b) => a - b)[values.length >> 1] ?? 0;
-const row = (name: string, values: readonly number[]) =>
-  console.log(
-    `${name.padEnd(12)} ${Math.min(...values).toFixed(3)} ${median(values).toFixed(3)} ${Math.max(...values).toFixed(3)}`,
-  );
 console.log(`µs per payment (min, median, max of ${warm.length} blocks of ${perBlock})`);
-row(
-  "apply",
-  warm.map(({ apply }) => apply),
-);
-row(
-  "end",
-  warm.map(({ end }) => end),
-);
-row(
-  "all",
-  warm.map(({ apply, end }) => apply + end),
-);
+for (const phase of ["apply", "end", "all"] as const) {
+  const values = warm.map((time) => (phase === "all" ? time.apply + time.end : time[phase]));
+  const figures = [Math.min(...values), median(values), Math.max(...values)].map((value) => value.toFixed(3));
+  console.log(`${phase.padEnd(12)} ${figures.join(" ")}`);
+}

@@ -1,11 +1,11 @@
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { describe, expect, test } from "vitest";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { openLedger } from "./execute.ts";
-import { buildTransaction } from "./governance-transaction.ts";
 import { createMemoryKeys } from "./memory-keys.ts";
 import { type ReceiptName, receiptCode } from "./receipts.ts";
 import { decodeSnapshot } from "./snapshot.ts";
-import { batchOf, bundle, delegating, message, type PaymentFields, testChain } from "./testing/chain.ts";
+import { ledgerOptionsOf, signAction, batchOf, bundle, delegating, message, type PaymentFields, testChain } from "./testing/chain.ts";
 
 const codesOf = (codes: Uint8Array | undefined) => [...(codes ?? [])];
 const named = (...names: ReceiptName[]) => names.map(receiptCode);
@@ -16,7 +16,7 @@ describe("a payment", () => {
     const before = chain.ledger.executed.root;
     const { messages, root } = chain.execute([batchOf(message(chain, "m1", [{ id: 1, amount: 250 }]))]);
     expect(messages).toMatchObject([{ institution: 0, payments: 1, settled: 1, creditors: [1] }]);
-    expect([chain.ledger.accounts.balance[0], chain.ledger.accounts.balance[2]]).toEqual([99_999_750, 100_000_250]);
+    expect([chain.ledger.accounts.columns.balance[0], chain.ledger.accounts.columns.balance[2]]).toEqual([99_999_750, 100_000_250]);
     expect(root).not.toBe(before);
   });
 
@@ -35,7 +35,7 @@ describe("a payment", () => {
     const chain = testChain();
     const { messages } = chain.execute([batchOf(message(chain, "m1", [payment, { id: 2 }]))]);
     expect(codesOf(messages[0]?.codes)).toEqual([receiptCode(name), 0]);
-    expect(chain.ledger.accounts.balance[0]).toBe(99_999_900);
+    expect(chain.ledger.accounts.columns.balance[0]).toBe(99_999_900);
   });
 
   test("the day's limit counts debits of one UTC day, and begins again the next", () => {
@@ -70,7 +70,7 @@ describe("exactly once", () => {
     chain.execute([batch], {}, { authentic });
     expect(chain.execute([batch], {}, { authentic }).messages).toEqual([]);
     expect(checks).toBe(1);
-    expect(chain.ledger.accounts.balance[0]).toBe(99_999_900);
+    expect(chain.ledger.accounts.columns.balance[0]).toBe(99_999_900);
   });
 
   test("another institution may use the same UETR", () => {
@@ -120,17 +120,15 @@ describe("a message", () => {
     const { messages } = chain.execute([batchOf(bad)]);
     expect(codesOf(messages[0]?.codes)).toEqual(named("atomic-abort", "zero-amount", "atomic-abort"));
     expect(messages[0]?.creditors).toEqual([]);
-    expect(chain.ledger.accounts.balance[0]).toBe(100_000_000);
+    expect(chain.ledger.accounts.columns.balance[0]).toBe(100_000_000);
     const good = message(chain, "m2", [{ id: 1 }, { id: 3 }], { atomic: true });
     expect(codesOf(chain.execute([batchOf(good)]).messages[0]?.codes)).toEqual([0, 0]);
   });
 });
 
-const signer = { key: 0, sign: () => new Uint8Array(64) };
-
 test("an expired payment of a suspended institution is rejected as expired", () => {
   const chain = testChain(delegating());
-  const suspend = buildTransaction(chain.chainId, 0, { kind: "suspend-institution", bic: "QSWADEFFXXX" }, [signer]);
+  const suspend = signAction(chain, { kind: "suspend-institution", bic: "QSWADEFFXXX" }, 0);
   chain.execute([], { governance: [suspend] });
   const both = [message(chain, "m1", [{ id: 1 }]), bundle(chain, [{ id: 2, message: "m2" }])];
   const { messages } = chain.execute([batchOf(...both)], {}, { minutes: 120 });
@@ -140,18 +138,13 @@ test("an expired payment of a suspended institution is rejected as expired", () 
 describe("governance", () => {
   test("funds, suspends and resumes, each once by its sequence", () => {
     const chain = testChain();
-    const fund = buildTransaction(
-      chain.chainId,
-      0,
-      { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 500 },
-      [signer],
-    );
+    const fund = signAction(chain, { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 500 }, 0);
     expect(chain.execute([], { governance: [fund] }).governance).toMatchObject([{ granted: true }]);
-    expect(chain.ledger.accounts.balance[0]).toBe(100_000_500);
+    expect(chain.ledger.accounts.columns.balance[0]).toBe(100_000_500);
     expect(chain.execute([], { governance: [fund] }).governance).toMatchObject([
       { granted: false, reason: "its sequence is 0, the chain's 1" },
     ]);
-    const suspend = buildTransaction(chain.chainId, 1, { kind: "suspend-institution", bic: "QSWBUS33XXX" }, [signer]);
+    const suspend = signAction(chain, { kind: "suspend-institution", bic: "QSWBUS33XXX" }, 1);
     chain.execute([], { governance: [suspend] });
     expect(codesOf(chain.execute([batchOf(message(chain, "m1", [{ id: 1 }]))]).messages[0]?.codes)).toEqual(
       named("suspended"),
@@ -160,12 +153,7 @@ describe("governance", () => {
 
   test("without the signatures of the governance set nothing happens", () => {
     const chain = testChain({}, { verify: () => false });
-    const fund = buildTransaction(
-      chain.chainId,
-      0,
-      { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 500 },
-      [signer],
-    );
+    const fund = signAction(chain, { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 500 }, 0);
     expect(chain.execute([], { governance: [fund] }).governance).toMatchObject([{ granted: false }]);
     expect(chain.ledger.isAdmissibleInBlock(fund)).toBe(false);
   });
@@ -173,32 +161,23 @@ describe("governance", () => {
   test("a change of the set moves at most F power and reuses no key; it takes effect with the next epoch", () => {
     const chain = testChain();
     const members = chain.genesis.members.map((member) => ({ ...member, proofOfPossession: "00".repeat(96) }));
-    const fresh = (n: number) =>
-      ({
-        ...members[0],
-        id: `new-${n}`,
-        blsKey: `${n}`.repeat(96),
-        peerKey: `${n}`.repeat(64),
-        proofOfPossession: "00".repeat(96),
-      }) as (typeof members)[number];
-    const two = buildTransaction(chain.chainId, 0, { kind: "set-members", members: [...members, fresh(1), fresh(2)] }, [
-      signer,
-    ]);
+    const fresh = (n: number) => {
+      return { ...members[0]!, id: `new-${n}`, blsKey: `${n}`.repeat(96), peerKey: `${n}`.repeat(64) };
+    };
+    const two = signAction(chain, { kind: "set-members", members: [...members, fresh(1), fresh(2)] }, 0);
     expect(two.closesEpoch).toBe(true);
     expect(chain.execute([], { governance: [two] }, { closing: true }).governance[0]?.reason).toBe(
       "the change would move 2 power, above F = 1",
     );
-    const one = buildTransaction(chain.chainId, 1, { kind: "set-members", members: [...members, fresh(1)] }, [signer]);
+    const one = signAction(chain, { kind: "set-members", members: [...members, fresh(1)] }, 1);
     chain.execute([], { governance: [one] }, { closing: true });
     const closing = chain.blocks.at(-1);
     if (!closing) throw new Error("no block");
     const config = chain.ledger.nextEpoch(closing);
     expect([config.epoch, config.members.length, config.anchor.hash]).toEqual([2, 5, closing.hash]);
-    const back = buildTransaction(chain.chainId, 2, { kind: "set-members", members }, [signer]);
+    const back = signAction(chain, { kind: "set-members", members }, 2);
     expect(chain.execute([], { governance: [back] }, { closing: true }).governance).toMatchObject([{ granted: true }]);
-    const again = buildTransaction(chain.chainId, 3, { kind: "set-members", members: [...members, fresh(1)] }, [
-      signer,
-    ]);
+    const again = signAction(chain, { kind: "set-members", members: [...members, fresh(1)] }, 3);
     expect(chain.execute([], { governance: [again] }, { closing: true }).governance[0]?.reason).toBe(
       "new-1: a key is never used again",
     );
@@ -216,18 +195,9 @@ describe("snapshots", () => {
         i % 4 === 0 ? { reveal: new Uint8Array(96).fill(i) } : {},
       );
     const parts = chain.ledger.snapshot();
-    const content = decodeSnapshot(parts);
-    if (content.kind === "refused") throw new Error(content.error.reason);
-    const crypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => true };
-    const restored = openLedger(
-      {
-        genesis: chain.genesis,
-        chainId: chain.chainId,
-        keys: { ...keys, add: () => true, find: () => undefined },
-        crypto,
-      },
-      content.value,
-    );
+    const content = unwrap(decodeSnapshot(parts));
+    const noKeys = { ...keys, add: () => true, find: () => undefined };
+    const restored = openLedger({ ...ledgerOptionsOf(chain), keys: noKeys }, content);
     expect(restored.executed).toEqual(chain.ledger.executed);
     expect(restored.snapshot()).toEqual(parts);
     const next = batchOf(message(chain, "next", [{ id: 5_000 }]));
@@ -245,16 +215,12 @@ describe("snapshots", () => {
     const [part] = chain.ledger.snapshot();
     if (!part) throw new Error("no part");
     expect(decodeSnapshot([part.subarray(0, part.length - 1)])).toMatchObject({ kind: "refused" });
-    const crypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => true };
     for (let at = part.length - 64 * chain.ledger.accounts.count; at < part.length; at += 8) {
       const flipped = part.slice();
       flipped[at] = (flipped[at] ?? 0) ^ 1;
       const content = decodeSnapshot([flipped]);
       if (content.kind === "refused") continue;
-      const root = () =>
-        openLedger({ genesis: chain.genesis, chainId: chain.chainId, keys: createMemoryKeys(), crypto }, content.value)
-          .executed.root;
-      expect(root()).not.toBe(chain.ledger.executed.root);
+      expect(openLedger(ledgerOptionsOf(chain), content.value).executed.root).not.toBe(chain.ledger.executed.root);
     }
   });
 });

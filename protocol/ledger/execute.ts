@@ -2,13 +2,13 @@
 import { type Decoded, decoded, refused } from "../codec/decode-result.ts";
 import type { Block, Digest, EpochConfig } from "../consensus/types.ts";
 import { epoch, height as toHeight, zeroDigest } from "../consensus/types.ts";
-import { type AccountFields, type Accounts, createAccounts } from "./accounts.ts";
+import { type Accounts, createAccounts } from "./accounts.ts";
 import { advanceBeacon, mixReveal } from "./beacon.ts";
 import { type ChainState, changeCoverage, initialChainState } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
 import type { Genesis } from "./genesis.ts";
 import { anchorHash } from "./genesis-anchor.ts";
-import { limitsOf } from "./governance-actions.ts";
+import { buildAccountFields } from "./governance-actions.ts";
 import { createGovernanceAdmission, type GovernanceAdmission } from "./governance-admission.ts";
 import { executeGovernance, type LedgerCrypto } from "./governance-execution.ts";
 import { createHistory, eraBlocks, type History, historyLeaf } from "./history.ts";
@@ -61,30 +61,13 @@ export interface LedgerOptions {
 export function createLedger(options: LedgerOptions): SettlementLedger {
   const { genesis, chainId } = options;
   const state = initialChainState(genesis, chainId);
-  const accounts: AccountFields[] = genesis.accounts.map((account) => ({
-    ...limitsOf(account),
-    institution: genesis.institutions.findIndex((institution) => institution.bic === account.institution),
-    currency: currencyOf(account.currency)?.numeric ?? 0,
-    balance: account.openingBalance,
-    day: 0,
-    dayTotal: 0,
-    dayDelegated: 0,
-  }));
-  return openLedger(options, {
-    state,
-    accounts,
-    history: createHistory(),
-    height: 0,
-    time: genesis.time,
-    times: [],
-    anchor: {
-      hash: anchorHash(chainId),
-      height: toHeight(0),
-      time: genesis.time,
-      rootHeight: toHeight(0),
-      root: zeroDigest,
-    },
+  const accounts = genesis.accounts.map((account) => {
+    const institution = genesis.institutions.findIndex(({ bic }) => bic === account.institution);
+    return buildAccountFields(account, institution, currencyOf(account.currency)?.numeric ?? 0);
   });
+  const { time } = genesis;
+  const anchor = { hash: anchorHash(chainId), height: toHeight(0), time, rootHeight: toHeight(0), root: zeroDigest };
+  return openLedger(options, { state, accounts, history: createHistory(), height: 0, time, times: [], anchor });
 }
 
 /**
@@ -109,11 +92,9 @@ export function openLedger(
   { chainId, keys, crypto, rules: book = ruleBook }: LedgerOptions,
   content: SnapshotContent,
 ): SettlementLedger {
-  let state = content.state;
   const accounts = createAccounts(content.accounts);
   const { history } = content;
-  let times = content.times;
-  let { height, time, anchor } = content;
+  let { state, height, time, times, anchor } = content;
   const recent = createRecentStates(history);
   function computeRoot(): Digest {
     const tree = stateTree(state, { height, time, times, anchor }, accounts.root(), history.root());
@@ -230,15 +211,9 @@ export function openLedger(
     components: recent.components,
     snapshot: () => {
       if (current) throw new Error("a snapshot is taken between blocks");
-      return encodeSnapshot({
-        state,
-        accounts: Array.from({ length: accounts.count }, (_, i) => accounts.fields(i)),
-        history,
-        height,
-        time,
-        times,
-        anchor: anchor.height === height ? { ...anchor, root: zeroDigest } : anchor,
-      });
+      const fields = Array.from({ length: accounts.count }, (_, i) => accounts.fields(i));
+      const storedAnchor = anchor.height === height ? { ...anchor, root: zeroDigest } : anchor;
+      return encodeSnapshot({ state, accounts: fields, history, height, time, times, anchor: storedAnchor });
     },
   };
 }

@@ -1,20 +1,18 @@
 import { describe, expect, test } from "vitest";
 import { createRandom } from "../../lib/random.ts";
 import { sealBlock } from "../codec/block.ts";
-import type { Certificate } from "../consensus/types.ts";
-import { epoch, height, seatIndex, view } from "../consensus/types.ts";
+import { type Certificate, epoch, height, seatIndex, view } from "../consensus/types.ts";
 import { restoreLedger } from "./execute.ts";
 import { buildTransaction, parseTransaction } from "./governance-transaction.ts";
-import { createMemoryKeys } from "./memory-keys.ts";
 import { buildProof, decodeProof, encodeProof, genesisAnchor, verifyProof } from "./proof.ts";
 import { receiptSource } from "./receipt-tree.ts";
-import { batchOf, message, testChain } from "./testing/chain.ts";
+import { ledgerOptionsOf, batchOf, message, testChain } from "./testing/chain.ts";
 
 /** Set `FUZZ_FRAMES=100000` for the long run. */
 const frames = Number(process.env["FUZZ_FRAMES"] ?? "5000");
 
 /** Returns a good frame with bytes changed, cut, repeated or inserted, or pure noise. */
-function mutated(good: Uint8Array, next: () => number): Uint8Array {
+function mutate(good: Uint8Array, next: () => number): Uint8Array {
   const below = (n: number) => Math.floor(next() * n);
   const kind = below(8);
   if (kind === 0) return Uint8Array.from({ length: below(200) }, () => below(256));
@@ -81,7 +79,7 @@ describe("hostile frames", () => {
       expect(decodeProof(good).kind).toBe("ok");
       let read = 0;
       for (let i = 0; i < share * frames; i++) {
-        const bytes = mutated(good, next);
+        const bytes = mutate(good, next);
         const decoded = decodeProof(bytes);
         if (decoded.kind === "refused") continue;
         read += 1;
@@ -95,12 +93,12 @@ describe("hostile frames", () => {
     const good = proof(0);
     const uetr = paid.records.subarray(2 * 64, 2 * 64 + 16);
     // The certificate's signature is the only part that hashes do not protect.
-    const credulous = { verifyCertificate: ({ signature }: Certificate) => signature.every((byte) => byte === 1) };
-    const anchor = genesisAnchor(chain.genesis, chain.chainId, credulous);
+    const stubVerifier = { verifyCertificate: ({ signature }: Certificate) => signature.every((byte) => byte === 1) };
+    const anchor = genesisAnchor(chain.genesis, chain.chainId, stubVerifier);
     expect(verifyProof(good, anchor).kind).toBe("settled");
     const next = createRandom(2);
     for (let i = 0; i < frames; i++) {
-      const bytes = mutated(good, next);
+      const bytes = mutate(good, next);
       if (Buffer.compare(bytes, good) === 0) continue;
       const verdict = verifyProof(bytes, anchor);
       // A mutation may remove signers and still cover. A real verifier would reject the signature.
@@ -118,7 +116,7 @@ describe("hostile frames", () => {
     expect(parseTransaction(good).kind).toBe("ok");
     const next = createRandom(3);
     let refused = 0;
-    for (let i = 0; i < frames; i++) if (parseTransaction(mutated(good, next)).kind === "refused") refused += 1;
+    for (let i = 0; i < frames; i++) if (parseTransaction(mutate(good, next)).kind === "refused") refused += 1;
     expect(refused).toBeGreaterThan(frames / 10);
   });
 
@@ -126,10 +124,9 @@ describe("hostile frames", () => {
     const [part] = chain.ledger.snapshot();
     if (!part) throw new Error("no part");
     const next = createRandom(4);
-    const crypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => true };
-    const options = { genesis: chain.genesis, chainId: chain.chainId, keys: createMemoryKeys(), crypto };
+    const options = ledgerOptionsOf(chain);
     for (let i = 0; i < frames / 5; i++) {
-      const bytes = mutated(part, next);
+      const bytes = mutate(part, next);
       if (Buffer.compare(bytes, part) === 0) continue;
       expect(restoreLedger(options, [bytes], chain.ledger.executed.root).kind, `frame ${i}`).toBe("refused");
     }

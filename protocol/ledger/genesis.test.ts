@@ -25,66 +25,61 @@ describe("a genesis document", () => {
     expect(parseGenesis(spelled)).toMatchObject({ chainId: testGenesis().chainId });
   });
 
-  test.each([
-    ["genesis.members.1.id: is used twice", (d: GenesisDocument) => ({ ...d, members: [d.members[0], d.members[0]] })],
-    ["genesis.zones.0: ", (d: GenesisDocument) => ({ ...d, zones: ["no spaces"] })],
-    ["genesis.members.0.zones: names EU", (d: GenesisDocument) => ({ ...d, zones: [] })],
-    ["genesis.members.0.power: ", (d: GenesisDocument) => ({ ...d, members: [{ ...d.members[0], power: 0 }] })],
-    ["genesis.members.0.blsKey: ", (d: GenesisDocument) => ({ ...d, members: [{ ...d.members[0], blsKey: "AA" }] })],
-    ["genesis.requiredRegions.mars: holds 0", (d: GenesisDocument) => ({ ...d, requiredRegions: { mars: 1 } })],
-    ["genesis.requiredRegions.eu-west: holds 1", (d: GenesisDocument) => ({ ...d, requiredRegions: { "eu-west": 2 } })],
-    ["genesis.parameters.epochBlocks: ", (d: GenesisDocument) => ({ ...d, parameters: { epochBlocks: 0 } })],
-    ["genesis.parameters: ", (d: GenesisDocument) => ({ ...d, parameters: { nonsense: 1 } })],
+  test.each<[string, (d: GenesisDocument) => unknown]>([
+    ["genesis.members.1.id: is used twice", (d) => ({ ...d, members: [d.members[0], d.members[0]] })],
+    ["genesis.zones.0: ", (d) => ({ ...d, zones: ["no spaces"] })],
+    ["genesis.members.0.zones: names EU", (d) => ({ ...d, zones: [] })],
+    ["genesis.members.0.power: ", (d) => ({ ...d, members: [{ ...d.members[0], power: 0 }] })],
+    ["genesis.members.0.blsKey: ", (d) => ({ ...d, members: [{ ...d.members[0], blsKey: "AA" }] })],
+    ["genesis.requiredRegions.mars: holds 0", (d) => ({ ...d, requiredRegions: { mars: 1 } })],
+    ["genesis.requiredRegions.eu-west: holds 1", (d) => ({ ...d, requiredRegions: { "eu-west": 2 } })],
+    ["genesis.parameters.epochBlocks: ", (d) => ({ ...d, parameters: { epochBlocks: 0 } })],
+    ["genesis.parameters: ", (d) => ({ ...d, parameters: { nonsense: 1 } })],
     [
       "genesis.governance.threshold: ",
-      (d: GenesisDocument) => ({ ...d, governance: { ...d.governance, threshold: 2 } }),
+      (d) => ({ ...d, governance: { ...d.governance, threshold: 2 } }),
     ],
     [
       "genesis.governance.keys.1: is used twice",
-      ({ governance, ...d }: GenesisDocument) => ({
-        ...d,
+      ({ governance, ...d }) => ({ ...d,
         governance: { ...governance, keys: [...governance.keys, ...governance.keys] },
       }),
     ],
-    ["genesis.expiryWindow: ", (d: GenesisDocument) => ({ ...d, expiryWindow: 1 })],
+    ["genesis.expiryWindow: ", (d) => ({ ...d, expiryWindow: 1 })],
     [
       "genesis.institutions.1.reachableParties.0: is used twice",
-      (d: GenesisDocument) => ({
-        ...d,
+      (d) => ({ ...d,
         institutions: d.institutions?.map((each) => ({ ...each, reachableParties: ["KLNBDE33XXX"] })),
       }),
     ],
     [
       "genesis.institutions.0.reachableParties.0: is used twice",
-      (d: GenesisDocument) => ({
-        ...d,
+      (d) => ({ ...d,
         institutions: d.institutions?.map((each, i) => (i === 0 ? { ...each, reachableParties: [each.bic] } : each)),
       }),
     ],
-    ["genesis.accounts.0.institution: ", (d: GenesisDocument) => ({ ...d, institutions: [] })],
-    ["genesis.accounts.1: ", (d: GenesisDocument) => ({ ...d, accounts: [d.accounts?.[0], d.accounts?.[0]] })],
+    ["genesis.accounts.0.institution: ", (d) => ({ ...d, institutions: [] })],
+    ["genesis.accounts.1: ", (d) => ({ ...d, accounts: [d.accounts?.[0], d.accounts?.[0]] })],
     [
       "genesis.accounts.0.currency: ",
-      (d: GenesisDocument) => ({ ...d, accounts: [{ institution: one, currency: "XXX" }] }),
+      (d) => ({ ...d, accounts: [{ institution: one, currency: "XXX" }] }),
     ],
     [
       "genesis.accounts.0.debitCap: ",
-      (d: GenesisDocument) => ({
-        ...d,
+      (d) => ({ ...d,
         accounts: [{ institution: one, currency: "EUR", debitCap: "9007199254740992" }],
       }),
     ],
     [
       "genesis.accounts.1.openingBalance: brings the money in EUR above",
-      (d: GenesisDocument) => ({
-        ...d,
+      (d) => ({ ...d,
         accounts: [one, two].map((institution) => ({ institution, currency: "EUR", openingBalance: 2 ** 52 + 1 })),
       }),
     ],
-    ["genesis.: ", (d: GenesisDocument) => ({ ...d, surprise: 1 })],
+    ["genesis.: ", (d) => ({ ...d, surprise: 1 })],
     ["genesis.: ", () => "no document"],
   ])("%s is named", (reason, change) => {
-    const found = faults(change as (document: GenesisDocument) => unknown);
+    const found = faults(change);
     expect(found.some((fault) => fault.startsWith(reason))).toBe(true);
   });
 

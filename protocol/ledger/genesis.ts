@@ -121,6 +121,9 @@ export const accountSchema = z.strictObject({
   perDayLimit: amount.optional(),
 });
 
+const maxKeyIndex = maxGovernanceKeys - 1;
+const recoverySignature = z.strictObject({ key: z.int().min(0).max(maxKeyIndex), signature: hex(64) });
+
 /** The statement by which a chain's governance set allows another chain to continue from one of its checkpoints. */
 export const recoverySchema = z.strictObject({
   statement: z.strictObject({
@@ -136,18 +139,7 @@ export const recoverySchema = z.strictObject({
     chainName: name,
   }),
   /** ed25519 signatures, by position in the governance set of the restored state (`recovery.ts`). */
-  signatures: z
-    .array(
-      z.strictObject({
-        key: z
-          .int()
-          .min(0)
-          .max(maxGovernanceKeys - 1),
-        signature: hex(64),
-      }),
-    )
-    .min(1)
-    .max(maxGovernanceKeys),
+  signatures: z.array(recoverySignature).min(1).max(maxGovernanceKeys),
 });
 export type Recovery = z.output<typeof recoverySchema>;
 
@@ -197,11 +189,8 @@ export const genesisSchema = z
       for (const i of duplicates(values)) issue(path(i), message);
     };
     for (const field of ["id", "blsKey", "peerKey"] as const)
-      unique(
-        genesis.members.map((member) => member[field]),
-        (i) => ["members", i, field],
-        "is used twice",
-      );
+      for (const i of duplicates(genesis.members.map((member) => member[field])))
+        issue(["members", i, field], "is used twice");
     const parties = genesis.institutions.flatMap(({ reachableParties = [] }, i) =>
       reachableParties.map((party, at) => ({ party, path: ["institutions", i, "reachableParties", at] })),
     );
@@ -222,11 +211,8 @@ export const genesisSchema = z
     for (const field of ["keys", "operators"] as const)
       unique(genesis.governance[field] ?? [], (i) => ["governance", field, i], "is used twice");
     unique(genesis.zones, (i) => ["zones", i], "is used twice");
-    unique(
-      genesis.accounts.map((account) => `${account.institution} ${account.currency}`),
-      (i) => ["accounts", i],
-      "is a second account of its institution in its currency",
-    );
+    const accounts = genesis.accounts.map((account) => `${account.institution} ${account.currency}`);
+    unique(accounts, (i) => ["accounts", i], "is a second account of its institution in its currency");
     const bics = new Set(genesis.institutions.map((institution) => institution.bic));
     const issued = new Map<string, number>();
     for (const [i, account] of genesis.accounts.entries()) {
@@ -273,18 +259,12 @@ export type ParsedGenesis =
 export function parseGenesis(document: unknown): ParsedGenesis {
   const parsed = genesisSchema.safeParse(document);
   if (!parsed.success) {
-    return {
-      kind: "refused",
-      reasons: parsed.error.issues.map((issue) => `genesis.${issue.path.join(".")}: ${issue.message}`),
-    };
+    const reasons = parsed.error.issues.map((issue) => `genesis.${issue.path.join(".")}: ${issue.message}`);
+    return { kind: "refused", reasons };
   }
   const genesis = parsed.data;
-  return {
-    kind: "ok",
-    genesis,
-    chainId: chainId(genesis),
-    rotatable: isRotatable(genesis.members, genesis.faultModel),
-  };
+  const rotatable = isRotatable(genesis.members, genesis.faultModel);
+  return { kind: "ok", genesis, chainId: chainId(genesis), rotatable };
 }
 
 /** Returns the chain's id: sha256 of the canonical genesis. */

@@ -1,9 +1,8 @@
 /** Executes governance actions. Each is granted, or refused with a reason; both give a receipt. */
-import type { Accounts } from "./accounts.ts";
-import { maxBalance } from "./accounts.ts";
+import { type Accounts, maxBalance } from "./accounts.ts";
 import type { ChainState, InstitutionState, ValidatorSet } from "./chain-state.ts";
 import { currencyOf } from "./currencies.ts";
-import { maxAccounts, maxInstitutions, maxReachableParties, maxRetiredKeys, parametersSchema } from "./genesis.ts";
+import { type Genesis, maxAccounts, maxInstitutions, maxReachableParties, maxRetiredKeys, parametersSchema } from "./genesis.ts";
 import type { Action } from "./governance-transaction.ts";
 import {
   type ActionResult,
@@ -51,12 +50,10 @@ export function applyGovernanceAction(
     case "suspend-institution":
     case "resume-institution": {
       const index = findInstitution(state, action.bic);
-      if (index < 0) return refuse(`${action.bic} is not on the chain`);
+      const institution = state.institutions[index];
+      if (!institution) return refuse(`${action.bic} is not on the chain`);
       const suspended = action.kind === "suspend-institution";
-      return grant({
-        ...state,
-        institutions: state.institutions.map((other, i) => (i === index ? { ...other, suspended } : other)),
-      });
+      return grant({ ...state, institutions: state.institutions.with(index, { ...institution, suspended }) });
     }
     case "rotate-institution": {
       const index = findInstitution(state, action.bic);
@@ -94,15 +91,7 @@ export function applyGovernanceAction(
       if (accounts.count >= maxAccounts) return refuse("the chain's table of accounts is full");
       const funded = adjustIssued(state, account.currency, account.openingBalance);
       if (!funded) return refuse("the money in this currency would not fit");
-      accounts.open({
-        ...limitsOf(account),
-        institution,
-        currency: currency.numeric,
-        balance: account.openingBalance,
-        day: 0,
-        dayTotal: 0,
-        dayDelegated: 0,
-      });
+      accounts.open(buildAccountFields(account, institution, currency.numeric));
       return grant(funded);
     }
     case "fund":
@@ -110,23 +99,23 @@ export function applyGovernanceAction(
       const index = findAccount(state, accounts, action.institution, action.currency);
       if (index < 0) return refuse(`${action.institution} has no account in ${action.currency}`);
       const moved = action.kind === "fund" ? action.amount : -action.amount;
-      const balance = (accounts.balance[index] ?? 0) + moved;
+      const balance = (accounts.columns.balance[index] ?? 0) + moved;
       if (balance > maxBalance) return refuse("the balance would not fit");
-      if (balance < -(accounts.debitCap[index] ?? 0)) return refuse("the balance would fall below its debit cap");
+      if (balance < -(accounts.columns.debitCap[index] ?? 0)) return refuse("the balance would fall below its debit cap");
       const next = adjustIssued(state, action.currency, moved);
       if (!next) return refuse("the money in this currency would not fit");
-      accounts.balance[index] = balance;
+      accounts.columns.balance[index] = balance;
       accounts.touch(index);
       return grant(next);
     }
     case "relimit": {
       const index = findAccount(state, accounts, action.institution, action.currency);
       if (index < 0) return refuse(`${action.institution} has no account in ${action.currency}`);
-      if (action.debitCap !== undefined && (accounts.balance[index] ?? 0) < -action.debitCap)
+      if (action.debitCap !== undefined && (accounts.columns.balance[index] ?? 0) < -action.debitCap)
         return refuse("the balance is already below the new debit cap");
-      if (action.debitCap !== undefined) accounts.debitCap[index] = action.debitCap;
-      if (action.perPaymentLimit !== undefined) accounts.perPaymentLimit[index] = action.perPaymentLimit;
-      if (action.perDayLimit !== undefined) accounts.perDayLimit[index] = action.perDayLimit;
+      if (action.debitCap !== undefined) accounts.columns.debitCap[index] = action.debitCap;
+      if (action.perPaymentLimit !== undefined) accounts.columns.perPaymentLimit[index] = action.perPaymentLimit;
+      if (action.perDayLimit !== undefined) accounts.columns.perDayLimit[index] = action.perDayLimit;
       accounts.touch(index);
       return grant(state);
     }
@@ -142,11 +131,9 @@ export function applyGovernanceAction(
       return setLearners(state, action.learners);
     case "set-parameters": {
       const parsed = parametersSchema(false).safeParse({ ...state.set.parameters, ...action.parameters });
-      if (!parsed.success)
-        return refuse(
-          `parameters: ${parsed.error.issues.map((found) => `${found.path.join(".")} ${found.message}`).join("; ")}`,
-        );
-      return grant({ ...state, set: { ...state.set, parameters: parsed.data } });
+      if (parsed.success) return grant({ ...state, set: { ...state.set, parameters: parsed.data } });
+      const issues = parsed.error.issues.map(({ path, message }) => `${path.join(".")} ${message}`);
+      return refuse(`parameters: ${issues.join("; ")}`);
     }
     case "activate-protocol": {
       const protocol = state.governance.protocol;
@@ -211,15 +198,18 @@ function adjustIssued(state: ChainState, currency: string, amount: number): Chai
   return Number.isSafeInteger(total) ? { ...state, issued: { ...state.issued, [currency]: total } } : undefined;
 }
 
-export function limitsOf(account: {
-  readonly debitCap: number;
-  readonly perPaymentLimit?: number | undefined;
-  readonly perDayLimit?: number | undefined;
-}) {
+/** Returns the fields of a new account. `institution`: its owner's index. `currency`: ISO 4217 numeric code. */
+export function buildAccountFields(account: Genesis["accounts"][number], institution: number, currency: number) {
   return {
+    institution,
+    currency,
+    balance: account.openingBalance,
     debitCap: account.debitCap,
     perPaymentLimit: account.perPaymentLimit ?? Number.POSITIVE_INFINITY,
     perDayLimit: account.perDayLimit ?? Number.POSITIVE_INFINITY,
+    day: 0,
+    dayTotal: 0,
+    dayDelegated: 0,
   };
 }
 
@@ -231,6 +221,6 @@ function findAccount(state: ChainState, accounts: Accounts, bic: string, alpha: 
   const institution = findInstitution(state, bic);
   const numeric = currencyOf(alpha)?.numeric;
   for (let i = 0; i < accounts.count; i++)
-    if (accounts.institution[i] === institution && accounts.currency[i] === numeric) return i;
+    if (accounts.columns.institution[i] === institution && accounts.columns.currency[i] === numeric) return i;
   return -1;
 }

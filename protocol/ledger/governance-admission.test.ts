@@ -1,25 +1,22 @@
 import { describe, expect, test } from "vitest";
-import { type ActionDocument, buildSeatTransaction, buildTransaction } from "./governance-transaction.ts";
-import { type TestChain, testChain } from "./testing/chain.ts";
+import { type ActionDocument, buildSeatTransaction } from "./governance-transaction.ts";
+import { signAction, governor, type TestChain, testChain } from "./testing/chain.ts";
 
-const signer = { key: 0, sign: () => new Uint8Array(64) };
 const close: ActionDocument = { kind: "set-parameters", parameters: { idleInterval: 60 } };
 const fund: ActionDocument = { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1 };
 
-const transactionFor = ({ chainId }: TestChain, sequence: number, action: ActionDocument) =>
-  buildTransaction(chainId, sequence, action, [signer]);
 const ownedChain = () => {
   const { genesis } = testChain();
   const members = genesis.members.map((member) => ({ ...member, zones: [...member.zones], owner: "ab".repeat(32) }));
   return testChain({ members });
 };
 const delegate = ({ chainId, genesis }: TestChain, epoch: number, key: string) =>
-  buildSeatTransaction(chainId, { kind: "delegate-seat", epoch, seat: genesis.members[0]!.id, delegate: key }, signer);
+  buildSeatTransaction(chainId, { kind: "delegate-seat", epoch, seat: genesis.members[0]!.id, delegate: key }, governor);
 
 describe("admission of a governance transaction", () => {
   test("it waits before its sequence number and is void after it; a block may carry it either way unless it closes the epoch", () => {
     const chain = testChain();
-    const [first, later] = [transactionFor(chain, 0, fund), transactionFor(chain, 3, fund)];
+    const [first, later] = [signAction(chain, fund, 0), signAction(chain, fund, 3)];
     const waits = { kind: "waits", chargedTo: "" };
     expect([first, later].map(chain.ledger.admissionStatus)).toEqual([waits, waits]);
     chain.execute([], { governance: [first] });
@@ -45,7 +42,7 @@ describe("admission of a governance transaction", () => {
 
   test("one whose closesEpoch flag contradicts its action is void", () => {
     const chain = testChain();
-    for (const transaction of [transactionFor(chain, 0, fund), transactionFor(chain, 0, close)])
+    for (const transaction of [signAction(chain, fund, 0), signAction(chain, close, 0)])
       expect(chain.ledger.isAdmissibleInBlock({ ...transaction, closesEpoch: !transaction.closesEpoch })).toBe(false);
   });
 });
@@ -54,12 +51,12 @@ test("only a transaction that changes something may end an epoch", () => {
   const chain = ownedChain();
   const key = "cd".repeat(32);
   const idle = [
-    transactionFor(chain, 0, { kind: "set-parameters", parameters: {} }),
-    transactionFor(chain, 0, { ...close, parameters: { idleInterval: -1 } }),
+    signAction(chain, { kind: "set-parameters", parameters: {} }, 0),
+    signAction(chain, { ...close, parameters: { idleInterval: -1 } }, 0),
   ];
   expect(idle.map((each) => chain.ledger.admissionStatus(each).kind)).toEqual(["void", "void"]);
   expect(idle.map((each) => chain.ledger.isAdmissibleInBlock(each))).toEqual([false, false]);
-  expect(chain.ledger.isAdmissibleInBlock(transactionFor(chain, 0, close))).toBe(true);
+  expect(chain.ledger.isAdmissibleInBlock(signAction(chain, close, 0))).toBe(true);
   const [named, again] = [0, 1].map((epoch) => delegate(chain, epoch, key));
   expect(chain.ledger.isAdmissibleInBlock(named!)).toBe(true);
   chain.execute([], { governance: [named!] }, { closing: true });

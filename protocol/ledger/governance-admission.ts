@@ -41,13 +41,9 @@ export interface GovernanceAdmissionOptions {
   readonly height: () => number;
 }
 
-export function createGovernanceAdmission({
-  book,
-  accounts,
-  crypto,
-  state,
-  height,
-}: GovernanceAdmissionOptions): GovernanceAdmission {
+export function createGovernanceAdmission(options: GovernanceAdmissionOptions): GovernanceAdmission {
+  const { book, accounts, crypto, state, height } = options;
+
   /** Returns why no block of the epoch may carry the transaction under the rules of these versions; "" if one may. */
   function checkAdmissible(transaction: GovernanceTransaction, versions: readonly number[]): string {
     const now = state();

@@ -7,9 +7,8 @@ import {
   parseTransaction,
   signAlso,
 } from "./governance-transaction.ts";
-import { type TestChain, testChain } from "./testing/chain.ts";
+import { governor, type TestChain, testChain } from "./testing/chain.ts";
 
-const governor = { key: 0, sign: () => new Uint8Array(64) };
 const hex = (n: number, bytes: number) => n.toString(16).padStart(2 * bytes, "0");
 
 describe("a governance transaction's bytes", () => {
@@ -45,15 +44,15 @@ describe("a governance transaction's bytes", () => {
     const chain = testChain({ governance }, { verify });
     const suspend = { kind: "suspend-institution", bic: "QSWADEFFXXX" } as const;
     const sign = (key: number, mark: number) => ({ key, sign: () => new Uint8Array(64).fill(mark) });
-    const asked = (chainId: TestChain["chainId"], ...signers: Parameters<typeof buildTransaction>[3]) =>
+    const isGranted = (chainId: TestChain["chainId"], ...signers: Parameters<typeof buildTransaction>[3]) =>
       chain.execute([], { governance: [buildTransaction(chainId, 0, suspend, signers)] }).governance[0]?.granted;
-    expect(asked(chain.chainId, sign(0, 1))).toBe(false);
-    expect(asked(chain.chainId, sign(0, 1), sign(1, 1))).toBe(false);
-    expect(asked(chain.chainId, sign(0, 1), sign(0, 1))).toBe(false);
-    expect(asked(chain.chainId, sign(0, 1), sign(7, 2))).toBe(false);
-    expect(asked(zeroDigest, sign(0, 1), sign(1, 2))).toBe(false);
-    expect(asked(chain.chainId, sign(0, 1), sign(1, 2))).toBe(true);
-    expect(asked(chain.chainId, sign(0, 1), sign(1, 2))).toBe(false);
+    expect(isGranted(chain.chainId, sign(0, 1))).toBe(false);
+    expect(isGranted(chain.chainId, sign(0, 1), sign(1, 1))).toBe(false);
+    expect(isGranted(chain.chainId, sign(0, 1), sign(0, 1))).toBe(false);
+    expect(isGranted(chain.chainId, sign(0, 1), sign(7, 2))).toBe(false);
+    expect(isGranted(zeroDigest, sign(0, 1), sign(1, 2))).toBe(false);
+    expect(isGranted(chain.chainId, sign(0, 1), sign(1, 2))).toBe(true);
+    expect(isGranted(chain.chainId, sign(0, 1), sign(1, 2))).toBe(false);
   });
 
   test("take further signatures, and keep those that are there", () => {

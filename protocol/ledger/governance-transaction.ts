@@ -32,6 +32,7 @@ const bic = institutionSchema.shape.bic;
 const hexKey = institutionSchema.shape.key;
 /** Fields of an action on one seat: the current epoch, so that an old action is void, and the seat's name. */
 const seatFields = { epoch: z.int().nonnegative(), seat: memberSchema.shape.id };
+const learnerFields = { seat: seatFields.seat, learner: memberSchema.shape.id };
 const currency = accountSchema.shape.currency;
 const amount = accountSchema.shape.debitCap;
 const account = { institution: bic, currency };
@@ -104,16 +105,8 @@ export const actionSchema = z.discriminatedUnion("kind", [
   z.strictObject({
     kind: z.literal("change-learners"),
     epoch: seatFields.epoch,
-    admit: z
-      .array(
-        z.strictObject({
-          seat: seatFields.seat,
-          learner: memberSchema.shape.id,
-          peerKey: memberSchema.shape.peerKey,
-        }),
-      )
-      .max(maxLearners),
-    dismiss: z.array(z.strictObject({ seat: seatFields.seat, learner: memberSchema.shape.id })).max(maxLearners),
+    admit: z.array(z.strictObject({ ...learnerFields, peerKey: memberSchema.shape.peerKey })).max(maxLearners),
+    dismiss: z.array(z.strictObject(learnerFields)).max(maxLearners),
   }),
   z.strictObject({ kind: z.literal("set-learners"), learners: z.array(learnerSchema).max(maxLearners) }),
   z.strictObject({
@@ -287,10 +280,8 @@ export function signAlso(transaction: Uint8Array, signers: readonly Signer[]): U
   const { signatures } = parsed.value;
   const unsigned = transaction.subarray(0, transaction.length - 2 - signatureBytes * signatures.length);
   const others = signatures.filter(({ key }) => signers.every((signer) => signer.key !== key));
-  return withSignatures(unsigned, [
-    ...others.map(({ key, signature }) => ({ key, sign: () => signature })),
-    ...signers,
-  ]);
+  const kept = others.map(({ key, signature }) => ({ key, sign: () => signature }));
+  return withSignatures(unsigned, [...kept, ...signers]);
 }
 
 /** Memoized, because the pool, block validation and execution all parse the same transaction. */

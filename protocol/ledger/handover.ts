@@ -34,7 +34,7 @@ export interface TrustAnchor {
 
 export type Refused = { readonly kind: "refused"; readonly reason: string };
 
-const refuse = (reason: string): Refused => ({ kind: "refused", reason });
+export const refuse = (reason: string): Refused => ({ kind: "refused", reason });
 
 /** Returns the anchor with the set of epoch 0 from genesis. */
 export function genesisAnchor(
@@ -165,7 +165,7 @@ export function verifyHandover(
   if (!anchor.provesPossession)
     return refuse(`it is of epoch ${header.epoch}, the trust anchor of epoch ${trusted.epoch} alone`);
   if (!setIsUnderRoot(handover)) return refuse("the validator set is not under the header's root");
-  const set = parseValidatorSet(parseCanonicalJson(handover.set));
+  const set = parseHandoverSet(handover);
   if (!set || set.epoch !== header.epoch || set.faultModel !== trusted.faultModel)
     return refuse("the validator set is not that of the header's epoch");
 

@@ -64,33 +64,33 @@ describe("executed keys of a peer", () => {
     const { history, exported } = runSampleChain();
     const shuffled = exported.toReversed();
     for (const keysInMemory of [24, 25, 40, 100, 1_000]) {
-      expect(await checkKeys({ history, above: 0, scan: parts(shuffled), keysInMemory })).toEqual({
-        kind: "certified",
+      const result = await checkKeys({ history, above: 0, scan: parts(shuffled), keysInMemory });
+      expect(result).toEqual({ kind: "certified",
       });
     }
-    expect(await checkKeys({ history, above: 0, scan: parts(shuffled), keysInMemory: 10 })).toMatchObject({
-      kind: "wrong",
+    const result = await checkKeys({ history, above: 0, scan: parts(shuffled), keysInMemory: 10 });
+    expect(result).toMatchObject({ kind: "wrong",
     });
   });
 
   test("are wrong with any one left out, added, doubled, moved to another block or changed in any byte", async () => {
     const { history, exported } = runSampleChain();
-    const refused = async (keys: readonly Uint8Array[], what: string) =>
+    const expectWrong = async (keys: readonly Uint8Array[], what: string) =>
       expect((await checkKeys({ history, above: 0, scan: parts(keys) })).kind, what).toBe("wrong");
     for (const [i, key] of exported.entries()) {
       const others = exported.toSpliced(i, 1);
-      await refused(others, `without ${i}`);
-      await refused([...exported, key], `twice ${i}`);
+      await expectWrong(others, `without ${i}`);
+      await expectWrong([...exported, key], `twice ${i}`);
       // Only bytes up to the height are flipped, because a position only gives the order.
       for (let byte = i % 3; byte < 24; byte += 3) {
         const flipped = key.slice();
         flipped[byte] = (flipped[byte] ?? 0) ^ (1 << (i % 8));
-        await refused([...others, flipped], `byte ${byte} of ${i}`);
+        await expectWrong([...others, flipped], `byte ${byte} of ${i}`);
       }
     }
     const beyond = (exported[0] ?? new Uint8Array(0)).slice();
     beyond[20] = 200;
-    await refused([...exported, beyond], "of no block");
+    await expectWrong([...exported, beyond], "of no block");
   });
 
   test("are compared era by era once the oldest eras are forgotten", async () => {

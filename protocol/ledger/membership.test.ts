@@ -1,6 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { CoverageChange, RegionCertificate } from "../consensus/types.ts";
-import { epoch, zeroDigest } from "../consensus/types.ts";
+import { type CoverageChange, type RegionCertificate, epoch, zeroDigest } from "../consensus/types.ts";
 import { minBeaconViews } from "./beacon.ts";
 import type { GenesisDocument } from "./genesis.ts";
 import {
@@ -12,9 +11,8 @@ import {
   ownerKey,
 } from "./governance-transaction.ts";
 import { movedPower } from "./membership.ts";
-import { type TestChain, testChain } from "./testing/chain.ts";
+import { signAction, acceptingCrypto, type TestChain, testChain } from "./testing/chain.ts";
 
-const governor = { key: 0, sign: () => new Uint8Array(64) };
 type Members = Extract<ActionDocument, { kind: "set-members" }>["members"];
 
 const hex = (n: number, bytes: number) => n.toString(16).padStart(2 * bytes, "0");
@@ -38,24 +36,24 @@ const membersOf = ({ ledger }: TestChain): Members =>
 /** Executes the actions in one closing block. Returns the reasons in its receipts, "" for granted ones. */
 function executeActions(chain: TestChain, ...actions: readonly ActionDocument[]): readonly string[] {
   const { sequence } = chain.ledger.state.governance;
-  const governance = actions.map((action, i) => buildTransaction(chain.chainId, sequence + i, action, [governor]));
+  const governance = actions.map((action, i) => signAction(chain, action, sequence + i));
   const closing = governance.some((transaction) => transaction.closesEpoch);
   return chain.execute([], { governance }, { closing }).governance.map(({ reason }) => reason);
 }
 
-interface Named {
+interface SeatRef {
   readonly epoch: number;
   readonly seat: string;
 }
 type ChangeLearners = Extract<ActionDocument, { kind: "change-learners" }>;
-const learners = ({ epoch }: Pick<Named, "epoch">, change: Partial<ChangeLearners>): ChangeLearners => ({
+const learners = ({ epoch }: Pick<SeatRef, "epoch">, change: Partial<ChangeLearners>): ChangeLearners => ({
   kind: "change-learners",
   epoch,
   admit: [],
   dismiss: [],
   ...change,
 });
-const addLearner = ({ epoch, seat }: Named, n: number, learner = `next-${n}`) =>
+const addLearner = ({ epoch, seat }: SeatRef, n: number, learner = `next-${n}`) =>
   learners({ epoch }, { admit: [{ seat, learner, peerKey: hex(n, 32) }] });
 
 const rotate = (chain: TestChain, n: number, more: { readonly epoch?: number; readonly key?: number } = {}) => {
@@ -100,30 +98,30 @@ describe("a set", () => {
     const members = membersOf(chain);
     const [first] = members;
     if (!first) throw new Error("no members");
-    expect(executeActions(chain, { kind: "set-members", members: members.slice(1) })).toEqual([
+    const setMembers = (next: Members) => executeActions(chain, { kind: "set-members", members: next });
+    expect(setMembers(members.slice(1))).toEqual([
       // Three members tolerate no fault, so F = 0.
       "the change would move 1 power, above F = 0",
     ]);
-    expect(executeActions(chain, { kind: "set-members", members: members.with(0, fresh(1, "us-east")) })).toEqual([
+    expect(setMembers(members.with(0, fresh(1, "us-east")))).toEqual([
       "region eu-west would hold 0 power, settlement requires 1",
     ]);
     expect(
-      executeActions(chain, { kind: "set-members", members: [...members, { ...fresh(1), zones: ["US"] }] }),
+      setMembers([...members, { ...fresh(1), zones: ["US"] }]),
     ).toEqual(["the chain has no zone US"]);
-    expect(executeActions(chain, { kind: "set-members", members: members.with(0, { ...first, power: 2 }) })).toEqual([
+    expect(setMembers(members.with(0, { ...first, power: 2 }))).toEqual([
       "a member would hold more than F power: no member could be replaced any more",
     ]);
     expect(
-      executeActions(chain, { kind: "set-members", members: members.with(0, { ...first, peerKey: hex(5, 32) }) }),
+      setMembers(members.with(0, { ...first, peerKey: hex(5, 32) })),
     ).toEqual([`${first.id}: a key pair changes as a whole`]);
     expect(
-      executeActions(chain, { kind: "set-members", members: [...members, { ...fresh(1), id: first.id }] }),
+      setMembers([...members, { ...fresh(1), id: first.id }]),
     ).toEqual(["two members share a name or a key"]);
   });
 
   test("admits only keys whose possession is proven", () => {
-    const crypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => false };
-    const chain = testChain({}, { crypto });
+    const chain = testChain({}, { crypto: { ...acceptingCrypto, provesPossession: () => false } });
     const members = [...membersOf(chain), fresh(1)];
     expect(executeActions(chain, { kind: "set-members", members })).toEqual([
       "new-1: the proof of possession is not the key's",
@@ -168,139 +166,76 @@ test("a seat's owner cannot make the set grow without end: only the newest forme
   expect(executeActions(chain, rotate(chain, 1, { key: 1_000 }))).toEqual([""]);
 });
 
-describe("in a seat's name", () => {
-  const ownerOf = (n: number) => hex(0xa0 + n, 32);
-  const operator = hex(0xb0, 32);
-  /** A test signature is the key's last byte repeated. It is valid if that byte matches. */
-  const crypto = {
-    verifyEd25519: (key: Uint8Array, _: Uint8Array, signature: Uint8Array) => key.at(-1) === signature[0],
-    verifyBls: () => true,
-    provesPossession: () => true,
-  };
-  const signed = (key: number, by: string) => ({ key, sign: () => Buffer.alloc(64, Buffer.from(by, "hex").at(-1)) });
-  const owned = () => {
-    const members = membersOf(testChain());
-    return testChain(
-      { members: members.map((member, n) => (n < 3 ? { ...member, owner: ownerOf(n), delegate: operator } : member)) },
-      { crypto },
-    );
-  };
-  function act(chain: TestChain, action: ActionDocument, key: number, by: string): string | undefined {
-    const governance = [buildSeatTransaction(chain.chainId, action, signed(key, by))];
-    return chain.execute([], { governance }, { closing: true }).governance[0]?.reason;
-  }
-  const named = ({ ledger }: TestChain, n: number) => ({
-    epoch: ledger.state.set.epoch,
-    seat: ledger.state.set.members[n]?.id ?? "",
-  });
+const ownerOf = (n: number) => hex(0xa0 + n, 32);
+const operator = hex(0xb0, 32);
+/** A test signature is the key's last byte repeated. It is valid if that byte matches. */
+const crypto = {
+  ...acceptingCrypto,
+  verifyEd25519: (key: Uint8Array, _: Uint8Array, signature: Uint8Array) => key.at(-1) === signature[0],
+};
+const signerOf = (key: number, by: string) => ({ key, sign: () => Buffer.alloc(64, Buffer.from(by, "hex").at(-1)) });
+const createOwnedChain = () => {
+  const members = membersOf(testChain());
+  return testChain(
+    { members: members.map((member, n) => (n < 3 ? { ...member, owner: ownerOf(n), delegate: operator } : member)) },
+    { crypto },
+  );
+};
+function executeAsSeat(chain: TestChain, action: ActionDocument, key: number = delegateKey, by = operator): string | undefined {
+  const governance = [buildSeatTransaction(chain.chainId, action, signerOf(key, by))];
+  return chain.execute([], { governance }, { closing: true }).governance[0]?.reason;
+}
+const seatRef = ({ ledger }: TestChain, n: number) => ({
+  epoch: ledger.state.set.epoch,
+  seat: ledger.state.set.members[n]?.id ?? "",
+});
 
+describe("in a seat's name", () => {
   test("only its owner and the owner's delegate rotate it, and never more than F at once", () => {
-    const chain = owned();
+    const chain = createOwnedChain();
     const [first] = membersOf(chain);
-    expect(act(chain, rotate(chain, 0), ownerKey, ownerOf(0))).toBe("");
-    expect(act(chain, rotate(chain, 1), delegateKey, operator)).toBe("");
+    expect(executeAsSeat(chain, rotate(chain, 0), ownerKey, ownerOf(0))).toBe("");
+    expect(executeAsSeat(chain, rotate(chain, 1))).toBe("");
     const refused = `not a good signature for ${first?.id}`;
-    expect(act(chain, rotate(chain, 0, { key: 800 }), ownerKey, ownerOf(1))).toBe(refused);
-    expect(act(chain, rotate(chain, 0, { key: 800 }), delegateKey, ownerOf(0))).toBe(refused);
-    const { seat } = named(chain, 3);
-    expect(act(chain, rotate(chain, 3), ownerKey, ownerOf(0))).toBe(`not a good signature for ${seat}`);
+    expect(executeAsSeat(chain, rotate(chain, 0, { key: 800 }), ownerKey, ownerOf(1))).toBe(refused);
+    expect(executeAsSeat(chain, rotate(chain, 0, { key: 800 }), delegateKey, ownerOf(0))).toBe(refused);
+    const { seat } = seatRef(chain, 3);
+    expect(executeAsSeat(chain, rotate(chain, 3), ownerKey, ownerOf(0))).toBe(`not a good signature for ${seat}`);
     const two = [0, 1].map((n) =>
-      buildSeatTransaction(chain.chainId, rotate(chain, n, { key: 810 + n }), signed(ownerKey, ownerOf(n))),
+      buildSeatTransaction(chain.chainId, rotate(chain, n, { key: 810 + n }), signerOf(ownerKey, ownerOf(n))),
     );
     const reasons = chain.execute([], { governance: two }, { closing: true }).governance.map(({ reason }) => reason);
     expect(reasons).toEqual(["", "the change would move 2 power, above F = 1"]);
   });
 
   test("the owner names and revokes the delegate", () => {
-    const chain = owned();
+    const chain = createOwnedChain();
     const delegate = (by: string, key: number, more: { delegate?: string }) =>
-      act(chain, { kind: "delegate-seat", ...named(chain, 0), ...more }, key, by);
-    const { seat } = named(chain, 0);
+      executeAsSeat(chain, { kind: "delegate-seat", ...seatRef(chain, 0), ...more }, key, by);
+    const { seat } = seatRef(chain, 0);
     expect(delegate(operator, delegateKey, { delegate: ownerOf(2) })).toBe(`not a good signature for ${seat}`);
     expect(delegate(ownerOf(0), ownerKey, {})).toBe("");
-    expect(act(chain, rotate(chain, 0), delegateKey, operator)).toBe(`not a good signature for ${seat}`);
+    expect(executeAsSeat(chain, rotate(chain, 0))).toBe(`not a good signature for ${seat}`);
     expect(delegate(ownerOf(0), ownerKey, { delegate: operator })).toBe("");
-    expect(act(chain, rotate(chain, 0), delegateKey, operator)).toBe("");
+    expect(executeAsSeat(chain, rotate(chain, 0))).toBe("");
     const old = { kind: "delegate-seat", epoch: 0, seat } as const;
-    expect(act(chain, old, ownerKey, ownerOf(0))).toContain("it is for epoch 0");
-  });
-
-  test("it has at most two learners, and one that takes the seat is no longer a learner", () => {
-    const chain = owned();
-    const add = (n: number) => act(chain, addLearner(named(chain, 0), n), delegateKey, operator);
-    const { seat } = named(chain, 0);
-    expect([add(700), add(701), add(702)]).toEqual(["", "", `${seat} would have more than 2 learners`]);
-    expect(act(chain, rotate(chain, 0), delegateKey, operator)).toBe("");
-    expect(chain.ledger.state.set.learners.map(({ id }) => id)).toEqual(["next-701"]);
-    const remove = (n: number) =>
-      learners(named(chain, n), { dismiss: [{ seat: named(chain, n).seat, learner: "next-701" }] });
-    expect(act(chain, remove(1), delegateKey, operator)).toContain("has no learner next-701");
-    expect(act(chain, remove(0), delegateKey, operator)).toBe("");
-    expect(act(chain, addLearner(named(chain, 0), 702, seat), delegateKey, operator)).toBe(
-      "two of the swarm share a name or a key",
-    );
-  });
-
-  test("learner changes for several seats are atomic", () => {
-    const chain = owned();
-    const [first, second, foreign] = [0, 1, 3].map((n) => named(chain, n).seat);
-    const come = (seat = "", n: number) => ({ seat, learner: `next-${n}`, peerKey: hex(n, 32) });
-    const ids = () => chain.ledger.state.set.learners.map(({ id }) => id);
-    const both = () => learners(named(chain, 0), { admit: [come(first, 700), come(second, 701)] });
-    expect(act(chain, both(), ownerKey, ownerOf(0))).toBe(`not a good signature for ${second}`);
-    const withForeign = learners(named(chain, 0), { admit: [come(first, 700), come(foreign, 701)] });
-    expect(act(chain, withForeign, delegateKey, operator)).toBe(`not a good signature for ${foreign}`);
-    const twice = learners(named(chain, 0), { admit: [come(first, 700), come(second, 700)] });
-    expect(act(chain, twice, delegateKey, operator)).toBe("two of the swarm share a name or a key");
-    expect(ids()).toEqual([]);
-    expect(act(chain, both(), delegateKey, operator)).toBe("");
-    expect(ids()).toEqual(["next-700", "next-701"]);
-    const swap = learners(named(chain, 0), {
-      admit: [come(first, 702)],
-      dismiss: [
-        { seat: first ?? "", learner: "next-700" },
-        { seat: second ?? "", learner: "next-701" },
-      ],
-    });
-    expect(act(chain, swap, delegateKey, operator)).toBe("");
-    expect(ids()).toEqual(["next-702"]);
-    expect(act(chain, learners(named(chain, 0), {}), delegateKey, operator)).toBe(
-      "change-learners is the governance set's to ask for",
-    );
-  });
-
-  test("the previous holder stays as a learner if the rotation says so", () => {
-    const chain = owned();
-    const before = chain.ledger.state.set.members[0];
-    const keep = (keepAs: string) => ({ ...rotate(chain, 0), keepAs });
-    expect(act(chain, keep(named(chain, 1).seat), delegateKey, operator)).toBe(
-      "two of the swarm share a name or a key",
-    );
-    expect(act(chain, keep("former"), delegateKey, operator)).toBe("");
-    expect(chain.ledger.state.set.learners).toEqual([
-      { id: "former", peerKey: before?.peerKey, seat: named(chain, 0).seat },
-    ]);
-    // After the way back the key is the seat's again and no longer a learner's.
-    const keys = { blsKey: before?.blsKey ?? "", peerKey: before?.peerKey ?? "" };
-    const back = { ...rotate(chain, 0), ...keys, proofOfPossession: hex(1, 96) };
-    expect(act(chain, back, delegateKey, operator)).toBe("");
-    expect(chain.ledger.state.set.learners).toEqual([]);
+    expect(executeAsSeat(chain, old, ownerKey, ownerOf(0))).toContain("it is for epoch 0");
   });
 
   test("no other action is permitted", () => {
-    const chain = owned();
+    const chain = createOwnedChain();
     const [first] = chain.ledger.state.institutions;
-    const reason = act(chain, { kind: "suspend-institution", bic: first?.bic ?? "" }, ownerKey, ownerOf(0));
+    const reason = executeAsSeat(chain, { kind: "suspend-institution", bic: first?.bic ?? "" }, ownerKey, ownerOf(0));
     expect(reason).toBe("suspend-institution is the governance set's to ask for");
     expect(chain.ledger.state.governance.sequence).toBe(0);
   });
 
   test("the governance set may replace an owner, and a seat that is replaced takes its owner along", () => {
-    const chain = owned();
+    const chain = createOwnedChain();
     const members = membersOf(chain).map((member, n) => (n === 0 ? { ...member, owner: ownerOf(5) } : member));
     const { sequence } = chain.ledger.state.governance;
     const transaction = buildTransaction(chain.chainId, sequence, { kind: "set-members", members }, [
-      signed(0, chain.ledger.state.governance.keys[0] ?? ""),
+      signerOf(0, chain.ledger.state.governance.keys[0] ?? ""),
     ]);
     chain.execute([], { governance: [transaction] }, { closing: true });
     const { owners, members: seats } = chain.ledger.state.set;
@@ -308,16 +243,80 @@ describe("in a seat's name", () => {
   });
 });
 
+describe("a seat's learners", () => {
+  test("it has at most two learners, and one that takes the seat is no longer a learner", () => {
+    const chain = createOwnedChain();
+    const add = (n: number) => executeAsSeat(chain, addLearner(seatRef(chain, 0), n));
+    const { seat } = seatRef(chain, 0);
+    expect([add(700), add(701), add(702)]).toEqual(["", "", `${seat} would have more than 2 learners`]);
+    expect(executeAsSeat(chain, rotate(chain, 0))).toBe("");
+    expect(chain.ledger.state.set.learners.map(({ id }) => id)).toEqual(["next-701"]);
+    const remove = (n: number) =>
+      learners(seatRef(chain, n), { dismiss: [{ seat: seatRef(chain, n).seat, learner: "next-701" }] });
+    expect(executeAsSeat(chain, remove(1))).toContain("has no learner next-701");
+    expect(executeAsSeat(chain, remove(0))).toBe("");
+    expect(executeAsSeat(chain, addLearner(seatRef(chain, 0), 702, seat))).toBe(
+      "two of the swarm share a name or a key",
+    );
+  });
+
+  test("learner changes for several seats are atomic", () => {
+    const chain = createOwnedChain();
+    const [first, second, foreign] = [0, 1, 3].map((n) => seatRef(chain, n).seat);
+    const admission = (seat = "", n: number) => ({ seat, learner: `next-${n}`, peerKey: hex(n, 32) });
+    const ids = () => chain.ledger.state.set.learners.map(({ id }) => id);
+    const both = () => learners(seatRef(chain, 0), { admit: [admission(first, 700), admission(second, 701)] });
+    expect(executeAsSeat(chain, both(), ownerKey, ownerOf(0))).toBe(`not a good signature for ${second}`);
+    const withForeign = learners(seatRef(chain, 0), { admit: [admission(first, 700), admission(foreign, 701)] });
+    expect(executeAsSeat(chain, withForeign)).toBe(`not a good signature for ${foreign}`);
+    const twice = learners(seatRef(chain, 0), { admit: [admission(first, 700), admission(second, 700)] });
+    expect(executeAsSeat(chain, twice)).toBe("two of the swarm share a name or a key");
+    expect(ids()).toEqual([]);
+    expect(executeAsSeat(chain, both())).toBe("");
+    expect(ids()).toEqual(["next-700", "next-701"]);
+    const swap = learners(seatRef(chain, 0), {
+      admit: [admission(first, 702)],
+      dismiss: [
+        { seat: first ?? "", learner: "next-700" },
+        { seat: second ?? "", learner: "next-701" },
+      ],
+    });
+    expect(executeAsSeat(chain, swap)).toBe("");
+    expect(ids()).toEqual(["next-702"]);
+    expect(executeAsSeat(chain, learners(seatRef(chain, 0), {}))).toBe(
+      "change-learners is the governance set's to ask for",
+    );
+  });
+
+  test("the previous holder stays as a learner if the rotation says so", () => {
+    const chain = createOwnedChain();
+    const before = chain.ledger.state.set.members[0];
+    const keep = (keepAs: string) => ({ ...rotate(chain, 0), keepAs });
+    expect(executeAsSeat(chain, keep(seatRef(chain, 1).seat))).toBe(
+      "two of the swarm share a name or a key",
+    );
+    expect(executeAsSeat(chain, keep("former"))).toBe("");
+    expect(chain.ledger.state.set.learners).toEqual([
+      { id: "former", peerKey: before?.peerKey, seat: seatRef(chain, 0).seat },
+    ]);
+    // After the way back the key is the seat's again and no longer a learner's.
+    const keys = { blsKey: before?.blsKey ?? "", peerKey: before?.peerKey ?? "" };
+    const back = { ...rotate(chain, 0), ...keys, proofOfPossession: hex(1, 96) };
+    expect(executeAsSeat(chain, back)).toBe("");
+    expect(chain.ledger.state.set.learners).toEqual([]);
+  });
+});
+
 describe("what governance may not do", () => {
   test("bring more money into a currency than its sum can hold exactly", () => {
     const chain = testChain();
-    const most = Number.MAX_SAFE_INTEGER - 400_000_000;
+    const max = Number.MAX_SAFE_INTEGER - 400_000_000;
     const fund = (institution: string, amount: number) =>
       ({ kind: "fund", institution, currency: "EUR", amount }) as const;
-    expect(executeActions(chain, fund("QSWADEFFXXX", most))).toEqual([""]);
+    expect(executeActions(chain, fund("QSWADEFFXXX", max))).toEqual([""]);
     expect(executeActions(chain, fund("QSWBUS33XXX", 1))).toEqual(["the money in this currency would not fit"]);
     expect(
-      executeActions(chain, { kind: "withdraw", institution: "QSWADEFFXXX", currency: "EUR", amount: most }),
+      executeActions(chain, { kind: "withdraw", institution: "QSWADEFFXXX", currency: "EUR", amount: max }),
     ).toEqual([""]);
     expect(executeActions(chain, fund("QSWBUS33XXX", 1))).toEqual([""]);
     const account = { institution: "QSWADEFFXXX", currency: "CHF", openingBalance: Number.MAX_SAFE_INTEGER };
@@ -343,7 +342,7 @@ describe("what governance may not do", () => {
 
   test("close an epoch from a block that does not say so", () => {
     const chain = testChain();
-    const transaction = buildTransaction(chain.chainId, 0, { kind: "set-parameters", parameters: {} }, [governor]);
+    const transaction = signAction(chain, { kind: "set-parameters", parameters: {} });
     expect(chain.execute([], { governance: [transaction] }).governance[0]?.reason).toBe(
       "only a block that closes its epoch may carry it",
     );

@@ -1,7 +1,6 @@
 /** Changes the validator set: at most F power moves, required regions keep their power, no key is used twice. */
 import { hexToBytes } from "@noble/hashes/utils.js";
-import type { Member } from "../consensus/types.ts";
-import { power } from "../consensus/types.ts";
+import { type Member, power } from "../consensus/types.ts";
 import { computeThresholds, isRotatable } from "../consensus/voting-power.ts";
 import { type ChainState, type Learner, memberOf, ownersOf, type ValidatorSet } from "./chain-state.ts";
 import { maxLearners, maxLearnersOfSeat } from "./genesis.ts";
@@ -109,10 +108,8 @@ export function rotateSeat(
     : granted;
 }
 
-type OfSeat<Kind> = Extract<Action, { kind: Kind }>;
-
 /** Names the delegate that may act for the seat beside its owner. */
-export function delegateSeat(state: ChainState, action: OfSeat<"delegate-seat">): ActionResult {
+export function delegateSeat(state: ChainState, action: Extract<Action, { kind: "delegate-seat" }>): ActionResult {
   const { set } = state;
   const stale = checkSeatAndEpoch(set, action);
   if (stale !== "") return refuse(stale);

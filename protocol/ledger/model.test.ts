@@ -27,7 +27,7 @@ function createModel() {
   const balances = Array.from({ length: 8 }, () => 100_000_000);
   const spent = Array.from({ length: 8 }, () => ({ day: -1, total: 0 }));
   const keys = new Set<string>();
-  const judge = (institution: number, day: number, p: Required<PaymentFields>): string => {
+  const validate = (institution: number, day: number, p: Required<PaymentFields>): string => {
     if (p.debtor >= 8) return "unknown-debtor";
     if (p.creditor >= 8) return "unknown-creditor";
     if (Math.floor(p.debtor / 2) !== institution) return "not-the-owner";
@@ -49,7 +49,7 @@ function createModel() {
   };
   const each = (institution: number, day: number, payments: readonly Required<PaymentFields>[]) =>
     payments.map((p) => {
-      const verdict = judge(institution, day, p);
+      const verdict = validate(institution, day, p);
       if (verdict !== "settled") return verdict;
       const key = `${institution} ${p.id}`;
       if (keys.has(key)) return "duplicate-payment";
@@ -66,12 +66,8 @@ function createModel() {
       const names = each(institution, day, payments);
       const failed = names.findIndex((name) => name !== "settled");
       if (failed < 0) return names;
-      before.balances.forEach((balance, i) => {
-        balances[i] = balance;
-      });
-      before.spent.forEach((was, i) => {
-        spent[i] = was;
-      });
+      Object.assign(balances, before.balances);
+      Object.assign(spent, before.spent);
       keys.clear();
       for (const key of before.keys) keys.add(key);
       // The ledger checks for duplicates before it validates a payment, so the first failure may have another name
@@ -121,7 +117,7 @@ test("random messages end as the plain model says, money is conserved, and a sec
             if (names.includes("settled")) executedIds.add(name);
             else rejected.add(m.bytes);
           }
-          expect([...chain.ledger.accounts.balance.subarray(0, 8)]).toEqual(model.balances);
+          expect([...chain.ledger.accounts.columns.balance.subarray(0, 8)]).toEqual(model.balances);
         }
       }
     }),

@@ -51,15 +51,8 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
   const { height, time } = header;
   const { institutions, zones, expiryWindow } = state;
   const chainId = hexToBytes(state.chainId);
-  const common = {
-    accounts,
-    keys,
-    day: dayOf(time),
-    height,
-    time,
-    expiryWindow,
-    ...getInstitutionTables(institutions),
-  };
+  const tables = getInstitutionTables(institutions);
+  const common = { accounts, keys, day: dayOf(time), height, time, expiryWindow, ...tables };
   const sources: ReceiptSource[] = [];
   const outcomes: MessageOutcome[] = [];
   let nextPosition = 0;
@@ -109,7 +102,7 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
     else yield* rules.transferEntries({ ...common, credited }, message, hashes, nextPosition, codes);
     // A bundle with only repeated entries gets no second receipts, like any message that was executed before.
     if (codes.every((code) => code === receiptCode("repeated-message"))) return;
-    const institutionOf = (account: number) => accounts.institution[account] as number;
+    const institutionOf = (account: number) => accounts.columns.institution[account] as number;
     recordOutcome(message, messageHash, codes, credited, encodeEntryOutcomes(message, hashes, codes, institutionOf));
   }
 
@@ -127,15 +120,8 @@ export function openPayments({ header, rules, state, accounts, keys }: PaymentsO
     sources.push(receiptSource(message, messageHash, codes));
     const creditors: number[] = [];
     for (let i = 0; i < credited.length; i++) if (credited[i] === 1) creditors.push(i);
-    const outcome = {
-      institution,
-      messageKey: messageIdOf(message.header, messageHash).slice(),
-      messageHash,
-      payments: count,
-      settled,
-      codes,
-      creditors,
-    };
+    const messageKey = messageIdOf(message.header, messageHash).slice();
+    const outcome = { institution, messageKey, messageHash, payments: count, settled, codes, creditors };
     outcomes.push(entries ? { ...outcome, entries } : outcome);
   }
 

@@ -152,7 +152,7 @@ export function decodeProof(bytes: Uint8Array): Decoded<Proof> {
   const handovers: Handover[] = [];
   for (let i = 0; i < Math.min(count, maxHandovers) && !input.failed; i++) {
     const handover = readHandover(input);
-    if (!handover) return refused("proof: a handover is invalid layout");
+    if (!handover) return refused("proof: a handover has an invalid layout");
     handovers.push(handover);
   }
   if (input.failed || input.remaining > 0 || !coverage || !own) return refused("proof: invalid layout");

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { blockHash, decodeHeader, encodeHeader, headerLength } from "../codec/block.ts";
 import { decodeCertificate, encodeCertificate } from "../codec/certificate.ts";
 import type { Certificate, EpochConfig, Header } from "../consensus/types.ts";
-import { finalizes, type Refused, type TrustAnchor, verifyHandover } from "./handover.ts";
+import { refuse, finalizes, type Refused, type TrustAnchor, verifyHandover } from "./handover.ts";
 import { decodeHandover, maxHandovers } from "./proof-codec.ts";
 
 export interface FinalityProof {
@@ -42,8 +42,6 @@ export interface Finality extends FinalityProof {
   readonly config: EpochConfig;
 }
 
-const refuse = (reason: string): Refused => ({ kind: "refused", reason });
-
 /** Verifies that every header of the document is final. Otherwise returns the reason. `anchor`: genesis. */
 export function verifyFinality(document: unknown, anchor: TrustAnchor): Finality | Refused {
   const parsed = finalitySchema.safeParse(document);
@@ -67,7 +65,7 @@ export function verifyFinality(document: unknown, anchor: TrustAnchor): Finality
   let config = anchor.config;
   for (const bytes of handovers) {
     const handover = decodeHandover(bytes);
-    if (!handover) return refuse("a handover is invalid layout");
+    if (!handover) return refuse("a handover has an invalid layout");
     const trusted = verifyHandover(anchor, config, handover);
     if (trusted.kind === "refused") return trusted;
     ({ config } = trusted);

@@ -13,7 +13,7 @@ import type { Certificate, CoverageState, Digest, EpochConfig, Header } from "..
 import { initialChainState, type ValidatorSet } from "./chain-state.ts";
 import { type Genesis, genesisSchema, parseCanonicalJson } from "./genesis.ts";
 import type { Governance } from "./governance-transaction.ts";
-import {
+import { refuse,
   finalizes,
   genesisAnchor,
   parseHandoverSet,
@@ -32,7 +32,7 @@ import {
   type ReceiptSource,
   receiptLeaves,
 } from "./receipt-tree.ts";
-import { componentPathLength, coverageLeaf, decodeCoverage, provesComponent } from "./state-root.ts";
+import { type Component, componentPathLength, coverageLeaf, decodeCoverage, provesComponent } from "./state-root.ts";
 
 /** Components of the state, with their paths to its root. */
 export interface CertifiedComponents {
@@ -53,8 +53,6 @@ export interface TrustedSet {
 /** Checks signatures. `verifyCertificate` is called with unverified sets, and must not throw. */
 export type ReportCrypto = Required<Pick<TrustAnchor, "verifyCertificate" | "provesPossession">>;
 
-const refuse = (reason: string): Refused => ({ kind: "refused", reason });
-
 /** Returns the set that genesis names, which the reader trusts without proof. */
 export function genesisSet(genesis: Genesis, chainId: Digest, crypto: ReportCrypto): TrustedSet {
   return { config: genesisAnchor(genesis, chainId, crypto).config, set: initialChainState(genesis, chainId).set };
@@ -69,7 +67,7 @@ export type TrustUpdate =
 /** Passes trust to the set of a handover. Refused, with the reason, if it does not follow from the trusted one. */
 export function advanceTrust({ config }: TrustedSet, bytes: Uint8Array, crypto: ReportCrypto): TrustUpdate {
   const handover = decodeHandover(bytes);
-  if (!handover || !bytesEqual(encodeHandover(handover), bytes)) return refuse("the handover is invalid layout");
+  if (!handover || !bytesEqual(encodeHandover(handover), bytes)) return refuse("the handover has an invalid layout");
   if (handover.header.epoch <= config.epoch) return { kind: "passed" };
   const result = verifyHandover({ ...crypto, config }, config, handover);
   if (result.kind === "refused") return result;
@@ -118,7 +116,7 @@ export function provenCoverage(
 
 function isUnderRoot(
   { root }: Header,
-  component: "governance" | "coverage" | "history",
+  component: Component,
   leaf: Uint8Array,
   path: Uint8Array,
 ): boolean {

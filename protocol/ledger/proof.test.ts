@@ -1,3 +1,4 @@
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
 import { sealBlock } from "../codec/block.ts";
@@ -7,7 +8,6 @@ import { type BlsSigner, blsSigner, memberKeys, verifyPossession } from "../cryp
 import { assembleCertificate, verifyCertificate } from "../crypto/certificates.ts";
 import { sha256 } from "../crypto/hash.ts";
 import type { GenesisDocument } from "./genesis.ts";
-import { buildTransaction } from "./governance-transaction.ts";
 import { parseHandoverSet, selectHandoverPath } from "./handover.ts";
 import {
   buildProof,
@@ -20,7 +20,7 @@ import {
 } from "./proof.ts";
 import { decodeHandover, encodeHandover, maxHandovers } from "./proof-codec.ts";
 import { type ReceiptSource, receiptSource } from "./receipt-tree.ts";
-import {
+import { signAction,
   batchOf,
   bundle,
   delegating,
@@ -157,16 +157,9 @@ describe("a settled payment's proof", () => {
   test("is verified offline from genesis, for every payment of the block", () => {
     const block = executePayments();
     const anchor = anchorOf(block.chain);
-    for (const [position, amount] of [
-      [0, 100],
-      [1, 100],
-      [2, 1],
-      [41, 40],
-      [43, 42],
-      [71, 70],
-      [72, 100],
-    ] as const) {
-      const verdict = verifyProof(provenOf(block, position), anchor);
+    const amountByPosition = { 0: 100, 1: 100, 2: 1, 41: 40, 43: 42, 71: 70, 72: 100 };
+    for (const [position, amount] of Object.entries(amountByPosition)) {
+      const verdict = verifyProof(provenOf(block, Number(position)), anchor);
       expect(verdict).toMatchObject({ kind: "settled", institution: 0, height: 1, payment: { amount } });
       expect(verdict.kind === "settled" && verdict.time).toBe(block.chain.blocks[0]?.header.time);
     }
@@ -191,11 +184,10 @@ describe("a settled payment's proof", () => {
 
   test("does not verify when a rejected payment is put in a settled one's place", () => {
     const block = executePayments();
-    const decoded = decodeProof(provenOf(block, 41));
-    if (decoded.kind === "refused") throw new Error(decoded.error.reason);
+    const decoded = unwrap(decodeProof(provenOf(block, 41)));
     const [, second] = block.messages;
     const record = second?.records.slice(64 * 40, 64 * 41) ?? new Uint8Array(64);
-    const forged = encodeProof({ ...decoded.value, record, position: 42 });
+    const forged = encodeProof({ ...decoded, record, position: 42 });
     expect(verifyProof(forged, anchorOf(block.chain))).toMatchObject({ kind: "refused" });
   });
 
@@ -235,10 +227,7 @@ describe("a settled payment's proof", () => {
     const { config } = anchorOf(block.chain);
     const state = { coverage: { modeSeq: 1, degraded: ["eu-north"] }, zones: ["EU"] };
     const seats = [0, 1, 2].map(seatIndex);
-    expect([satisfiesCoverage(config, state, 0, seats), satisfiesCoverage(config, state, 1, seats)]).toEqual([
-      true,
-      false,
-    ]);
+    expect([0, 1].map((zone) => satisfiesCoverage(config, state, zone, seats))).toEqual([true, false]);
   });
 
   test("serves older payments too: any later root leads to them", () => {
@@ -248,22 +237,24 @@ describe("a settled payment's proof", () => {
   });
 });
 
+/** Replaces a member by a fresh one and closes the epoch. */
+function replaceMember(chain: TestChain, index: number, name: string): void {
+  const { members } = chain.ledger.epochConfig;
+  const region = members[index]?.region ?? "";
+  const next = members.map((each, i) =>
+    i === index ? member(name, region) : { ...each, zones: [...each.zones], proofOfPossession: "00".repeat(96) },
+  );
+  const transaction = signAction(chain, { kind: "set-members", members: next });
+  const { governance } = chain.execute([], { governance: [transaction] }, { closing: true });
+  expect(governance).toMatchObject([{ granted: true, reason: "" }]);
+}
+
+function buildHandover(chain: TestChain): Handover {
+  const { set, setPath } = chain.ledger.stateProof(1, chain.ledger.executed.height)!;
+  return { set, setPath, ...finalizeRoot(chain) };
+}
+
 describe("trust passes to later sets", () => {
-  const governor = { key: 0, sign: () => new Uint8Array(64) };
-
-  /** Replaces a member by a fresh one and closes the epoch. */
-  function replaceMember(chain: TestChain, index: number, name: string): void {
-    const { members } = chain.ledger.epochConfig;
-    const region = members[index]?.region ?? "";
-    const next = members.map((each, i) =>
-      i === index ? member(name, region) : { ...each, zones: [...each.zones], proofOfPossession: "00".repeat(96) },
-    );
-    const { sequence } = chain.ledger.state.governance;
-    const transaction = buildTransaction(chain.chainId, sequence, { kind: "set-members", members: next }, [governor]);
-    const { governance } = chain.execute([], { governance: [transaction] }, { closing: true });
-    expect(governance).toMatchObject([{ granted: true, reason: "" }]);
-  }
-
   test("a payment of a later epoch is proven from genesis while more than F of its members still sign", () => {
     const block = executePayments();
     replaceMember(block.chain, 0, "new-0");
@@ -279,9 +270,7 @@ describe("trust passes to later sets", () => {
     const block = executePayments();
     replaceMember(block.chain, 0, "new-0");
     replaceMember(block.chain, 1, "new-1");
-    const then = block.chain.ledger.stateProof(1, block.chain.ledger.executed.height);
-    if (!then) throw new Error("no state");
-    const handover: Handover = { set: then.set, setPath: then.setPath, ...finalizeRoot(block.chain) };
+    const handover = buildHandover(block.chain);
     replaceMember(block.chain, 2, "new-2");
     const anchor = anchorOf(block.chain);
     expect(verifyProof(provenOf(block, 41), anchor)).toMatchObject({
@@ -302,41 +291,31 @@ describe("trust passes to later sets", () => {
     const kept: Handover[] = [];
     for (let i = 0; i < 40; i++) {
       replaceMember(chain, i % 4, `member-${i}`);
-      const state = chain.ledger.stateProof(1, chain.ledger.executed.height);
-      if (!state) throw new Error("no state");
-      kept.push({ set: state.set, setPath: state.setPath, ...finalizeRoot(chain) });
+      kept.push(buildHandover(chain));
     }
     const last = kept.pop();
-    let looked = 0;
+    let probes = 0;
     const known = kept.map((each) => () => {
-      looked += 1;
+      probes += 1;
       return each;
     });
-    const way = last && selectHandoverPath(anchorOf(chain).config, known, last);
+    const path = last && selectHandoverPath(anchorOf(chain).config, known, last);
     // Two epochs replace two of the four members, so every second handover is needed.
-    expect(way?.map(({ header }) => header.epoch)).toEqual(Array.from({ length: 19 }, (_, i) => 2 * i + 2));
-    expect(looked).toBeLessThan(20 * Math.log2(40) + 20);
-    expect(verifyProof(provenOf(block, 41, { handovers: way ?? [] }), anchorOf(chain))).toMatchObject({
-      kind: "settled",
-    });
+    expect(path?.map(({ header }) => header.epoch)).toEqual(Array.from({ length: 19 }, (_, i) => 2 * i + 2));
+    expect(probes).toBeLessThan(20 * Math.log2(40) + 20);
+    expect(verifyProof(provenOf(block, 41, { handovers: path ?? [] }), anchorOf(chain)).kind).toBe("settled");
   });
 
   test("the fewest handovers that lead from the verifier's set are selected; none if there is no path", () => {
     const block = executePayments();
     const { chain } = block;
     const kept: Handover[] = [];
-    const handover = (): Handover => {
-      const state = chain.ledger.stateProof(1, chain.ledger.executed.height);
-      if (!state) throw new Error("no state");
-      const { set, setPath } = state;
-      return { set, setPath, ...finalizeRoot(chain) };
-    };
     for (let i = 0; i < 4; i++) {
       replaceMember(chain, i, `next-${i}`);
-      kept.push(handover());
+      kept.push(buildHandover(chain));
     }
-    const last = handover();
-    const epochsOf = (way: readonly Handover[] | undefined) => way?.map(({ header }) => header.epoch);
+    const last = buildHandover(chain);
+    const epochsOf = (path: readonly Handover[] | undefined) => path?.map(({ header }) => header.epoch);
     const genesis = { ...anchorOf(chain).config };
     const known = kept.map((each) => () => each);
     expect(epochsOf(selectHandoverPath(genesis, known, last))).toEqual([2]);
@@ -365,19 +344,18 @@ test("a set that was not asked for is checked like everything else", () => {
   const { set, setPath } = state;
   const anchor = anchorOf(block.chain);
   expect(verifyProof(encodeProof({ ...decoded.value, set, setPath }), anchor).kind).toBe("settled");
-  const strange = set.slice();
-  strange[10] = (strange[10] ?? 0) ^ 1;
-  expect(verifyProof(encodeProof({ ...decoded.value, set: strange, setPath }), anchor)).toMatchObject({
+  const tampered = set.slice();
+  tampered[10] = (tampered[10] ?? 0) ^ 1;
+  expect(verifyProof(encodeProof({ ...decoded.value, set: tampered, setPath }), anchor)).toMatchObject({
     reason: "the validator set is not under the header's root",
   });
   expect(hexToBytes(decoded.value.header.root)).toHaveLength(32);
 });
 
 test("a proof may have all its handovers when each set remembers many former keys", () => {
-  const decoded = decodeProof(provenOf(executePayments(), 0));
-  if (decoded.kind === "refused") throw new Error(decoded.error.reason);
-  const { header, finalization } = decoded.value;
+  const decoded = unwrap(decodeProof(provenOf(executePayments(), 0)));
+  const { header, finalization } = decoded;
   const handover: Handover = { set: new Uint8Array(42_000), setPath: new Uint8Array(96), header, finalization };
   const handovers = new Array<Handover>(maxHandovers).fill(handover);
-  expect(decodeProof(encodeProof({ ...decoded.value, handovers })).kind).toBe("ok");
+  expect(decodeProof(encodeProof({ ...decoded, handovers })).kind).toBe("ok");
 });

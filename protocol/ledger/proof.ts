@@ -18,7 +18,7 @@ import {
 } from "../codec/payment-message.ts";
 import { coversZone, uncoveredRegions } from "../consensus/coverage.ts";
 import type { Certificate, EpochConfig, Header, SeatIndex } from "../consensus/types.ts";
-import { finalizes, type Refused, setIsUnderRoot, type TrustAnchor, verifyHandover } from "./handover.ts";
+import { refuse, finalizes, type Refused, setIsUnderRoot, type TrustAnchor, verifyHandover } from "./handover.ts";
 import { historyLeaf, historyRootOf } from "./history.ts";
 import { decodeProof, encodeProof, type Handover, type Proof, type StateProof } from "./proof-codec.ts";
 import {
@@ -30,7 +30,7 @@ import {
   receiptLeaves,
   receiptsRoot,
 } from "./receipt-tree.ts";
-import { coverageLeaf, provesComponent } from "./state-root.ts";
+import { type ProvenCoverage, coverageLeaf, provesComponent } from "./state-root.ts";
 
 export { genesisAnchor, type TrustAnchor } from "./handover.ts";
 export { decodeProof, encodeProof, type Handover, type Proof, type StateProof } from "./proof-codec.ts";
@@ -104,7 +104,7 @@ export function buildProof(source: ProofSource): Uint8Array | undefined {
  */
 export function satisfiesCoverage(
   config: EpochConfig,
-  { coverage, zones }: Pick<StateProof, "coverage" | "zones">,
+  { coverage, zones }: ProvenCoverage,
   zone: number,
   signers: readonly SeatIndex[],
 ): boolean {
@@ -113,7 +113,7 @@ export function satisfiesCoverage(
 
 function checkCoverage(
   config: EpochConfig,
-  { coverage, zones }: Pick<StateProof, "coverage" | "zones">,
+  { coverage, zones }: ProvenCoverage,
   zone: number,
   signers: readonly SeatIndex[],
 ): string | undefined {
@@ -141,8 +141,6 @@ export type ProofVerdict =
       readonly steps: readonly ProofStep[];
     }
   | Refused;
-
-const refuse = (reason: string): Refused => ({ kind: "refused", reason });
 
 /** Verifies every step of a proof. Pure: it uses no network, no clock, and no state but the anchor. */
 export function verifyProof(bytes: Uint8Array, anchor: TrustAnchor): ProofVerdict {
@@ -198,15 +196,8 @@ function checkReceipt(proof: Proof): string | undefined {
   if (proof.kind !== creditTransfer && proof.kind !== creditBundle) return "it is not a payment's";
   const index = proof.position - proof.first;
   if (index < 0 || index >= proof.payments) return "the position is not in its message";
-  if (
-    !verifyMerklePath(
-      proof.recordsRoot,
-      proof.payments,
-      recordLeaves(proof.kind, proof.record),
-      index,
-      proof.recordPath,
-    )
-  )
+  const recordLeaf = recordLeaves(proof.kind, proof.record);
+  if (!verifyMerklePath(proof.recordsRoot, proof.payments, recordLeaf, index, proof.recordPath))
     return "the record is not among its message's";
   if (proof.codes[index % 32] !== 0) return "the payment was rejected";
   const chunks = Math.ceil(proof.payments / 32);

@@ -1,18 +1,15 @@
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { expect, test } from "vitest";
 import { restoreLedger } from "./execute.ts";
 import { minActivationDelayBlocks } from "./governance-actions.ts";
-import { type ActionDocument, buildTransaction } from "./governance-transaction.ts";
-import { createMemoryKeys } from "./memory-keys.ts";
+import { type ActionDocument } from "./governance-transaction.ts";
 import { versionAt } from "./protocol.ts";
-import { batchOf, message, rulesOfTwo, type TestChain, testChain } from "./testing/chain.ts";
+import { ledgerOptionsOf, signAction, batchOf, message, rulesOfTwo, type TestChain, testChain } from "./testing/chain.ts";
 
-const testCrypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => true };
-const governor = { key: 0, sign: () => new Uint8Array(64) };
 const activate = (version: number, height: number): ActionDocument => ({ kind: "activate-protocol", version, height });
 
 function executeAction(chain: TestChain, action: ActionDocument): string {
-  const transaction = buildTransaction(chain.chainId, chain.ledger.state.governance.sequence, action, [governor]);
-  return chain.execute([], { governance: [transaction] }, { closing: true }).governance[0]?.reason ?? "none";
+  return chain.execute([], { governance: [signAction(chain, action)] }, { closing: true }).governance[0]?.reason ?? "none";
 }
 
 /** Returns a batch with two payments, the second of which has the amount 0. */
@@ -50,15 +47,12 @@ test("a release without the rules says so from the grant on, and computes no roo
   expect(chain.ledger.executed).toMatchObject({ height: 69, root });
 
   // A release that has the rules continues from there.
-  const { genesis, chainId } = chain;
-  const options = { genesis, chainId, keys: createMemoryKeys(), crypto: testCrypto };
-  const restored = restoreLedger({ ...options, rules: rulesOfTwo }, parts, root);
-  if (restored.kind === "refused") throw new Error(restored.error.reason);
+  const restored = unwrap(restoreLedger({ ...ledgerOptionsOf(chain), rules: rulesOfTwo }, parts, root));
   const block = chain.blocks.at(-1)!;
-  restored.value.begin(block);
-  expect(restored.value.end().height).toBe(70);
-  expect(restored.value.unknownRules).toBeUndefined();
-  expect(versionAt(restored.value.state.governance.protocol, 70)).toBe(2);
+  restored.begin(block);
+  expect(restored.end().height).toBe(70);
+  expect(restored.unknownRules).toBeUndefined();
+  expect(versionAt(restored.state.governance.protocol, 70)).toBe(2);
 });
 
 test.each([

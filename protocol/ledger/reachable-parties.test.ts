@@ -1,9 +1,8 @@
 /** Agents and the institutions through which they are paid, from genesis and by governance. */
 import { expect, test } from "vitest";
 import { restoreLedger } from "./execute.ts";
-import { type ActionDocument, buildTransaction } from "./governance-transaction.ts";
-import { createMemoryKeys } from "./memory-keys.ts";
-import { type TestChain, testChain, testGenesis } from "./testing/chain.ts";
+import { type ActionDocument } from "./governance-transaction.ts";
+import { ledgerOptionsOf, signAction, type TestChain, testChain, testGenesis } from "./testing/chain.ts";
 
 const [frankfurt, newYork] = ["QSWADEFFXXX", "QSWBUS33XXX"];
 const small = "KLNBDE33XXX";
@@ -16,9 +15,7 @@ const chainOf = (): TestChain =>
   });
 
 function executeAction(chain: TestChain, action: ActionDocument): string | undefined {
-  const governor = { key: 0, sign: () => new Uint8Array(64) };
-  const transaction = buildTransaction(chain.chainId, chain.ledger.state.governance.sequence, action, [governor]);
-  return chain.execute([], { governance: [transaction] }).governance[0]?.reason;
+  return chain.execute([], { governance: [signAction(chain, action)] }).governance[0]?.reason;
 }
 
 const partiesOf = ({ ledger }: TestChain, bic: string) =>
@@ -31,15 +28,7 @@ test("parties come, change their institution, and go; every change is under the 
     const reason = executeAction(chain, { kind: "route-parties", parties: [...parties], ...(through && { through }) });
     const { root, height } = chain.ledger.executed;
     roots.add(root);
-    const restored = restoreLedger(
-      {
-        ...chain,
-        keys: createMemoryKeys(),
-        crypto: { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => true },
-      },
-      chain.ledger.snapshot(),
-      root,
-    );
+    const restored = restoreLedger(ledgerOptionsOf(chain), chain.ledger.snapshot(), root);
     expect(restored).toMatchObject({ kind: "ok", value: { executed: { height } } });
     return reason;
   };

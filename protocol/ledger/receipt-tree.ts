@@ -71,22 +71,22 @@ export interface ReceiptContext extends ReceiptBlock {
  * Returns the leaf of one message: `sha256(recordsRoot ‖ sha256(codesRoot 32, institution u32, kind u16, zone u16,
  * first position u32, payments of the block u32, height u64, time u64))`. Roots are mixed with their counts.
  */
-export function messageLeaf(recordsRoot: Uint8Array, codesRoot: Uint8Array, place: ReceiptContext): Uint8Array {
+export function messageLeaf(recordsRoot: Uint8Array, codesRoot: Uint8Array, context: ReceiptContext): Uint8Array {
   const chunk = new Uint8Array(64);
   chunk.set(codesRoot, 0);
-  writeContext(viewOf(chunk), 0, place);
+  writeContext(viewOf(chunk), 0, context);
   return hash(concat(recordsRoot, hash(chunk)));
 }
 
 /** Writes the second half of a chunk, after the codesRoot. The chunk begins at `at`. */
-function writeContext(view: DataView, at: number, place: ReceiptContext): void {
-  view.setUint32(at + 32, place.institution, true);
-  view.setUint16(at + 36, place.kind, true);
-  view.setUint16(at + 38, place.zone, true);
-  view.setUint32(at + 40, place.first, true);
-  view.setUint32(at + 44, place.receipts, true);
-  writeU64(view, at + 48, place.height);
-  writeU64(view, at + 56, place.time);
+function writeContext(view: DataView, at: number, context: ReceiptContext): void {
+  view.setUint32(at + 32, context.institution, true);
+  view.setUint16(at + 36, context.kind, true);
+  view.setUint16(at + 38, context.zone, true);
+  view.setUint32(at + 40, context.first, true);
+  view.setUint32(at + 44, context.receipts, true);
+  writeU64(view, at + 48, context.height);
+  writeU64(view, at + 56, context.time);
 }
 
 /** Writes the root and leaf count of one tree, as the chunk that `mixedRoot` hashes. The chunk begins at `at`. */
@@ -137,10 +137,10 @@ export function receiptLeaves(
     writeContext(view, 64 * i, { ...block, institution, kind, zone, first, receipts });
     first += codes.length;
   }
-  const places = hashChunks(chunks);
+  const contextHashes = hashChunks(chunks);
   for (const [i, { recordsRoot }] of sources.entries()) {
     chunks.set(recordsRoot, 64 * i);
-    chunks.set(places.subarray(32 * i, 32 * i + 32), 64 * i + 32);
+    chunks.set(contextHashes.subarray(32 * i, 32 * i + 32), 64 * i + 32);
   }
   return concat(hashChunks(chunks), ...governance.map((receipt) => governanceLeaf(receipt, block)));
 }

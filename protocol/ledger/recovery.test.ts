@@ -1,3 +1,4 @@
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { expect, test } from "vitest";
 import { sealBlock } from "../codec/block.ts";
 import { epoch, height, seatIndex, view } from "../consensus/types.ts";
@@ -5,7 +6,7 @@ import { openLedger } from "./execute.ts";
 import { createMemoryKeys } from "./memory-keys.ts";
 import { restoredState } from "./recovery.ts";
 import { decodeSnapshot } from "./snapshot.ts";
-import { testChain, testGenesis } from "./testing/chain.ts";
+import { acceptingCrypto, testChain, testGenesis } from "./testing/chain.ts";
 
 const hour = 3_600_000;
 
@@ -19,8 +20,7 @@ test("a restored chain remembers executed payments for a whole window after its 
   };
   const old = testChain({}, { keys });
   for (let i = 0; i < 4_300; i++) old.execute([], {}, { minutes: 0.05 });
-  const content = decodeSnapshot(old.ledger.snapshot());
-  if (content.kind === "refused") throw new Error(content.error.reason);
+  const content = unwrap(decodeSnapshot(old.ledger.snapshot()));
 
   const began = old.blocks.at(-1)!.header.time + 72 * hour;
   const members = old.genesis.members.map((member, i) => ({
@@ -29,10 +29,9 @@ test("a restored chain remembers executed payments for a whole window after its 
     peerKey: `${i}`.repeat(64),
   }));
   const { genesis, chainId } = testGenesis({ time: began, members, institutions: [], accounts: [] });
-  const first = restoredState(content.value, genesis, chainId);
+  const first = restoredState(content, genesis, chainId);
   if (first.kind === "refused") throw new Error(first.reason);
-  const crypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => true };
-  const ledger = openLedger({ genesis, chainId, keys, crypto }, first.content);
+  const ledger = openLedger({ genesis, chainId, keys, crypto: acceptingCrypto }, first.content);
   const { header } = old.blocks.at(-1)!;
   const execute = (time: number) => {
     const next = { epoch: epoch(0), view: view(1), height: height(ledger.executed.height + 1), proposer: seatIndex(0) };

@@ -53,7 +53,8 @@ export type RestoredState =
  * and that the state has the statement's root.
  */
 export function restoredState(content: SnapshotContent, genesis: Genesis, chainId: Digest): RestoredState {
-  const { state, height } = content;
+  const { state } = content;
+  const height = toHeight(content.height);
   // Banks send their files again once the new chain runs, and executed payments are remembered by block time. So the
   // time for which the old chain was down does not count.
   const outage = Math.max(0, genesis.time - content.time);
@@ -65,29 +66,9 @@ export function restoredState(content: SnapshotContent, genesis: Genesis, chainI
   const reused = first.set.usedKeys.find((key) => state.set.usedKeys.includes(key));
   if (reused !== undefined) return { kind: "refused", reason: "a member's key was used on the chain that is restored" };
   const { zones, expiryWindow, institutions, governance, issued, settledPayments } = state;
-  return {
-    kind: "restored",
-    content: {
-      ...content,
-      time,
-      times: content.times.map((note) => ({ ...note, time: note.time + outage })),
-      state: {
-        ...first,
-        set: { ...first.set, usedKeys: [...state.set.usedKeys, ...first.set.usedKeys] },
-        zones,
-        expiryWindow,
-        institutions,
-        governance,
-        issued,
-        settledPayments,
-      },
-      anchor: {
-        hash: anchorHash(chainId),
-        height: toHeight(height),
-        time,
-        rootHeight: toHeight(height),
-        root: zeroDigest,
-      },
-    },
-  };
+  const set = { ...first.set, usedKeys: [...state.set.usedKeys, ...first.set.usedKeys] };
+  const restored = { ...first, set, zones, expiryWindow, institutions, governance, issued, settledPayments };
+  const times = content.times.map((sample) => ({ ...sample, time: sample.time + outage }));
+  const anchor = { hash: anchorHash(chainId), height, time, rootHeight: height, root: zeroDigest };
+  return { kind: "restored", content: { ...content, time, times, state: restored, anchor } };
 }

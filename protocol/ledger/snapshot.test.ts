@@ -1,15 +1,12 @@
+import { unwrap } from "../codec/testing/unwrap.ts";
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { describe, expect, test } from "vitest";
 import { digest, height } from "../consensus/types.ts";
 import { openLedger, restoreLedger } from "./execute.ts";
 import { canonicalJson } from "./genesis.ts";
 import { createHistory } from "./history.ts";
-import { createMemoryKeys } from "./memory-keys.ts";
 import { decodeSnapshot, encodeSnapshot, type SnapshotContent } from "./snapshot.ts";
-import { batchOf, message, type TestChain, testChain } from "./testing/chain.ts";
-
-const crypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => true };
-const optionsOf = ({ genesis, chainId }: TestChain) => ({ genesis, chainId, keys: createMemoryKeys(), crypto });
+import { ledgerOptionsOf, batchOf, message, type TestChain, testChain } from "./testing/chain.ts";
 
 /** Runs a chain through two epochs, with reveals, payments and a degraded region. */
 function runSampleChain(): TestChain {
@@ -27,19 +24,17 @@ const partOf = (chain: TestChain): Uint8Array => {
 };
 
 function contentOf(chain: TestChain): SnapshotContent {
-  const decoded = decodeSnapshot(chain.ledger.snapshot());
-  if (decoded.kind === "refused") throw new Error(decoded.error.reason);
-  return decoded.value;
+  return unwrap(decodeSnapshot(chain.ledger.snapshot()));
 }
 
 describe("a snapshot", () => {
   test("restores to the root that was asked for, and to no other", () => {
     const chain = runSampleChain();
     const { root } = chain.ledger.executed;
-    const restored = restoreLedger(optionsOf(chain), chain.ledger.snapshot(), root);
+    const restored = restoreLedger(ledgerOptionsOf(chain), chain.ledger.snapshot(), root);
     expect(restored.kind).toBe("ok");
     if (restored.kind === "ok") expect(restored.value.epochConfig).toEqual(chain.ledger.epochConfig);
-    expect(restoreLedger(optionsOf(chain), chain.ledger.snapshot(), digest("00".repeat(32)))).toMatchObject({
+    expect(restoreLedger(ledgerOptionsOf(chain), chain.ledger.snapshot(), digest("00".repeat(32)))).toMatchObject({
       kind: "refused",
       error: { reason: "snapshot: its root is not the one that was asked for" },
     });
@@ -48,10 +43,9 @@ describe("a snapshot", () => {
   test("taken at a closing block names the root after it as the next epoch's anchor", () => {
     const chain = testChain();
     chain.execute([], {}, { closing: true });
-    const restored = restoreLedger(optionsOf(chain), chain.ledger.snapshot(), chain.ledger.executed.root);
-    if (restored.kind === "refused") throw new Error(restored.error.reason);
-    expect(restored.value.epochConfig).toEqual(chain.ledger.epochConfig);
-    expect(restored.value.epochConfig.anchor.root).toBe(chain.ledger.executed.root);
+    const restored = unwrap(restoreLedger(ledgerOptionsOf(chain), chain.ledger.snapshot(), chain.ledger.executed.root));
+    expect(restored.epochConfig).toEqual(chain.ledger.epochConfig);
+    expect(restored.epochConfig.anchor.root).toBe(chain.ledger.executed.root);
   });
 
   test("with any byte changed, cut or added is refused or has another root, and never more", () => {
@@ -59,7 +53,7 @@ describe("a snapshot", () => {
     const part = partOf(chain);
     const { root } = chain.ledger.executed;
     const refuses = (bytes: Uint8Array, what: string) =>
-      expect(restoreLedger(optionsOf(chain), [bytes], root).kind, what).toBe("refused");
+      expect(restoreLedger(ledgerOptionsOf(chain), [bytes], root).kind, what).toBe("refused");
     for (let at = 0; at < part.length; at += 5) {
       const flipped = part.slice();
       flipped[at] = (flipped[at] ?? 0) ^ (1 << (at % 7));
@@ -77,11 +71,11 @@ describe("a snapshot", () => {
     const smallLength = view.getUint32(4, true);
     const small: unknown = JSON.parse(new TextDecoder().decode(part.subarray(16, 16 + smallLength)));
     const rest = part.subarray(16 + smallLength);
-    const strange = [null, -1, 1.5, 2 ** 60, "", "x", "00", [], {}, true, { ["__proto__"]: 1 }];
+    const invalid = [null, -1, 1.5, 2 ** 60, "", "x", "00", [], {}, true, { ["__proto__"]: 1 }];
     let tried = 0;
     for (const path of pathsOf(small)) {
-      for (const value of [...strange, undefined]) {
-        const changed = canonicalJson(replaced(small, path, value));
+      for (const value of [...invalid, undefined]) {
+        const changed = canonicalJson(replaceAt(small, path, value));
         if (changed === canonicalJson(small)) continue;
         const bytes = utf8ToBytes(changed);
         const whole = new Uint8Array(16 + bytes.length + rest.length);
@@ -89,7 +83,7 @@ describe("a snapshot", () => {
         new DataView(whole.buffer).setUint32(4, bytes.length, true);
         whole.set(bytes, 16);
         whole.set(rest, 16 + bytes.length);
-        expect(restoreLedger(optionsOf(chain), [whole], root).kind, `${path.join(".")} = ${String(value)}`).toBe(
+        expect(restoreLedger(ledgerOptionsOf(chain), [whole], root).kind, `${path.join(".")} = ${String(value)}`).toBe(
           "refused",
         );
         tried += 1;
@@ -108,16 +102,16 @@ function pathsOf(value: unknown, path: Path = []): readonly Path[] {
   return [...(path.length > 0 ? [path] : []), ...keys.flatMap((key) => pathsOf(fields[key], [...path, key]))];
 }
 
-function replaced(value: unknown, [key, ...rest]: Path, leaf: unknown): unknown {
+function replaceAt(value: unknown, [key, ...rest]: Path, leaf: unknown): unknown {
   if (key === undefined) return leaf;
-  if (Array.isArray(value)) return value.map((each, i) => (i === key ? replaced(each, rest, leaf) : each));
+  if (Array.isArray(value)) return value.map((each, i) => (i === key ? replaceAt(each, rest, leaf) : each));
   const fields = value as Record<string, unknown>;
-  return { ...fields, [key]: replaced(fields[key], rest, leaf) };
+  return { ...fields, [key]: replaceAt(fields[key], rest, leaf) };
 }
 
 test("the root commits to every kind of state that execution reads or writes", () => {
   const chain = runSampleChain();
-  const rootOf = (changed: SnapshotContent) => openLedger(optionsOf(chain), changed).executed.root;
+  const rootOf = (changed: SnapshotContent) => openLedger(ledgerOptionsOf(chain), changed).executed.root;
   const same = contentOf(chain);
   const { state } = same;
   const [first, ...accounts] = same.accounts;

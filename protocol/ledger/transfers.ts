@@ -2,10 +2,8 @@
  * Executes payments: applies the rules in order, on words read in place. This is the hot path and allocates nothing for
  * a payment.
  */
-import type { PaymentMessage } from "../codec/payment-message.ts";
-import { recordLength } from "../codec/payment-message.ts";
-import type { AccountColumns, AccountFields, Accounts } from "./accounts.ts";
-import { maxBalance } from "./accounts.ts";
+import { type PaymentMessage, recordLength } from "../codec/payment-message.ts";
+import { type AccountColumns, type AccountFields, type Accounts, maxBalance } from "./accounts.ts";
 import { openKeyColumn } from "./key-column.ts";
 import { createMemoryKeys } from "./memory-keys.ts";
 import { receiptCode } from "./receipts.ts";
@@ -191,10 +189,10 @@ export function transferAll(
     return;
   }
   for (const [index, { balance, day, dayTotal, dayDelegated }] of before) {
-    accounts.balance[index] = balance;
-    accounts.day[index] = day;
-    accounts.dayTotal[index] = dayTotal;
-    accounts.dayDelegated[index] = dayDelegated;
+    accounts.columns.balance[index] = balance;
+    accounts.columns.day[index] = day;
+    accounts.columns.dayTotal[index] = dayTotal;
+    accounts.columns.dayDelegated[index] = dayDelegated;
   }
   context.credited.set(credited);
 }

@@ -149,14 +149,8 @@ test("executed keys in memory behave like a map", () => {
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const keys = createMemoryKeys(4);
       const model = new Map<string, { height: number; position: number }>();
-      for (const [
-        position,
-        {
-          do: what,
-          key: { kind, institution, uetr },
-          height,
-        },
-      ] of steps.entries()) {
+      for (const [position, { do: what, key, height }] of steps.entries()) {
+        const { kind, institution, uetr } = key;
         const source = new Uint8Array(20);
         source[3 + (uetr % 16)] = 1 + uetr;
         const name = `${kind} ${institution} ${uetr}`;
@@ -232,7 +226,7 @@ test("a history of a hundred thousand eras opens, proves and goes on", () => {
   view.setUint32(0, count >>> 0, true);
   view.setUint32(4, Math.floor(count / 2 ** 32), true);
   const history = decodeHistory(encoded);
-  if (!history) throw new Error("it is one");
+  if (!history) throw new Error("the history does not decode");
   const leaf = new Uint8Array(32).fill(5);
   history.append(leaf);
   const path = history.path(count, count + 1);

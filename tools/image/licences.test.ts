@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { expect, test } from "vitest";
@@ -16,11 +16,7 @@ test("every bundled package has its licence text, even if it ships none", async 
 });
 
 test("a package without a licence fails the build", () => {
-  const folder = mkdtempSync(join(tmpdir(), "package-"));
-  try {
-    writeFileSync(join(folder, "package.json"), JSON.stringify({ name: "mute", version: "1.0.0", license: "MIT" }));
-    expect(() => collectLicences([relative(root, folder)], [])).toThrow("mute");
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  using folder = mkdtempDisposableSync(join(tmpdir(), "package-"));
+  writeFileSync(join(folder.path, "package.json"), JSON.stringify({ name: "mute", version: "1.0.0", license: "MIT" }));
+    expect(() => collectLicences([relative(root, folder.path)], [])).toThrow("mute");
 });

@@ -27,21 +27,21 @@ async function run(cwd: string, config: object, ...args: readonly string[]) {
     stdio: ["ignore", "pipe", "pipe"],
   });
   const ended = once(program, "close");
-  const [out, said] = await Promise.all([text(program.stdout), text(program.stderr)]);
+  const [stdout, stderr] = await Promise.all([text(program.stdout), text(program.stderr)]);
   const [code] = await ended;
-  return { code, out, said };
+  return { code, stdout, stderr };
 }
 
 test("finds a checkpoint in the store without its cluster, and signs a recovery statement for it", async () => {
   const folder = makeFolder();
   const genesis = await archiveCheckpoint(join(folder, "store"), join(folder, "scratch"));
   const config = { chainId: sha256Hex(genesis), destination: { directory: "store" } };
-  const { manifest, manifestDigest, height } = JSON.parse((await run(folder, config, "list")).out);
+  const { manifest, manifestDigest, height } = JSON.parse((await run(folder, config, "list")).stdout);
   for (const key of ["1", "2"]) writeFileSync(join(folder, `${key}.hex`), key.repeat(64));
   const statement = ["--settled-height", `${height}`, "--chain-name", "next"];
   const keys = ["--sign", "0:1.hex", "--sign", "1:2.hex"];
-  const { out } = await run(folder, { ...config, manifest, manifestDigest }, "recovery", ...statement, ...keys);
-  expect(parseRecovery(out)).toMatchObject({
+  const { stdout } = await run(folder, { ...config, manifest, manifestDigest }, "recovery", ...statement, ...keys);
+  expect(parseRecovery(stdout)).toMatchObject({
     statement: { chainId: config.chainId, height, settledHeight: height, chainName: "next" },
     signatures: [{ key: 0 }, { key: 1 }],
   });
@@ -51,7 +51,7 @@ test("signing a statement without naming a checkpoint reports an error", async (
   const args = ["recovery", "--settled-height", "8", "--chain-name", "next"];
   expect(await run(makeFolder(), { destination: { directory: "store" } }, ...args)).toMatchObject({
     code: 1,
-    said: expect.stringContaining("names no manifest"),
+    stderr: expect.stringContaining("names no manifest"),
   });
 });
 
@@ -62,7 +62,7 @@ test("exits with an error message when a configured file is missing", async () =
     [{ destination: { s3: { bucket: "bucket", credentials: "keys" } } }, "keys/accessKeyId"],
     [{ ...directory, validators: [{ identity: "seat-0", url: "https://seat-0" }], tls }, "tls.crt"],
   ] as const) {
-    expect(await run(makeFolder(), config, "list")).toMatchObject({ code: 78, said: expect.stringContaining(file) });
+    expect(await run(makeFolder(), config, "list")).toMatchObject({ code: 78, stderr: expect.stringContaining(file) });
   }
 });
 
@@ -81,9 +81,9 @@ test("exits on SIGTERM while the store is unresponsive, and reports it", async (
   writeFileSync(config, JSON.stringify({ chainId, destination: { s3 }, scratch: folder, timeout: 3_600_000 }));
 
   const program = spawn(process.execPath, [main, "list", "--config", config], { stdio: ["ignore", "ignore", "pipe"] });
-  const said = text(program.stderr);
+  const stderr = text(program.stderr);
   await asked.promise;
   program.kill("SIGTERM");
   expect(await once(program, "close")).toEqual([1, null]);
-  expect(await said).toContain("it did not answer until this was ended");
+  expect(await stderr).toContain("it did not answer until this was ended");
 });

@@ -27,7 +27,7 @@ const folder = () => join(root, String(folders++));
 const seeded = (name: string) => sha256(new TextEncoder().encode(name));
 /** Keys: one from the recorded swarm's governance set, and an unknown one. */
 const governor = ed25519Signer(seeded("governance"));
-const stranger = ed25519Signer(seeded("stranger"));
+const outsider = ed25519Signer(seeded("stranger"));
 
 beforeAll(async () => {
   recorded = await recordCheckpoint();
@@ -56,7 +56,7 @@ function chainOf(restored: Recovery, first = 0): Chain {
       proofOfPossession: bytesToHex(bls.provePossession(peer.publicKey)),
     };
   });
-  const governance = { threshold: 1, keys: [bytesToHex(stranger.publicKey)] };
+  const governance = { threshold: 1, keys: [bytesToHex(outsider.publicKey)] };
   const parsed = parseGenesis({ chainName: "after", time: 1_767_225_600_000, members, governance, restored });
   if (parsed.kind === "refused") throw new Error(parsed.reasons.join("; "));
   return { genesis: parsed.genesis, chainId: parsed.chainId };
@@ -98,7 +98,7 @@ describe("a restored chain's first state", () => {
 
   test("is refused without the governance set's signature, for another root, and with a key used before", async () => {
     const by = async (chain: Chain) => withOpenVolume(folder(), (volume) => sendState(chain, volume));
-    expect(await by(chainOf(await recoveryBy(stranger)))).toMatchObject({
+    expect(await by(chainOf(await recoveryBy(outsider)))).toMatchObject({
       kind: "refused",
       reason: expect.stringContaining("0 good signatures"),
     });
@@ -144,7 +144,7 @@ describe("the statement", () => {
     const one = await recoveryBy(governor);
     const { settledHeight, chainName } = one.statement;
     const add = (settled: number, before: string) =>
-      signRecovery(restorable(), { settledHeight: settled, chainName }, [{ key: 1, sign: stranger.sign }], before);
+      signRecovery(restorable(), { settledHeight: settled, chainName }, [{ key: 1, sign: outsider.sign }], before);
     const both = await add(settledHeight, JSON.stringify(one));
     expect(both.signatures.map(({ key }) => key)).toEqual([0, 1]);
     await expect(add(settledHeight + 1, JSON.stringify(one))).rejects.toThrow(`with settledHeight ${settledHeight}`);

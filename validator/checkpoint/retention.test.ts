@@ -55,7 +55,7 @@ function manifestAt(height: number, contents: readonly string[]): Omit<Manifest,
   };
 }
 
-async function destination() {
+async function createDestination() {
   const folder = join(root, String(folders++));
   const store = openDirectoryStore(folder);
   return {
@@ -83,21 +83,11 @@ const keys = async (store: ObjectStore, prefix: string) =>
 const options = (keep: number, drop: readonly string[] = []) => ({ chainId, keep, drop, now: Date.now() });
 
 test("keeps the newest checkpoints, the last verified one and every referenced chunk", async () => {
+  const chunks = fc.array(fc.constantFrom("a", "b", "c", "d"), { minLength: 1, maxLength: 3 });
+  const checkpoints = fc.array(fc.record({ verified: fc.boolean(), contents: chunks }), { minLength: 1, maxLength: 5 });
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(
-        fc.record({
-          verified: fc.boolean(),
-          contents: fc.array(fc.constantFrom("a", "b", "c", "d"), { minLength: 1, maxLength: 3 }),
-        }),
-        {
-          minLength: 1,
-          maxLength: 5,
-        },
-      ),
-      fc.integer({ min: 1, max: 4 }),
-      async (made, keep) => {
-        const { store, add } = await destination();
+    fc.asyncProperty(checkpoints, fc.integer({ min: 1, max: 4 }), async (made, keep) => {
+        const { store, add } = await createDestination();
         const all: string[] = [];
         for (const [i, { contents, verified }] of made.entries()) all.push(await add(8 * (i + 1), contents, verified));
         const last = made.findLastIndex(({ verified }) => verified);
@@ -116,14 +106,14 @@ test("keeps the newest checkpoints, the last verified one and every referenced c
 });
 
 test("removes a checkpoint that is dropped by key, unless it is the last verified one", async () => {
-  const { store, add } = await destination();
+  const { store, add } = await createDestination();
   const [first, second] = [await add(8, ["a"], true), await add(16, ["b"], false)];
   expect(await pruneCheckpoints(store, options(10, [first, second]))).toMatchObject({ manifests: 1 });
   expect(await keys(store, "manifests/")).toEqual([first]);
 });
 
 test("keeps an on-demand checkpoint and does not count it towards the retention", async () => {
-  const { store, add } = await destination();
+  const { store, add } = await createDestination();
   const asked = await add(8, ["a"], true);
   await add(16, ["b"], true);
   const newest = await add(24, ["c"], true);
@@ -132,7 +122,7 @@ test("keeps an on-demand checkpoint and does not count it towards the retention"
 });
 
 test("keeps a recent unreferenced chunk, which may belong to a checkpoint being written", async () => {
-  const { store, add } = await destination();
+  const { store, add } = await createDestination();
   await add(8, ["a"], true);
   await store.put(chunkKey(chunk("new").digest), bytes("new"));
   expect(await pruneCheckpoints(store, options(1))).toMatchObject({ chunks: 0 });
@@ -140,7 +130,7 @@ test("keeps a recent unreferenced chunk, which may belong to a checkpoint being 
 });
 
 test("removes nothing if a manifest is unreadable, since its references are unknown", async () => {
-  const { store, add } = await destination();
+  const { store, add } = await createDestination();
   await add(8, ["a"], false);
   await add(16, ["b"], true);
   const damaged = await add(24, ["c"], false);
@@ -152,15 +142,15 @@ test("removes nothing if a manifest is unreadable, since its references are unkn
 });
 
 test("each manifest is read once, because a lock may hold thousands", async () => {
-  const { store, add } = await destination();
+  const { store, add } = await createDestination();
   for (const height of [8, 16, 24]) await add(height, ["a"], height === 16);
   const manifests = await keys(store, "manifests/");
   const read: string[] = [];
   const counting: ObjectStore = {
     ...store,
-    get(key, most) {
+    get(key, maxBytes) {
       read.push(key);
-      return store.get(key, most);
+      return store.get(key, maxBytes);
     },
   };
   expect(await pruneCheckpoints(counting, options(1))).toMatchObject({ manifests: 1, kept: 2 });
@@ -175,7 +165,7 @@ test("ignores unknown fields in a manifest or an outcome", () => {
 });
 
 test("counts and keeps locked objects", async () => {
-  const { store, add } = await destination();
+  const { store, add } = await createDestination();
   await add(8, ["a"], false);
   await add(16, ["b"], true);
   const holding: ObjectStore = { ...store, remove: async () => ({ kind: "held", until: Date.now() + day }) };

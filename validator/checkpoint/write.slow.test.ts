@@ -49,7 +49,7 @@ async function write(parts: readonly SourcePart[], directory = folder(), chainId
   return { result, store, directory };
 }
 
-async function written(): Promise<{ readonly result: WrittenCheckpoint; readonly directory: string }> {
+async function writeRecorded(): Promise<{ readonly result: WrittenCheckpoint; readonly directory: string }> {
   const { result, directory } = await write(recorded.parts);
   if (result.kind === "failed") throw new Error(`${result.reason}: ${result.message}`);
   return { result, directory };
@@ -64,7 +64,7 @@ async function verify(directory: string, key: string) {
 
 describe("writing", () => {
   test("a validator's checkpoint is written, read back, restored and replayed to a certified root", async () => {
-    const { result, directory } = await written();
+    const { result, directory } = await writeRecorded();
     expect(result.manifest).toMatchObject({ chainId: recorded.chainId, epoch: 1 });
     expect(result.manifest.handovers).toHaveLength(1);
     const rehearsed = await verify(directory, result.key);
@@ -73,7 +73,7 @@ describe("writing", () => {
   });
 
   test("a second run writes nothing twice", async () => {
-    const { result, directory } = await written();
+    const { result, directory } = await writeRecorded();
     const again = await write(recorded.parts, directory);
     expect(again.result).toMatchObject({
       kind: "written",
@@ -84,7 +84,7 @@ describe("writing", () => {
   });
 
   test("a chunk that was overwritten with other bytes of the same size is rewritten", async () => {
-    const { result, directory } = await written();
+    const { result, directory } = await writeRecorded();
     const path = join(directory, chunkKey(result.manifest.state[0]!.digest));
     const bytes = await readFile(path);
     await writeFile(path, Buffer.alloc(bytes.length));
@@ -94,7 +94,7 @@ describe("writing", () => {
   });
 
   test("an interruption at any part leaves no manifest, and the next attempt resumes", async () => {
-    const { result: whole } = await written();
+    const { result: whole } = await writeRecorded();
     for (const at of [1, 2, Math.floor(recorded.parts.length / 2), recorded.parts.length - 1]) {
       const broken = { kind: "failed", reason: "NoSource", message: "gone" } as const;
       const { result, directory } = await write([...recorded.parts.slice(0, at), broken]);
@@ -127,7 +127,7 @@ const flipped = (part: Extract<SourcePart, { kind: "batch" | "state" | "keys" }>
 
 describe("reading", () => {
   test("a flipped byte anywhere is refused: in the manifest and in every chunk", async () => {
-    const { result, directory } = await written();
+    const { result, directory } = await writeRecorded();
     const files = (await readdir(directory, { recursive: true, withFileTypes: true }))
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name));
@@ -153,7 +153,7 @@ describe("reading", () => {
   });
 
   test("a chunk that ends too soon, or is gone, is truncated", async () => {
-    const { result, directory } = await written();
+    const { result, directory } = await writeRecorded();
     const path = join(directory, chunkKey(result.manifest.state[0]!.digest));
     const bytes = await readFile(path);
     await writeFile(path, bytes.subarray(0, bytes.length - 1));
@@ -164,7 +164,7 @@ describe("reading", () => {
 });
 
 /** Returns the options of a run with these settings. */
-async function runOf(store: ObjectStore, settings: object) {
+async function runOptions(store: ObjectStore, settings: object) {
   const file = join(root, "config.json");
   const places = { destination: { directory: root }, scratch: folder() };
   await writeFile(file, JSON.stringify({ chainId: recorded.chainId, ...places, ...settings }));
@@ -184,17 +184,17 @@ async function runOf(store: ObjectStore, settings: object) {
 }
 
 test("a checkpoint can be restored after another run for its height replaced the manifest", async () => {
-  const { result, directory } = await written();
+  const { result, directory } = await writeRecorded();
   const { key, digest, manifest } = result;
   const { height, stateRoot } = manifest;
   const store = openDirectoryStore(directory);
   await store.put(key, encodeManifest({ ...manifest, time: manifest.time + 1 }));
   const asked = { manifest: key, manifestDigest: digest, restore: { height, stateRoot } };
-  expect(await restoreChain(await runOf(store, asked))).toMatchObject({ written: { height, stateRoot } });
+  expect(await restoreChain(await runOptions(store, asked))).toMatchObject({ written: { height, stateRoot } });
 });
 
 test("lowering the retention frees space for a checkpoint on a full volume", async () => {
-  const { result, directory } = await written();
+  const { result, directory } = await writeRecorded();
   const old = { ...result.manifest, height: 1 };
   const store = openDirectoryStore(directory);
   await store.put(manifestKey(old), encodeManifest(old));
@@ -205,14 +205,14 @@ test("lowering the retention frees space for a checkpoint on a full volume", asy
       return store.ensure(key, bytes);
     },
   };
-  const run = (retention: number) => runOf(full, { retention, verify: false }).then(runBackup);
+  const run = (retention: number) => runOptions(full, { retention, verify: false }).then(runBackup);
   for (const retention of [2, 2, 1]) await expect(run(retention)).rejects.toThrow("ENOSPC");
   expect(await run(1)).toMatchObject({ written: { height: result.manifest.height } });
 });
 
 test("a killed run leaves its partial outcome, so that a good checkpoint counts", async () => {
   const left: RunOutcome[] = [];
-  const run = await runOf(openDirectoryStore(folder()), { replay: 1, retention: 1 });
+  const run = await runOptions(openDirectoryStore(folder()), { replay: 1, retention: 1 });
   const { written, verification, archived } = await runBackup({ ...run, onStep: (outcome) => left.push(outcome) });
   const killed = (work: string) => ({ reason: "RunFailed", message: `The run was killed while it ${work}.` });
   expect(verification).toBeDefined();
@@ -223,9 +223,14 @@ test("a killed run leaves its partial outcome, so that a good checkpoint counts"
   ]);
 });
 
+async function prepareRestore() {
+  const { result, directory } = await writeRecorded();
+  const written = { height: result.manifest.height, stateRoot: result.manifest.stateRoot };
+  return { written, run: await runOptions(openDirectoryStore(directory), { manifest: result.key, restore: written }) };
+}
+
 test("a member that restarts while it gets a restored state gets it from the beginning", async () => {
-  const { result, directory } = await written();
-  const { height, stateRoot } = result.manifest;
+  const { run, written } = await prepareRestore();
   const given: number[] = [];
   const member: RestoreTarget = {
     name: "seat-0",
@@ -236,15 +241,12 @@ test("a member that restarts while it gets a restored state gets it from the beg
       if (given.length === 2) throw new ConnectError("part 1 came where 0 belongs", Code.FailedPrecondition);
     },
   };
-  const run = await runOf(openDirectoryStore(directory), { manifest: result.key, restore: { height, stateRoot } });
-  expect(await restoreChain({ ...run, members: [member] })).toMatchObject({ written: { height, stateRoot } });
+  expect(await restoreChain({ ...run, members: [member] })).toMatchObject({ written });
   expect(given.slice(0, 4)).toEqual([0, 1, 0, 1]);
 });
 
 test("every member gets its whole state from a slow store, however long that takes", async () => {
-  const { result, directory } = await written();
-  const { height, stateRoot } = result.manifest;
-  const run = await runOf(openDirectoryStore(directory), { manifest: result.key, restore: { height, stateRoot } });
+  const { run, written } = await prepareRestore();
   const config = { ...run.config, timeout: 1 };
   const members = ["seat-0", "seat-1"].map(
     (name): RestoreTarget => ({
@@ -257,19 +259,17 @@ test("every member gets its whole state from a slow store, however long that tak
       },
     }),
   );
-  expect(await restoreChain({ ...run, config, members })).toMatchObject({ written: { height, stateRoot } });
+  expect(await restoreChain({ ...run, config, members })).toMatchObject({ written });
 });
 
 test("a brief store outage does not abort a restore", async () => {
-  const { result, directory } = await written();
-  const { height, stateRoot } = result.manifest;
-  const run = await runOf(openDirectoryStore(directory), { manifest: result.key, restore: { height, stateRoot } });
+  const { run, written } = await prepareRestore();
   let asked = 0;
   const store: ObjectStore = {
     ...run.store,
-    async get(key, most) {
+    async get(key, maxBytes) {
       if (asked === 1) throw new StoreError("the store is away");
-      return run.store.get(key, most);
+      return run.store.get(key, maxBytes);
     },
   };
   const getPhase = async () => {
@@ -277,17 +277,17 @@ test("a brief store outage does not abort a restore", async () => {
     return "waits-for-state" as const;
   };
   const members = [{ name: "seat-0", getPhase, provideState: async () => {} }];
-  expect(await restoreChain({ ...run, store, members })).toMatchObject({ written: { height, stateRoot } });
+  expect(await restoreChain({ ...run, store, members })).toMatchObject({ written });
   expect(asked).toBe(2);
 });
 
 test("chunks are written and read back with bounded concurrency", async () => {
   const store = openDirectoryStore(folder());
-  const most = { ensure: 0, keep: 0 };
-  const busy = { ensure: 0, keep: 0 };
+  const peak = { ensure: 0, retain: 0 };
+  const busy = { ensure: 0, retain: 0 };
   async function count<Value>(call: keyof typeof busy, work: () => Promise<Value>): Promise<Value> {
     busy[call] += 1;
-    most[call] = Math.max(most[call], busy[call]);
+    peak[call] = Math.max(peak[call], busy[call]);
     return work().finally(() => {
       busy[call] -= 1;
     });
@@ -295,12 +295,12 @@ test("chunks are written and read back with bounded concurrency", async () => {
   const counted: ObjectStore = {
     ...store,
     ensure: (key, bytes) => count("ensure", () => store.ensure(key, bytes)),
-    retain: (key, digest, size) => count("keep", () => store.retain(key, digest, size)),
+    retain: (key, digest, size) => count("retain", () => store.retain(key, digest, size)),
   };
-  expect(await runBackup(await runOf(counted, { verify: false }))).toMatchObject({
+  expect(await runBackup(await runOptions(counted, { verify: false }))).toMatchObject({
     written: { chainId: recorded.chainId },
   });
-  for (const each of Object.values(most)) {
+  for (const each of Object.values(peak)) {
     expect(each).toBeGreaterThan(1);
     expect(each).toBeLessThanOrEqual(8);
   }
@@ -314,7 +314,7 @@ test("an unresponsive validator does not prevent trying the others", async () =>
       yield { kind: "failed", reason: "NoSource", message: "it gave nothing" };
     },
   };
-  const run = await runOf(openDirectoryStore(folder()), { verify: false, timeout: 1_000 });
+  const run = await runOptions(openDirectoryStore(folder()), { verify: false, timeout: 1_000 });
   expect(await runBackup({ ...run, sources: [silent, ...run.sources] })).toMatchObject({
     written: { chainId: recorded.chainId },
   });

@@ -97,7 +97,7 @@ test("a leader that repeats its vote before it proposes hides no proposal, and t
   });
   await swarm.startAll();
   // A view's count is logged `lateViews` later, and only if another member led it.
-  await swarm.until(() => swarm.driver(1).services.status().view > lateViews + 16, 600_000);
+  await swarm.until(() => swarm.status(1).view > lateViews + 16, 600_000);
   const { trail } = swarm.nodes[1]!.store!;
   await trail!.publish();
   const files = new Map((await Array.fromAsync(trail!.read({ trail: "", from: 0 }))).map((file) => [file.path, file]));

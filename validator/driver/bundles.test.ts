@@ -14,19 +14,10 @@ import { receiptCode } from "../../protocol/ledger/receipts.ts";
 import { bundle } from "../../protocol/ledger/testing/chain.ts";
 import type { SubmitResult } from "./services.ts";
 import type { MessageOptions } from "./testing/messages.ts";
-import { createSwarm, type Swarm } from "./testing/swarm.ts";
+import { startSwarm, type Swarm } from "./testing/swarm.ts";
+import { awaitResult, allSettled, allMembers } from "./testing/swarm-helpers.ts";
 
-const everyone = [0, 1, 2, 3];
-
-async function awaitResult<Answer>(swarm: Swarm, pending: Promise<Answer>): Promise<Answer> {
-  let isAnswered = false;
-  const answer = pending.finally(() => {
-    isAnswered = true;
-  });
-  answer.catch(() => {});
-  await swarm.until(() => isAnswered, 20_000);
-  return answer;
-}
+const seed = 91;
 
 const submit = (swarm: Swarm, at: number, made: ReturnType<Swarm["bundle"]>): Promise<SubmitResult> =>
   awaitResult(swarm, swarm.driver(at).services.submit(made.message, made.private, ""));
@@ -38,14 +29,8 @@ const entries: readonly MessageOptions[] = [
   { id: "c", private: "for three", institution: 2 },
 ];
 
-async function startSwarm(options: Partial<Parameters<typeof createSwarm>[0]> = {}): Promise<Swarm> {
-  const swarm = createSwarm({ seed: 91, ...options });
-  await swarm.startAll();
-  return swarm;
-}
-
 test("a member accepts a pushed batch with a bundle", async () => {
-  const swarm = await startSwarm();
+  const swarm = await startSwarm({ seed });
   const { chainId, genesis } = swarm.chain;
   const { bytes } = buildBatch(0, [bundle({ chainId, genesis }, [{ message: "m", id: 1 }])]);
   const [to, from] = swarm.nodes;
@@ -55,10 +40,10 @@ test("a member accepts a pushed batch with a bundle", async () => {
 });
 
 test("a payment is found by its receiver alone, for any sender and kind of message", async () => {
-  const swarm = await startSwarm();
+  const swarm = await startSwarm({ seed });
   await submit(swarm, 0, swarm.bundle(entries));
   swarm.submit(3, swarm.message({ id: "alone", institution: 3 }));
-  await swarm.until(() => everyone.every((i) => swarm.settled(i) === 3), 20_000);
+  await swarm.until(allSettled(swarm, 3), 20_000);
   const find = (receiver: number, id: string, sender: number, signal = new AbortController().signal) =>
     awaitResult(swarm, swarm.driver(2).services.received(receiver, swarm.uetr(id, 0, sender), signal));
   expect(await find(0, "alone", 3)).toMatchObject({ sender: 3, state: { kind: "settled", code: 0 } });
@@ -72,10 +57,10 @@ test("a payment is found by its receiver alone, for any sender and kind of messa
 
 describe("a bundle", () => {
   test("settles payments of many institutions, each of which can be queried as if submitted alone", async () => {
-    const swarm = await startSwarm();
+    const swarm = await startSwarm({ seed });
     const made = swarm.bundle(entries);
     expect(await submit(swarm, 0, made)).toEqual({ kind: "accepted", messageHash: messageHash(made.message) });
-    await swarm.until(() => everyone.every((i) => swarm.settled(i) === 2), 20_000);
+    await swarm.until(allSettled(swarm, 2), 20_000);
     const { services } = swarm.driver(2);
     const signed = checkMessage(made.message);
     if (signed.kind === "refused") throw new Error(signed.error.reason);
@@ -108,14 +93,14 @@ describe("a bundle", () => {
   });
 
   test("resubmitted, or with its payments in another one, changes nothing and waits for nothing", async () => {
-    const swarm = await startSwarm();
+    const swarm = await startSwarm({ seed });
     const made = swarm.bundle(entries);
     await submit(swarm, 0, made);
-    await swarm.until(() => everyone.every((i) => swarm.settled(i) === 2), 20_000);
+    await swarm.until(allSettled(swarm, 2), 20_000);
     expect(await submit(swarm, 1, made)).toMatchObject({ kind: "accepted", height: expect.any(Number) });
     const other = swarm.bundle(entries.toReversed());
     expect(await submit(swarm, 1, other)).toMatchObject({ kind: "accepted" });
-    await swarm.until(() => swarm.driver(1).services.status().queuedPayments === 0, 20_000);
+    await swarm.until(() => swarm.status(1).queuedPayments === 0, 20_000);
     expect(swarm.settled(1)).toBe(2);
     const alone = swarm.submit(3, swarm.message({ id: "a", amount: 5 }));
     await swarm.until(() => alone.result !== undefined, 20_000);
@@ -123,7 +108,7 @@ describe("a bundle", () => {
   });
 
   test("whose entries all settled is evicted first, and displaces no rejected message", async () => {
-    const swarm = await startSwarm({ limits: { rememberedMessages: 2, rememberedBundles: 1 } });
+    const swarm = await startSwarm({ seed, limits: { rememberedMessages: 2, rememberedBundles: 1 } });
     const bundles = [entries, [{ id: "d" }], [{ id: "e" }]].map((some) => swarm.bundle(some));
     for (const [i, made] of bundles.entries()) {
       await submit(swarm, 0, made);
@@ -136,32 +121,32 @@ describe("a bundle", () => {
     expect(await isSettled(1, messageKey("b"))).toBe(true);
     expect(await isSettled(0, messageKey("d"))).toBe(true);
     expect(await submit(swarm, 0, bundles[1]!)).toMatchObject({ kind: "accepted" });
-    await swarm.until(() => swarm.driver(0).services.status().queuedPayments === 0, 20_000);
+    await swarm.until(() => swarm.status(0).queuedPayments === 0, 20_000);
     expect(swarm.settled(0)).toBe(4);
   });
 
   test("is refused at admission when no institution in it delegated to its signer, and when it was altered", async () => {
-    const swarm = await startSwarm();
+    const swarm = await startSwarm({ seed });
     const forged = swarm.bundle(entries);
     forged.message[170]! ^= 1;
     expect(await submit(swarm, 0, forged)).toMatchObject({ kind: "refused", code: "DS17" });
-    const strangers = entries.map((entry) => ({ ...entry, private: "x" }));
-    const revoke = everyone.map((i) =>
+    const undelegated = entries.map((entry) => ({ ...entry, private: "x" }));
+    const revoke = allMembers.map((i) =>
       swarm.governance(i, { kind: "delegate-institution", bic: swarm.chain.genesis.institutions[i]!.bic }),
     );
     for (const { bytes } of revoke) await awaitResult(swarm, swarm.driver(0).services.submitGovernance(bytes));
     expect(swarm.driver(0).services.directory().institutions.length).toBe(4);
-    await swarm.until(() => everyone.every((i) => swarm.driver(i).services.status().executedHeight > 5), 60_000);
-    expect(await submit(swarm, 0, swarm.bundle(strangers))).toMatchObject({ kind: "refused", code: "DS0H" });
+    await swarm.until(() => allMembers.every((i) => swarm.status(i).executedHeight > 5), 60_000);
+    expect(await submit(swarm, 0, swarm.bundle(undelegated))).toMatchObject({ kind: "refused", code: "DS0H" });
   });
 
   test("survives a crash of all members right after it was accepted", async () => {
-    const swarm = await startSwarm();
+    const swarm = await startSwarm({ seed });
     const made = swarm.bundle(entries);
     await submit(swarm, 0, made);
-    for (const i of everyone) swarm.crash(i);
+    for (const i of allMembers) swarm.crash(i);
     await swarm.startAll();
-    await swarm.until(() => everyone.every((i) => swarm.settled(i) === 2), 60_000);
+    await swarm.until(allSettled(swarm, 2), 60_000);
     const state = await awaitResult(swarm, swarm.driver(1).services.message(1, messageKey("b")));
     expect(state).toMatchObject({ kind: "settled", outcome: { settled: 0 } });
   });

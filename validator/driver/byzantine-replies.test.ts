@@ -24,7 +24,6 @@ const tamperWithBlocks = (change: (truth: FetchBlocksReply) => Partial<FetchBloc
 const falseHeight = height(1e12);
 const boasting = tamperWithBlocks(() => ({ finalizedHeight: falseHeight }));
 
-const statusOf = (swarm: Swarm, index: number) => swarm.driver(index).services.status();
 const byzantinePenalties = (swarm: Swarm) =>
   new Set(
     swarm.nodes.flatMap(({ events }) =>
@@ -40,9 +39,9 @@ test("a height that only one member claims makes no validator unready, and is pe
   swarm.crash(2);
   for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, i % 2, `a${i}`);
   await swarm.start(2);
-  await swarm.until(() => statusOf(swarm, 2).executedHeight >= statusOf(swarm, 0).executedHeight, 5_000);
+  await swarm.until(() => swarm.status(2).executedHeight >= swarm.status(0).executedHeight, 5_000);
   await swarm.world.runFor(1_000);
-  expect([0, 1, 2].map((i) => statusOf(swarm, i).notReady)).toEqual(["", "", ""]);
+  expect([0, 1, 2].map((i) => swarm.status(i).notReady)).toEqual(["", "", ""]);
   expect([...byzantinePenalties(swarm)]).toEqual([`it says that block ${falseHeight} is final, and has none`]);
 });
 
@@ -74,10 +73,10 @@ test("a missed block is fetched, whatever height another member claims", async (
   await swarm.startAll();
   await submitUntilAccepted(swarm, 0, "a");
   await swarm.world.runFor(1_000);
-  last = statusOf(swarm, 0).view + 2;
+  last = swarm.status(0).view + 2;
   await swarm.until(() => swarm.nodes[byzantine]!.driver === undefined, 10_000);
-  const { finalizedHeight } = statusOf(swarm, 0);
-  await swarm.until(() => [0, 1, 2].every((i) => statusOf(swarm, i).finalizedHeight > finalizedHeight + 2), 10_000);
+  const { finalizedHeight } = swarm.status(0);
+  await swarm.until(() => [0, 1, 2].every((i) => swarm.status(i).finalizedHeight > finalizedHeight + 2), 10_000);
 });
 
 test("a claim to have pruned old blocks triggers no checkpoint sync while other peers have them", async () => {
@@ -91,9 +90,9 @@ test("a claim to have pruned old blocks triggers no checkpoint sync while other 
   await swarm.startAll();
   swarm.crash(2);
   await submitUntilAccepted(swarm, 0, "a");
-  await swarm.until(() => statusOf(swarm, 0).finalizedHeight > 12, 10_000);
+  await swarm.until(() => swarm.status(0).finalizedHeight > 12, 10_000);
   await swarm.start(2);
-  await swarm.until(() => statusOf(swarm, 2).executedHeight >= statusOf(swarm, 0).executedHeight - 1, 5_000);
+  await swarm.until(() => swarm.status(2).executedHeight >= swarm.status(0).executedHeight - 1, 5_000);
   const sources = swarm.nodes[2]!.events.flatMap((event) => (event.kind === "catch-up" ? [event.source] : []));
   expect(new Set(sources)).toEqual(new Set(["blocks"]));
 });
@@ -120,7 +119,7 @@ test("invented blocks get their sender penalized and cause no delay", async () =
   swarm.crash(2);
   for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, i % 2, `a${i}`);
   await swarm.start(2);
-  await swarm.until(() => statusOf(swarm, 2).executedHeight >= statusOf(swarm, 0).executedHeight, 5_000);
+  await swarm.until(() => swarm.status(2).executedHeight >= swarm.status(0).executedHeight, 5_000);
   await swarm.until(() => byzantinePenalties(swarm).size > 0, 10_000);
   await expectSameRoots(swarm);
 });
@@ -159,17 +158,17 @@ async function rejoinAfterPruning(after: number, tamper = (truth: FetchBlocksRep
   swarm.crash(2);
   await submitUntilAccepted(swarm, 0, "a");
   const stands = (index: number) => {
-    const { finalizedHeight, executedHeight } = statusOf(swarm, index);
+    const { finalizedHeight, executedHeight } = swarm.status(index);
     return executedHeight === finalizedHeight && executedHeight === 2 * interval + after;
   };
   await swarm.until(() => stands(0) && stands(1), 10_000);
   swarm.crash(3);
-  const { finalizedHeight } = statusOf(swarm, 0);
+  const { finalizedHeight } = swarm.status(0);
   lowest = finalizedHeight - (after || interval);
   await swarm.world.runFor(500);
   await swarm.start(2);
-  await swarm.until(() => statusOf(swarm, 2).executedHeight >= finalizedHeight, 300);
-  await swarm.until(() => [0, 1, 2].every((i) => statusOf(swarm, i).executedHeight > finalizedHeight + 1), 5_000);
+  await swarm.until(() => swarm.status(2).executedHeight >= finalizedHeight, 300);
+  await swarm.until(() => [0, 1, 2].every((i) => swarm.status(i).executedHeight > finalizedHeight + 1), 5_000);
   expect(swarm.nodes[2]!.events).toContainEqual(expect.objectContaining({ kind: "catch-up", source: "checkpoint" }));
   await expectSameRoots(swarm, [0, 1, 2]);
   return { swarm, keysThen };

@@ -19,9 +19,8 @@ import { decodeHandover } from "../../protocol/ledger/proof-codec.ts";
 import { receiptCode } from "../../protocol/ledger/receipts.ts";
 import type { Reply } from "./ports.ts";
 import { keysPart } from "./queries/peer-requests.ts";
-import type { MessageState, PaymentState, ProofResult } from "./services.ts";
-import { createSwarm } from "./testing/swarm.ts";
-import {
+import { startSwarm, createSwarm } from "./testing/swarm.ts";
+import { awaitResult,
   allMembers,
   allSettled,
   expectSameRoots,
@@ -34,8 +33,7 @@ import { anchorOf } from "./testing/trust-anchor.ts";
 
 describe("four validators", () => {
   test("a message is accepted, final, executed and settled on every one, and their roots agree", async () => {
-    const swarm = createSwarm({ seed: 1 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 1 });
     await swarm.world.runFor(3_000);
     const before = swarm.world.now();
     await submitUntilAccepted(swarm, 0, "m1");
@@ -45,20 +43,18 @@ describe("four validators", () => {
   });
 
   test("an institution's accounts are those of the newest executed block, with what they paid today", async () => {
-    const swarm = createSwarm({ seed: 1 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 1 });
     const states = (institution: number) => swarm.driver(0).services.accounts(institution);
     const [debtor, creditor] = [states(0).accounts[0], states(1).accounts[0]];
     swarm.submit(0, swarm.message({ id: "m1", payments: 3, amount: 7 }));
     await swarm.until(allSettled(swarm, 3), 2_000);
-    expect(states(0).height).toBe(swarm.driver(0).services.status().executedHeight);
+    expect(states(0).height).toBe(swarm.status(0).executedHeight);
     expect(states(0).accounts).toEqual([{ ...debtor, balance: (debtor?.balance ?? 0n) - 21n, paidToday: 21n }]);
     expect(states(1).accounts).toEqual([{ ...creditor, balance: (creditor?.balance ?? 0n) + 21n }]);
   });
 
   test("resubmitting a message is idempotent; another message with its id is refused", async () => {
-    const swarm = createSwarm({ seed: 2 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 2 });
     const message = swarm.message({ id: "m1" });
     const twice = [
       swarm.submit(0, message),
@@ -76,8 +72,7 @@ describe("four validators", () => {
   });
 
   test("many messages at many validators fill batches while others are in flight", async () => {
-    const swarm = createSwarm({ seed: 3 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 3 });
     for (let i = 0; i < 200; i++) {
       swarm.submit(i % 4, swarm.message({ id: `m${i}`, payments: 5, institution: i % 4 }));
       if (i % 8 === 7) await swarm.world.runFor(1);
@@ -86,12 +81,11 @@ describe("four validators", () => {
     await expectSameRoots(swarm);
     const sealed = swarm.nodes.flatMap((node) => node.events.filter((event) => event.kind === "batch-sealed"));
     expect(sealed.length).toBeLessThan(100);
-    expect(swarm.driver(0).services.status().queuedPayments).toBe(0);
+    expect(swarm.status(0).queuedPayments).toBe(0);
   });
 
   test("settled blocks stream in order, once, from any height", async () => {
-    const swarm = createSwarm({ seed: 4 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 4 });
     const early = swarm.stream(1, 1);
     for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, i % 4, `m${i}`);
     await swarm.until(allSettled(swarm, 50), 2_000);
@@ -111,20 +105,11 @@ describe("four validators", () => {
 });
 
 test("a settled payment's proof is verified offline from genesis; one that was rejected has none", async () => {
-  const swarm = createSwarm({ seed: 20 });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 20 });
   await submitUntilAccepted(swarm, 0, "a", 7);
   await submitUntilAccepted(swarm, 1, "poor", 1, 2_000_000_000);
   await swarm.world.runFor(3_000);
-  const query = async (uetr: Uint8Array): Promise<ProofResult> => {
-    const results: ProofResult[] = [];
-    void swarm
-      .driver(2)
-      .services.proof(0, uetr)
-      .then((result) => results.push(result));
-    await swarm.until(() => results.length > 0, 1_000);
-    return results[0]!;
-  };
+  const query = (uetr: Uint8Array) => awaitResult(swarm, swarm.driver(2).services.proof(0, uetr), 1_000);
   const result = await query(swarm.uetr("a", 4));
   expect(result.kind).toBe("proof");
   if (result.kind !== "proof") return;
@@ -134,20 +119,14 @@ test("a settled payment's proof is verified offline from genesis; one that was r
   expect(verifyProof(result.bytes, anchor)).toMatchObject({ kind: "settled", institution: 0, payment: { amount: 1 } });
   const poor = await query(swarm.uetr("poor", 0));
   expect(poor.kind).toBe("none");
-  const status: PaymentState[] = [];
-  void swarm
-    .driver(2)
-    .services.payment(0, swarm.uetr("poor", 0))
-    .then((state) => status.push(state));
-  await swarm.until(() => status.length > 0, 1_000);
-  expect(status[0]).toMatchObject({ kind: "settled", code: receiptCode("insufficient-funds") });
+  const state = await awaitResult(swarm, swarm.driver(2).services.payment(0, swarm.uetr("poor", 0)), 1_000);
+  expect(state).toMatchObject({ kind: "settled", code: receiptCode("insufficient-funds") });
 });
 
 test("a payment is proven across epochs, from genesis and from a later epoch's set, after a restart too", async () => {
-  const swarm = createSwarm({ seed: 36, parameters: { epochBlocks: 6, idleInterval: 50 } });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 36, parameters: { epochBlocks: 6, idleInterval: 50 } });
   await submitUntilAccepted(swarm, 0, "a", 7);
-  const epochOf = () => swarm.driver(2).services.status().epoch;
+  const epochOf = () => swarm.status(2).epoch;
   await swarm.until(() => epochOf() >= 3, 20_000);
   swarm.crash(2);
   await swarm.start(2);
@@ -157,15 +136,7 @@ test("a payment is proven across epochs, from genesis and from a later epoch's s
   const kept = [...swarm.nodes[2]!.store!.handovers.entries()];
   expect(kept.map(([epoch]) => epoch)).toEqual(kept.map((_, i) => i + 1));
   expect(kept.length).toBeGreaterThanOrEqual(3);
-  const query = async (from: number): Promise<ProofResult> => {
-    const results: ProofResult[] = [];
-    void swarm
-      .driver(2)
-      .services.proof(0, swarm.uetr("a", 4), from)
-      .then((result) => results.push(result));
-    await swarm.until(() => results.length > 0, 1_000);
-    return results[0]!;
-  };
+  const query = (from: number) => awaitResult(swarm, swarm.driver(2).services.proof(0, swarm.uetr("a", 4), from), 1_000);
   const second = decodeHandover(kept[1]![1])!;
   const { members } = parseHandoverSet(second)!;
   const configs = [swarm.genesisConfig, { ...swarm.genesisConfig, epoch: second.header.epoch, members }];
@@ -181,15 +152,14 @@ test("a payment is proven across epochs, from genesis and from a later epoch's s
 
 describe("crashes", () => {
   test("one dies under load: the others go on; it comes back, catches up and has the same root", async () => {
-    const swarm = createSwarm({ seed: 5 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 5 });
     for (let i = 0; i < 10; i++) await submitUntilAccepted(swarm, i % 4, `a${i}`);
     swarm.crash(3);
     for (let i = 0; i < 20; i++) await submitUntilAccepted(swarm, i % 3, `b${i}`);
     await swarm.until(allSettled(swarm, 300, [0, 1, 2]), 20_000);
     await swarm.start(3);
     await swarm.until(
-      () => swarm.driver(3).services.status().executedHeight >= swarm.driver(0).services.status().finalizedHeight - 1,
+      () => swarm.status(3).executedHeight >= swarm.status(0).finalizedHeight - 1,
       20_000,
     );
     await submitUntilSettled(swarm, 3, "back");
@@ -197,16 +167,15 @@ describe("crashes", () => {
   });
 
   test("two of four dead: nothing is final; restarted, it goes on and nothing accepted is lost", async () => {
-    const swarm = createSwarm({ seed: 6 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 6 });
     await submitUntilAccepted(swarm, 0, "a");
     swarm.crash(1);
     swarm.crash(2);
     const sent = swarm.submit(0, swarm.message({ id: "b", payments: 10 }));
     await swarm.until(() => sent.result !== undefined, 20_000);
-    const height = swarm.driver(0).services.status().finalizedHeight;
+    const height = swarm.status(0).finalizedHeight;
     await swarm.world.runFor(1_000);
-    expect(swarm.driver(0).services.status().finalizedHeight).toBeLessThanOrEqual(height + 2);
+    expect(swarm.status(0).finalizedHeight).toBeLessThanOrEqual(height + 2);
     expect(sent.result?.kind).toBe("accepted");
     await swarm.start(1);
     await swarm.start(2);
@@ -216,26 +185,22 @@ describe("crashes", () => {
   });
 
   test("a Byzantine batch with an impossible institution does not prevent a restart", async () => {
-    const swarm = createSwarm({ seed: 8 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 8 });
     const bytes = swarm.message({ id: "m" });
     new DataView(bytes.buffer).setUint32(8, 0x0100_0000, true);
     const message = checkMessage(bytes);
     if (message.kind === "refused") throw new Error(message.error.reason);
     const push = encodeBatchPush({ batch: buildBatch(0, [message.value]).bytes, privates: [] });
     const [to, byzantine] = swarm.nodes;
-    const replies: Reply[] = [];
-    void byzantine?.port.request(to?.name ?? "", "batch", push, 1_000).then((reply) => replies.push(reply));
-    await swarm.until(() => replies.length > 0, 2_000);
-    expect(replies).toMatchObject([{ kind: "ok" }]);
+    const reply = await awaitResult(swarm, byzantine!.port.request(to!.name, "batch", push, 1_000), 2_000);
+    expect(reply).toMatchObject({ kind: "ok" });
     swarm.crash(0);
     await swarm.start(0);
     await submitUntilSettled(swarm, 0, "next");
   });
 
   test("all four die at once, right after an acceptance: restarted, the message settles", async () => {
-    const swarm = createSwarm({ seed: 7 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 7 });
     for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, i % 4, `a${i}`);
     await submitUntilAccepted(swarm, 0, "last");
     for (const i of allMembers) swarm.crash(i);
@@ -252,8 +217,7 @@ describe("crashes", () => {
 });
 
 test("a validator that is more than one reply behind catches up while the others continue", async () => {
-  const swarm = createSwarm({ seed: 14, limits: { replyBlocks: 4 } });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 14, limits: { replyBlocks: 4 } });
   swarm.crash(3);
   for (let i = 0; i < 60; i++) await submitUntilAccepted(swarm, i % 3, `a${i}`);
   const load = [0, 1, 2].map(async (index) => {
@@ -261,7 +225,7 @@ test("a validator that is more than one reply behind catches up while the others
   });
   await swarm.start(3);
   await Promise.all(load);
-  const [first, last] = [0, 3].map((i) => swarm.driver(i).services.status().finalizedHeight);
+  const [first, last] = [0, 3].map((i) => swarm.status(i).finalizedHeight);
   expect((first ?? 0) - (last ?? 0)).toBeLessThan(8);
   await swarm.until(allSettled(swarm, 2_400), 20_000);
   await expectSameRoots(swarm);
@@ -270,12 +234,11 @@ test("a validator that is more than one reply behind catches up while the others
 describe("checkpoints", () => {
   test("a validator that was offline longer than blocks are retained resumes from a certified checkpoint", async () => {
     const parameters = { checkpointInterval: 5, idleInterval: 50, suspectAfter: 200 };
-    const swarm = createSwarm({ seed: 21, parameters, segmentBytes: 1 << 14 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 21, parameters, segmentBytes: 1 << 14 });
     for (let i = 0; i < 4; i++) await submitUntilAccepted(swarm, i, `a${i}`);
     swarm.crash(3);
     for (let i = 0; i < 30; i++) await submitUntilAccepted(swarm, i % 3, `b${i}`);
-    await swarm.until(() => [0, 1, 2].every((i) => swarm.driver(i).services.status().queuedPayments === 0), 20_000);
+    await swarm.until(() => [0, 1, 2].every((i) => swarm.status(i).queuedPayments === 0), 20_000);
     await swarm.world.runFor(1_000);
     await swarm.start(3);
     const jumped = () =>
@@ -285,15 +248,12 @@ describe("checkpoints", () => {
     await submitUntilAccepted(swarm, 3, "c");
     // No block is held that has this message, but its id is still known.
     const { services } = swarm.driver(3);
-    let states: readonly [MessageState, PaymentState] | undefined;
-    void Promise.all([services.message(0, messageKey("b0")), services.payment(0, swarm.uetr("b0", 0))]).then((both) => {
-      states = both;
-    });
-    await swarm.until(() => states !== undefined, 1_000);
-    expect(states?.[0]).toMatchObject({ kind: "settled", outcome: undefined });
-    expect(states?.[1]).toMatchObject({ kind: "settled", code: 0, record: new Uint8Array(0) });
+    const queries = Promise.all([services.message(0, messageKey("b0")), services.payment(0, swarm.uetr("b0", 0))]);
+    const [message, payment] = await awaitResult(swarm, queries, 1_000);
+    expect(message).toMatchObject({ kind: "settled", outcome: undefined });
+    expect(payment).toMatchObject({ kind: "settled", code: 0, record: new Uint8Array(0) });
     expect(await submitAndAwait(swarm, 3, "b0")).toMatchObject({ kind: "refused", code: "DU01" });
-    await swarm.until(() => swarm.driver(3).services.status().queuedPayments === 0, 2_000);
+    await swarm.until(() => swarm.status(3).queuedPayments === 0, 2_000);
     swarm.crash(3);
     await swarm.start(3);
     await expectSameRoots(swarm);
@@ -324,7 +284,7 @@ test("a peer that leaves executed keys out of its checkpoint is refused with the
   for (let i = 0; i < 4; i++) await submitUntilAccepted(swarm, i, `a${i}`);
   swarm.crash(3);
   for (let i = 0; i < 12; i++) await submitUntilAccepted(swarm, i % 3, `b${i}`);
-  await swarm.until(() => [0, 1, 2].every((i) => swarm.driver(i).services.status().queuedPayments === 0), 20_000);
+  await swarm.until(() => [0, 1, 2].every((i) => swarm.status(i).queuedPayments === 0), 20_000);
   await swarm.world.runFor(1_000);
   await swarm.start(3);
   const events = swarm.nodes[3]!.events;
@@ -339,8 +299,7 @@ test("a peer that leaves executed keys out of its checkpoint is refused with the
 
 describe("networks", () => {
   test("loss, duplication and reordering delay, and change nothing else", async () => {
-    const swarm = createSwarm({ seed: 14 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 14 });
     for (const from of swarm.nodes)
       for (const to of swarm.nodes)
         if (from !== to) swarm.network.link(from.name, to.name, { loss: 0.1, duplicate: 0.2, delay: [1, 40] });
@@ -350,21 +309,19 @@ describe("networks", () => {
   });
 
   test("a partitioned minority catches up once the partition heals", async () => {
-    const swarm = createSwarm({ seed: 15 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 15 });
     await submitUntilAccepted(swarm, 0, "a");
     const names = swarm.nodes.map(({ name }) => name);
     swarm.network.partition([names.slice(0, 3), names.slice(3)]);
     for (let i = 0; i < 10; i++) await submitUntilAccepted(swarm, i % 3, `b${i}`);
-    await swarm.until(() => swarm.driver(3).services.status().notReady !== "", 5_000);
+    await swarm.until(() => swarm.status(3).notReady !== "", 5_000);
     swarm.network.heal();
     await swarm.until(allSettled(swarm, 110), 60_000);
     await expectSameRoots(swarm);
   });
 
   test("malformed messages are refused, and their sender is penalized", async () => {
-    const swarm = createSwarm({ seed: 16 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 16 });
     swarm.nodes[3]!.port.broadcast(new Uint8Array([1, 2, 3, 4]));
     const replies: Reply[] = [];
     const bytes = new Uint8Array(40).fill(255);
@@ -378,8 +335,7 @@ describe("networks", () => {
 
 test("a seed determines the run: the same events in the same order", async () => {
   const run = async () => {
-    const swarm = createSwarm({ seed: 17 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 17 });
     for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, i % 4, `m${i}`);
     await swarm.world.runFor(2_000);
     return { events: swarm.world.events(), now: swarm.world.now(), observed: swarm.nodes.map(({ events }) => events) };
@@ -389,31 +345,29 @@ test("a seed determines the run: the same events in the same order", async () =>
 
 describe("disks", () => {
   test("one slow disk does not delay the other validators", async () => {
-    const swarm = createSwarm({ seed: 8 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 8 });
     (swarm.nodes[2] ?? swarm.nodes[0])!.syncDelay = 300;
     await swarm.world.runFor(3_000);
     await submitUntilAccepted(swarm, 0, "a");
-    await swarm.until(() => [0, 1, 3].every((i) => swarm.driver(i).services.status().queuedPayments === 0), 5_000);
+    await swarm.until(() => [0, 1, 3].every((i) => swarm.status(i).queuedPayments === 0), 5_000);
     await swarm.until(allSettled(swarm, 10), 10_000);
     await expectSameRoots(swarm);
   });
 
   test("a full disk stops the votes of its validator, is named, and recovers without a restart", async () => {
-    const swarm = createSwarm({ seed: 9 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 9 });
     await submitUntilAccepted(swarm, 0, "a");
     const node = swarm.nodes[1]!;
     node.disk.failing = "no-space";
-    await swarm.until(() => swarm.driver(1).services.status().notReady !== "", 10_000);
-    expect(swarm.driver(1).services.status()).toMatchObject({ voting: false });
-    expect(swarm.driver(1).services.status().notReady).toContain("no-space");
+    await swarm.until(() => swarm.status(1).notReady !== "", 10_000);
+    expect(swarm.status(1)).toMatchObject({ voting: false });
+    expect(swarm.status(1).notReady).toContain("no-space");
     const refused = swarm.submit(1, swarm.message({ id: "refused" }));
     await swarm.until(() => refused.result !== undefined, 100);
     expect(refused.result?.kind).toBe("not-ready");
     for (let i = 0; i < 5; i++) await submitUntilAccepted(swarm, 0, `b${i}`);
     node.disk.failing = undefined;
-    await swarm.until(() => swarm.driver(1).services.status().notReady === "", 20_000);
+    await swarm.until(() => swarm.status(1).notReady === "", 20_000);
     await submitUntilAccepted(swarm, 1, "c");
     await swarm.until(allSettled(swarm, 70), 20_000);
     await expectSameRoots(swarm);

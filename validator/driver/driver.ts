@@ -61,15 +61,9 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
     onExecuted: () => answers.status.changed(),
   });
   signing.voting.checkProtocolSupport(ledger());
-  const { replayed, settlement } = execution;
-  const recovered = await recoverCore(
-    store,
-    keys(),
-    membership().self,
-    signingGuard,
-    replayed.executed,
-    settlement.height,
-  );
+  const { executor, replayed, settlement } = execution;
+  const { self } = membership();
+  const recovered = await recoverCore(store, keys(), self, signingGuard, replayed.executed, settlement.height);
   core.replace(withHeldBatches(recovered, recovered.blocks, mempool.batches));
   auditLogger.logRecovered(core.state, signingGuard);
   const target = () => catchUp.blocks.target;
@@ -97,7 +91,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
   if (!signing.voting.allowed) feed({ kind: "disk", healthy: false });
   mempool.batchFetcher.begin();
   feed({ kind: "start" });
-  for (const block of replayed.rest) execution.executor.enqueue(block);
+  for (const block of replayed.rest) executor.enqueue(block);
   await signing.governance.reloadEvidence();
   await mempool.reofferBatches();
   catchUp.startBackfill();
@@ -106,15 +100,7 @@ export async function startDriver({ clock, ...rest }: DriverOptions): Promise<Dr
     services: answers.services,
     async stop() {
       stopped = true;
-      for (const part of [
-        core,
-        signing,
-        mempool.batchFetcher,
-        execution.executor,
-        execution.settlement,
-        answers.status,
-      ])
-        part.stop();
+      for (const part of [core, signing, mempool.batchFetcher, executor, settlement, answers.status]) part.stop();
       await catchUp.stop();
     },
   };

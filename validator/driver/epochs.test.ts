@@ -5,7 +5,7 @@ import { decodeGossip, encodeGossip } from "../../protocol/codec/gossip.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Network, PeerAddress } from "./ports.ts";
-import { createSwarm } from "./testing/swarm.ts";
+import { startSwarm, createSwarm } from "./testing/swarm.ts";
 import {
   allMembers,
   expectSameRoots,
@@ -16,16 +16,15 @@ import {
 
 describe("epochs", () => {
   test("a governance transaction closes the epoch: the next begins on every validator, and one that slept follows", async () => {
-    const swarm = createSwarm({ seed: 10 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 10 });
     await submitUntilAccepted(swarm, 0, "a");
     swarm.crash(2);
     const transaction = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 400 } });
     expect(await swarm.driver(0).services.submitGovernance(transaction.bytes)).toMatchObject({ kind: "accepted" });
-    await swarm.until(() => [0, 1, 3].every((i) => swarm.driver(i).services.status().epoch === 1), 20_000);
+    await swarm.until(() => [0, 1, 3].every((i) => swarm.status(i).epoch === 1), 20_000);
     await submitUntilAccepted(swarm, 1, "b");
     await swarm.start(2);
-    await swarm.until(() => swarm.driver(2).services.status().epoch === 1, 20_000);
+    await swarm.until(() => swarm.status(2).epoch === 1, 20_000);
     await submitUntilAccepted(swarm, 2, "c");
     const streams = allMembers.map((i) => swarm.stream(i, 1));
     await swarm.until(
@@ -36,14 +35,13 @@ describe("epochs", () => {
   });
 
   test("short epochs and checkpoints: restarts begin at the checkpoint", async () => {
-    const swarm = createSwarm({ seed: 11, parameters: { epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 } });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 11, parameters: { epochBlocks: 12, checkpointInterval: 5, idleInterval: 50 } });
     for (let i = 0; i < 30; i++) await submitUntilAccepted(swarm, i % 4, `a${i}`);
     for (const i of allMembers) swarm.crash(i);
     await swarm.startAll();
     for (let i = 0; i < 5; i++) await submitUntilSettled(swarm, i % 4, `b${i}`);
     await expectSameRoots(swarm);
-    expect(swarm.driver(0).services.status().epoch).toBeGreaterThan(0);
+    expect(swarm.status(0).epoch).toBeGreaterThan(0);
   });
 });
 
@@ -52,15 +50,14 @@ test.each([
   // Only execution can refuse this one. Admission refuses other invalid changes before they end an epoch.
   ["refused", { kind: "activate-protocol", version: 2, height: 1 }],
 ] as const)("a transaction that was %s and comes again closes no other epoch", async (_, action) => {
-  const swarm = createSwarm({ seed: 38, parameters: { idleInterval: 50 } });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 38, parameters: { idleInterval: 50 } });
   const { bytes } = swarm.governance(0, action);
   expect(await swarm.driver(0).services.submitGovernance(bytes)).toMatchObject({ kind: "accepted" });
-  await swarm.until(() => allMembers.every((i) => swarm.driver(i).services.status().epoch === 1), 20_000);
+  await swarm.until(() => allMembers.every((i) => swarm.status(i).epoch === 1), 20_000);
   expect(await swarm.driver(1).services.submitGovernance(bytes)).toMatchObject({ kind: "refused" });
   swarm.nodes[2]!.port.broadcast(encodeGossip({ kind: "governance", transaction: bytes }));
   await swarm.world.runFor(2_000);
-  expect(allMembers.map((i) => swarm.driver(i).services.status().epoch)).toEqual([1, 1, 1, 1]);
+  expect(allMembers.map((i) => swarm.status(i).epoch)).toEqual([1, 1, 1, 1]);
 });
 
 test("a transaction that comes between the execution of an epoch's last block and the next epoch closes that one", async () => {
@@ -83,19 +80,18 @@ test("a transaction that comes between the execution of an epoch's last block an
       // The message is known as executed before the next epoch begins.
       if ((await submit(node, 0)).kind !== "refused") return;
       given.add(node);
-      epochs.push(swarm.driver(node).services.status().epoch);
+      epochs.push(swarm.status(node).epoch);
       expect(await submit(node, 1)).toMatchObject({ kind: "accepted" });
     },
   });
   await swarm.startAll();
   expect(await submit(0, 0)).toMatchObject({ kind: "accepted" });
-  await swarm.until(() => allMembers.every((i) => swarm.driver(i).services.status().epoch === 2), 20_000);
+  await swarm.until(() => allMembers.every((i) => swarm.status(i).epoch === 2), 20_000);
   expect(epochs).toEqual([0, 0, 0, 0]);
 });
 
 test("an epoch begins before the previous one's checkpoint is durable, and resumes after a crash at that point", async () => {
-  const swarm = createSwarm({ seed: 37, parameters: { idleInterval: 50 } });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 37, parameters: { idleInterval: 50 } });
   await submitUntilAccepted(swarm, 0, "a");
   for (const node of swarm.nodes) node.syncDelay = 100;
   const transaction = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 60 } });
@@ -108,7 +104,7 @@ test("an epoch begins before the previous one's checkpoint is durable, and resum
   for (const i of allMembers) swarm.crash(i);
   for (const node of swarm.nodes) node.syncDelay = 0;
   await swarm.startAll();
-  expect(allMembers.map((i) => swarm.driver(i).services.status().epoch)).toEqual([1, 1, 1, 1]);
+  expect(allMembers.map((i) => swarm.status(i).epoch)).toEqual([1, 1, 1, 1]);
   await submitUntilSettled(swarm, 1, "b");
   await expectSameRoots(swarm);
   expect(events().filter(({ kind }) => kind === "equivocation")).toEqual([]);
@@ -124,7 +120,7 @@ test("a validator that joins after the first epochs were pruned syncs a later ch
   for (const i of allMembers) await swarm.start(i);
   for (let i = 0; i < 24; i++) await submitUntilAccepted(swarm, i % 4, `a${i}`);
   await swarm.until(() => allMembers.every((i) => swarm.nodes[i]!.store!.lowestHeight > 20), 120_000);
-  await swarm.until(() => swarm.driver(0).services.status().epoch > 3, 120_000);
+  await swarm.until(() => swarm.status(0).epoch > 3, 120_000);
   for (const learner of [4, 5]) {
     await swarm.start(learner);
     const heightOf = (index: number) => swarm.nodes[index]!.driver?.services.status().finalizedHeight ?? 0;
@@ -166,14 +162,13 @@ test("a seat that was given new keys is dialled where the seat was", async () =>
     proofOfPossession: bytesToHex(bls.provePossession(peer.publicKey)),
   });
   expect(await swarm.driver(0).services.submitGovernance(rotation.bytes)).toMatchObject({ kind: "accepted" });
-  await swarm.until(() => swarm.driver(0).services.status().epoch === 1, 20_000);
+  await swarm.until(() => swarm.status(0).epoch === 1, 20_000);
   expect(dialled.get(0)).toContainEqual({ peer: peerKey, addresses: ["/sim/seat-3"] });
   expect(dialled.get(0)?.map(({ peer: name }) => name)).not.toContain(swarm.nodes[3]!.name);
 });
 
 test("a learner executes to the same root and never votes; a peer that the chain does not name is refused everywhere", async () => {
-  const swarm = createSwarm({ seed: 34, learners: 2, parameters: { epochBlocks: 20, idleInterval: 50 } });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 34, learners: 2, parameters: { epochBlocks: 20, idleInterval: 50 } });
   await submitUntilAccepted(swarm, 0, "a");
   const learner = swarm.driver(4).services;
   await swarm.until(() => swarm.settled(4) === 10 && swarm.settled(5) === 10, 20_000);
@@ -186,7 +181,7 @@ test("a learner executes to the same root and never votes; a peer that the chain
     learners: [{ id: "learner-0", peerKey: swarm.nodes[4]!.name }],
   });
   expect(await swarm.driver(1).services.submitGovernance(only.bytes)).toMatchObject({ kind: "accepted" });
-  await swarm.until(() => [0, 1, 2, 3, 4].every((i) => swarm.driver(i).services.status().epoch >= 1), 20_000);
+  await swarm.until(() => [0, 1, 2, 3, 4].every((i) => swarm.status(i).epoch >= 1), 20_000);
   await submitUntilAccepted(swarm, 2, "c");
   await swarm.until(() => swarm.settled(4) === 20, 20_000);
   await expectSameRoots(swarm, [0, 1, 2, 3, 4]);
@@ -250,7 +245,7 @@ test("seventeen members vote with BLS keys, and with peer keys once one has left
   await submitUntilSettled(swarm, 0, "a");
   const members = swarm.chain.genesis.members.slice(0, 16);
   await swarm.driver(0).services.submitGovernance(swarm.governance(0, { kind: "set-members", members }).bytes);
-  await swarm.until(() => swarm.driver(0).services.status().epoch === 1, 20_000);
+  await swarm.until(() => swarm.status(0).epoch === 1, 20_000);
   await submitUntilSettled(swarm, 0, "b");
   expect([...seen]).toEqual(["epoch 0: 96 bytes", "epoch 1: 64 bytes"]);
 });

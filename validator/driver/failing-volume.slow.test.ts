@@ -1,5 +1,5 @@
 import { test } from "vitest";
-import { createSwarm, type Swarm } from "./testing/swarm.ts";
+import { startSwarm, type Swarm } from "./testing/swarm.ts";
 import { expectSameRoots } from "./testing/swarm-helpers.ts";
 
 const victim = 3;
@@ -36,8 +36,7 @@ test.each([
   "a member returns by a checkpoint though its writes fail with $failure at every step, in epochs of $epochBlocks blocks",
   async ({ failure, epochBlocks, kind }) => {
     const parameters = { epochBlocks, checkpointInterval: 5, idleInterval: 500, maxTimeout: 2_000 };
-    const swarm = createSwarm({ seed: 61, parameters, segmentBytes: 1 << 13, trails: true });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 61, parameters, segmentBytes: 1 << 13, trails: true });
     swarm.crash(victim);
     swarm.submit(0, swarm.message({ id: "missed" }));
     await swarm.until(() => [0, 1, 2].every((i) => swarm.nodes[i]!.store!.lowestHeight > 25), 120_000);

@@ -4,7 +4,7 @@ import { checkMessage, messageHash, messageKey } from "../../protocol/codec/paym
 import { encodeBatchPush } from "../../protocol/codec/peer-requests.ts";
 import { outcomesOf } from "../../protocol/ledger/bundle-entries.ts";
 import type { MessageState } from "./services.ts";
-import { createSwarm, type Swarm } from "./testing/swarm.ts";
+import { startSwarm, type Swarm } from "./testing/swarm.ts";
 
 /** Makes the last member send all peers a copy of the message with an invalid signature. */
 function forge(swarm: Swarm, original: Uint8Array, content: Uint8Array): void {
@@ -21,8 +21,7 @@ function forge(swarm: Swarm, original: Uint8Array, content: Uint8Array): void {
 }
 
 test("ordering a forged copy of a payment first does not make the original appear rejected", async () => {
-  const swarm = createSwarm({ seed: 92 });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 92 });
   const followed = swarm.stream(1, 1);
   const order = { id: "paid", private: "for one" };
   const original = swarm.message(order);
@@ -43,8 +42,7 @@ test("ordering a forged copy of a payment first does not make the original appea
 });
 
 test("a copy with a false signature that waits for its block keeps no validator from accepting the payment", async () => {
-  const swarm = createSwarm({ seed: 93 });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 93 });
   const order = { id: "paid", private: "for one" };
   const [original, content] = [swarm.message(order), swarm.privateOf(order)!];
   forge(swarm, original, content);

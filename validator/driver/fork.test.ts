@@ -27,10 +27,10 @@ test("a member that installs a checkpoint does not finalize a view that it nulli
   const finals = [a, b, behind].map(() => new Map<number, Digest>());
   const signedByBehind: string[] = [];
   /** Votes received by the Byzantine member, by ballot and seat. */
-  const heard = new Map<string, Map<number, Vote>>();
+  const receivedVotes = new Map<string, Map<number, Vote>>();
   const certified = new Set<string>();
-  let evil: SimNetworkPort;
-  let apart = false;
+  let byzantinePort: SimNetworkPort;
+  let isPartitioned = false;
   let attack: Proposal | undefined;
   let notarization: Certificate | undefined;
   let serves = false;
@@ -39,7 +39,7 @@ test("a member that installs a checkpoint does not finalize a view that it nulli
   const swarm = createSwarm({
     seed: 1,
     parameters: { checkpointInterval: 6, maxTimeout: 1_000 },
-    port: (node, port) => (node === byzantine ? lies(port) : port),
+    port: (node, port) => (node === byzantine ? wrapByzantinePort(port) : port),
     observe(node, event) {
       if (event.kind === "block-final" && node !== byzantine) finals[node]?.set(event.height, event.block);
       if (node !== behind) return;
@@ -51,13 +51,13 @@ test("a member that installs a checkpoint does not finalize a view that it nulli
   });
   const names = swarm.nodes.map(({ name }) => name);
   const keys = memberKeys(swarm.genesisConfig);
-  const send = (to: number, message: Gossip) => evil.send(names[to] ?? "", encodeGossip(message));
+  const send = (to: number, message: Gossip) => byzantinePort.send(names[to] ?? "", encodeGossip(message));
   const link = (x: number, y: number, up: boolean) => {
     swarm.network.link(names[x] ?? "", names[y] ?? "", { up });
     swarm.network.link(names[y] ?? "", names[x] ?? "", { up });
   };
   const nameOf = ({ kind, view, block }: Ballot) => `${kind} ${view} ${block}`;
-  const votes = ({ kind, epoch, view, block }: Ballot): Vote => {
+  const signVote = ({ kind, epoch, view, block }: Ballot): Vote => {
     const ballot = { kind, epoch, view, block };
     const signature = swarm.signersOf(byzantine).signBallot(swarm.genesisConfig, ballot);
     return { ...ballot, signer: seatIndex(byzantine), signature };
@@ -65,20 +65,20 @@ test("a member that installs a checkpoint does not finalize a view that it nulli
 
   /** Returns a certificate of the Byzantine member's vote and those received from these seats, once. */
   function certify(ballot: Ballot, from: readonly number[]): Certificate | undefined {
-    const known = heard.get(nameOf(ballot));
+    const known = receivedVotes.get(nameOf(ballot));
     const others = from.flatMap((seat) => known?.get(seat) ?? []);
     if (others.length < from.length || certified.has(nameOf(ballot))) return undefined;
     certified.add(nameOf(ballot));
     const { kind, epoch, view, block } = ballot;
-    const made = assembleCertificate(keys, { kind, epoch, view, block }, [...others, votes(ballot)]);
+    const made = assembleCertificate(keys, { kind, epoch, view, block }, [...others, signVote(ballot)]);
     return made.kind === "assembled" ? made.certificate : undefined;
   }
 
   /** Votes for both sides, once the Byzantine member's block was shown to two members. */
-  function play(from: number, message: Gossip): void {
+  function voteForBothSides(from: number, message: Gossip): void {
     if (message.kind !== "vote") return;
     const { vote } = message;
-    heard.set(nameOf(vote), (heard.get(nameOf(vote)) ?? new Map()).set(from, vote));
+    receivedVotes.set(nameOf(vote), (receivedVotes.get(nameOf(vote)) ?? new Map()).set(from, vote));
     if (!attack) return;
     const { epoch, view } = attack.block.header;
     const shown = { epoch, view, block: attack.block.hash };
@@ -91,7 +91,7 @@ test("a member that installs a checkpoint does not finalize a view that it nulli
     if (skipped) {
       for (const to of [b, behind]) send(to, { kind: "certificate", certificate: skipped });
       // A message of a later epoch makes the member ask for what it misses, and it is given a checkpoint.
-      const later = votes({ kind: "nullify", epoch: (epoch + 1) as typeof epoch, view, block: zeroDigest });
+      const later = signVote({ kind: "nullify", epoch: (epoch + 1) as typeof epoch, view, block: zeroDigest });
       swarm.world.schedule(30, () => {
         serves = true;
         send(behind, { kind: "vote", vote: later });
@@ -110,22 +110,19 @@ test("a member that installs a checkpoint does not finalize a view that it nulli
   }
 
   /** Shows the Byzantine member's block to only two members, while the links between the others are slow. */
-  function begin({ block: { header, body }, finalization }: Proposal): void {
+  function beginAttack({ block: { header, body }, finalization }: Proposal): void {
     const { bodyHash: _, reveal, ...rest } = header;
     const block = sealBlock(rest, body, reveal);
     attack = signProposal(swarm.signersOf(byzantine).peer, swarm.genesisConfig, { block, finalization });
     swarm.nodes[byzantine]?.store?.keep({ kind: "block", block });
-    for (const [x, y] of [
-      [a, b],
-      [a, behind],
-      [b, behind],
-    ] as const)
-      link(x, y, false);
+    link(a, b, false);
+    link(a, behind, false);
+    link(b, behind, false);
     for (const to of [a, b]) send(to, { kind: "proposal", proposal: attack });
   }
 
-  function lies(port: SimNetworkPort): Network {
-    evil = port;
+  function wrapByzantinePort(port: SimNetworkPort): Network {
+    byzantinePort = port;
     return {
       ...port,
       broadcast(bytes) {
@@ -133,17 +130,17 @@ test("a member that installs a checkpoint does not finalize a view that it nulli
         const read = decodeGossip(bytes);
         const message = read.kind === "ok" ? read.value : undefined;
         const at = message?.kind === "proposal" ? message.proposal.block.header.height : 0;
-        if (message?.kind === "proposal" && at > 14 && at % 6 !== 1) return begin(message.proposal);
+        if (message?.kind === "proposal" && at > 14 && at % 6 !== 1) return beginAttack(message.proposal);
         // The member that is behind receives notarizations and follows the views, but receives nothing about finality.
         const ends =
           message?.kind === "proposal" || (message?.kind === "certificate" && message.certificate.kind === "finalize");
-        if (!apart || !ends) return port.broadcast(bytes);
+        if (!isPartitioned || !ends) return port.broadcast(bytes);
         for (const to of [a, b]) port.send(names[to] ?? "", bytes);
       },
       onBroadcast: (handler) =>
         port.onBroadcast((from, bytes) => {
           const read = decodeGossip(bytes);
-          if (read.kind === "ok") play(names.indexOf(from), read.value);
+          if (read.kind === "ok") voteForBothSides(names.indexOf(from), read.value);
           if (!attack) handler(from, bytes);
         }),
       onRequest: (handler) =>
@@ -165,7 +162,7 @@ test("a member that installs a checkpoint does not finalize a view that it nulli
 
   await swarm.startAll();
   await swarm.until(() => (finals[behind]?.size ?? 0) >= 3, 20_000);
-  apart = true;
+  isPartitioned = true;
   for (const x of [a, b]) link(x, behind, false);
   // A single member's claim that old blocks are pruned is not trusted, so the member may never install a checkpoint.
   await swarm.world.until(() => moved, 5_000);

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { createSimClock, createSimWorld } from "../simulator/ports/sim-clock.ts";
 import { createGuardedClock } from "./guarded-clock.ts";
-import { createSwarm, type Swarm } from "./testing/swarm.ts";
+import { startSwarm, type Swarm } from "./testing/swarm.ts";
 import { allSettled, submitUntilAccepted } from "./testing/swarm-helpers.ts";
 
 const minute = 60_000;
 const day = 1_440 * minute;
 
-function guarded() {
+function createTestClock() {
   const world = createSimWorld(1);
   const machine = createSimClock(world);
   const steps: number[] = [];
@@ -25,7 +25,7 @@ function guarded() {
 }
 
 test("a jump far ahead counts once it has lasted ten minutes", async () => {
-  const { machine, steps, after } = guarded();
+  const { machine, steps, after } = createTestClock();
   machine.stepWall(day);
   expect(await after(9 * minute)).toBe(9 * minute);
   machine.stepWall(-day);
@@ -36,7 +36,7 @@ test("a jump far ahead counts once it has lasted ten minutes", async () => {
 });
 
 test("a jump back or a little ahead counts at once, and so does the date of a machine that wakes up", async () => {
-  const { machine, after } = guarded();
+  const { machine, after } = createTestClock();
   machine.stepWall(-day);
   expect(await after(minute)).toBe(minute - day);
   machine.stepWall(day + 20_000);
@@ -46,7 +46,7 @@ test("a jump back or a little ahead counts at once, and so does the date of a ma
 });
 
 /** Returns how far the chain's time is behind the first validator's clock, ms. */
-const behind = (swarm: Swarm) => swarm.nodes[0]!.clock.now().wall - swarm.driver(0).services.status().blockTime;
+const blockTimeLagMs = (swarm: Swarm) => swarm.nodes[0]!.clock.now().wall - swarm.status(0).blockTime;
 
 describe("a swarm", () => {
   test.each([
@@ -55,12 +55,11 @@ describe("a swarm", () => {
   ])(
     "blocks wait $maxWaitMs ms at most for a needed member whose clock was set back by $back ms",
     async ({ back, maxWaitMs }) => {
-      const swarm = createSwarm({ seed: 1 });
-      await swarm.startAll();
+      const swarm = await startSwarm({ seed: 1 });
       await swarm.world.runFor(10_000);
       swarm.crash(3);
       swarm.nodes[2]!.clock.stepWall(-back);
-      const height = () => swarm.driver(0).services.status().finalizedHeight;
+      const height = () => swarm.status(0).finalizedHeight;
       for (const end = swarm.world.now() + 30_000; swarm.world.now() < end; ) {
         const before = height();
         swarm.submit(0, swarm.message({ id: `after ${before}` }));
@@ -71,8 +70,7 @@ describe("a swarm", () => {
   );
 
   test("payments settle while a quorum needs a member that refuses every block with the right time", async () => {
-    const swarm = createSwarm({ seed: 1 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 1 });
     swarm.crash(3);
     // Settlement stops waiting for the lost member's region meanwhile.
     await swarm.world.runFor(20_000);
@@ -85,8 +83,7 @@ describe("a swarm", () => {
   });
 
   test("payments settle although all clocks are a day ahead for half a minute", async () => {
-    const swarm = createSwarm({ seed: 13 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 13 });
     for (const node of swarm.nodes) node.clock.stepWall(day);
     await swarm.world.runFor(30_000);
     for (const node of swarm.nodes) node.clock.stepWall(-day);
@@ -95,8 +92,7 @@ describe("a swarm", () => {
   });
 
   test("machines that resume from suspend together use the current date", async () => {
-    const swarm = createSwarm({ seed: 13 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 13 });
     for (const node of swarm.nodes) node.clock.wakeAfter(day);
     await swarm.world.runFor(5_000);
     swarm.submit(1, swarm.message({ id: "a", life: day + 3_600_000 }));
@@ -104,21 +100,19 @@ describe("a swarm", () => {
   });
 
   test("a clock that is a day slow, and a Byzantine member that agrees, do not hold the chain's time back", async () => {
-    const swarm = createSwarm({ seed: 1 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 1 });
     await swarm.world.runFor(20_000);
     for (const node of [2, 3]) swarm.nodes[node]!.clock.stepWall(-day);
     await swarm.world.runFor(100_000);
-    await swarm.until(() => behind(swarm) < 2_000, 10_000);
+    await swarm.until(() => blockTimeLagMs(swarm) < 2_000, 10_000);
   });
 
   test("the chain's time follows clocks that are corrected one after the other", async () => {
-    const swarm = createSwarm({ seed: 2 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 2 });
     for (const node of swarm.nodes) {
       await swarm.world.runFor(6_400);
       node.clock.stepWall(20_000);
     }
-    await swarm.until(() => behind(swarm) < 5_000, 60_000);
+    await swarm.until(() => blockTimeLagMs(swarm) < 5_000, 60_000);
   });
 });

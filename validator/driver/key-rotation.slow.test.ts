@@ -7,17 +7,16 @@ import { expect, test } from "vitest";
 import { decodeCheckpointPart, encodeCheckpointPart } from "../../protocol/codec/peer-requests.ts";
 import { extractHandovers } from "./catch-up/handover-transfer.ts";
 import type { Network } from "./ports.ts";
-import { createSwarm, type Swarm } from "./testing/swarm.ts";
+import { startSwarm, createSwarm, type Swarm } from "./testing/swarm.ts";
 import { submitUntilAccepted } from "./testing/swarm-helpers.ts";
 
 const away = 3;
-const status = (swarm: Swarm, index: number) => swarm.driver(index).services.status();
 
 /**
  * Gives the first seats to the learners of the same numbers, and removes the former holders. Each of these accepts
  * payments in its last epoch, so those of every epoch come from members that are gone afterwards.
  */
-async function replace(swarm: Swarm, seats: readonly number[]): Promise<void> {
+async function replaceKeys(swarm: Swarm, seats: readonly number[]): Promise<void> {
   const successors = seats.map((seat) => 4 + seat);
   for (const seat of seats) {
     await submitUntilAccepted(swarm, seat, `last of ${seat}`);
@@ -32,7 +31,7 @@ async function replace(swarm: Swarm, seats: readonly number[]): Promise<void> {
       proofOfPossession: bytesToHex(next.bls.provePossession(next.peer.publicKey)),
     });
     expect(await swarm.driver(4).services.submitGovernance(bytes)).toMatchObject({ kind: "accepted" });
-    await swarm.until(() => successors.every((i) => status(swarm, i).epoch === seat + 1), 20_000);
+    await swarm.until(() => successors.every((i) => swarm.status(i).epoch === seat + 1), 20_000);
   }
   for (const seat of seats) swarm.crash(seat);
 }
@@ -43,9 +42,9 @@ test.each([
 ])("%s follows the chain although every other seat has new keys", async (_, late) => {
   const swarm = createSwarm({ seed: 7, learners: 4, parameters: { idleInterval: 200 } });
   for (const i of [0, 1, 2, 4, 5, 6]) await swarm.start(i);
-  await replace(swarm, [0, 1, 2]);
+  await replaceKeys(swarm, [0, 1, 2]);
   await swarm.start(late);
-  await swarm.until(() => status(swarm, late).executedHeight > status(swarm, 4).finalizedHeight - 3, 20_000);
+  await swarm.until(() => swarm.status(late).executedHeight > swarm.status(4).finalizedHeight - 3, 20_000);
 });
 
 test("one member that sends minimal replies as late as it may does not keep a validator from rejoining", async () => {
@@ -67,20 +66,19 @@ test("one member that sends minimal replies as late as it may does not keep a va
     return { kind: "ok", bytes: encodeCheckpointPart({ ...part.value, content }) };
   };
   for (const i of [0, 1, 2, 4, 5, 6]) await swarm.start(i);
-  await replace(swarm, [0, 1, 2]);
+  await replaceKeys(swarm, [0, 1, 2]);
   await swarm.start(away);
-  await swarm.until(() => status(swarm, away).executedHeight > status(swarm, 5).finalizedHeight - 3, 20_000);
+  await swarm.until(() => swarm.status(away).executedHeight > swarm.status(5).finalizedHeight - 3, 20_000);
 });
 
 test("a member that knows one of the others takes their checkpoint when old blocks are gone", async () => {
   const parameters = { checkpointInterval: 6, idleInterval: 100, suspectAfter: 200 };
-  const swarm = createSwarm({ seed: 7, learners: 2, segmentBytes: 1 << 13, parameters });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 7, learners: 2, segmentBytes: 1 << 13, parameters });
   swarm.crash(away);
-  await replace(swarm, [0, 1]);
+  await replaceKeys(swarm, [0, 1]);
   await swarm.until(() => [2, 4, 5].every((i) => swarm.nodes[i]!.store!.lowestHeight > 20), 60_000);
   // The member knows no address, and the others dial it.
   swarm.network.setResolver(() => undefined);
   await swarm.start(away);
-  await swarm.until(() => status(swarm, away).executedHeight > status(swarm, 2).finalizedHeight - 3, 20_000);
+  await swarm.until(() => swarm.status(away).executedHeight > swarm.status(2).finalizedHeight - 3, 20_000);
 });

@@ -7,10 +7,9 @@ import { decodeGossip } from "../../protocol/codec/gossip.ts";
 import { indexFilling } from "../simulator/strategies/index-filling.ts";
 import { regionErasing } from "../simulator/strategies/region-erasing.ts";
 import { createByzantineSwarm } from "./testing/byzantine.ts";
-import { createSwarm, type Swarm } from "./testing/swarm.ts";
+import { startSwarm, createSwarm, type Swarm } from "./testing/swarm.ts";
 import { submitAndAwait, submitUntilAccepted, submitUntilSettled } from "./testing/swarm-helpers.ts";
 
-const status = (swarm: Swarm, index = 0) => swarm.driver(index).services.status();
 
 test("invented batches delay payments only in their author's own views, and it is reported", async () => {
   // The author may be drawn several times in a row, with doubling timeouts, so only the others' views have a bound.
@@ -53,13 +52,13 @@ test("a member whose vote is needed fetches a block's batches that were not push
   });
   // It receives no announcement of the batch either.
   swarm.network.tap((_from, _to, bytes) => {
-    const said = decodeGossip(bytes);
-    return said.kind === "ok" && said.value.kind === "batch" ? undefined : bytes;
+    const decoded = decodeGossip(bytes);
+    return decoded.kind === "ok" && decoded.value.kind === "batch" ? undefined : bytes;
   });
   for (const i of [0, 1, 3]) await swarm.start(i);
   await submitUntilSettled(swarm, 0, "a", 1);
-  await swarm.until(() => [0, 1, 3].every((i) => status(swarm, i).queuedPayments === 0), 5_000);
-  await swarm.until(() => status(swarm, 3).executedHeight > 0, 5_000);
+  await swarm.until(() => [0, 1, 3].every((i) => swarm.status(i).queuedPayments === 0), 5_000);
+  await swarm.until(() => swarm.status(3).executedHeight > 0, 5_000);
 });
 
 test("a region whose votes arrive in time stays required, even if a member omits them", async () => {
@@ -77,43 +76,41 @@ test("a region whose votes arrive in time stays required, even if a member omits
 });
 
 test("clocks that were ahead together and are put right: blocks go on, and the chain's time waits", async () => {
-  const swarm = createSwarm({ seed: 1 });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 1 });
   const step = (by: number) => {
     for (const node of swarm.nodes) node.clock.stepWall(by);
   };
   await submitUntilAccepted(swarm, 0, "a", 1);
   step(20_000);
-  await swarm.until(() => status(swarm).blockTime > swarm.nodes[0]!.clock.now().wall - 1_000, 2_000);
+  await swarm.until(() => swarm.status(0).blockTime > swarm.nodes[0]!.clock.now().wall - 1_000, 2_000);
   step(-20_000);
   await swarm.world.runFor(500);
-  const { blockTime, finalizedHeight } = status(swarm);
-  await swarm.until(() => status(swarm).finalizedHeight > finalizedHeight + 2, 5_000);
-  expect(status(swarm).blockTime).toBe(blockTime + status(swarm).finalizedHeight - finalizedHeight);
+  const { blockTime, finalizedHeight } = swarm.status(0);
+  await swarm.until(() => swarm.status(0).finalizedHeight > finalizedHeight + 2, 5_000);
+  expect(swarm.status(0).blockTime).toBe(blockTime + swarm.status(0).finalizedHeight - finalizedHeight);
 });
 
 test("a member whose clock has always been 7 s slow comes to vote for every block", async () => {
   const swarm = createSwarm({ seed: 1, clock: (node) => (node === 2 ? { offset: -7_000 } : {}) });
   await swarm.startAll();
-  await swarm.until(() => status(swarm).finalizedHeight >= 8, 15_000);
+  await swarm.until(() => swarm.status(0).finalizedHeight >= 8, 15_000);
   const { events } = swarm.nodes[2]!;
   const before = events.length;
-  await swarm.until(() => status(swarm).finalizedHeight >= 16, 15_000);
+  await swarm.until(() => swarm.status(0).finalizedHeight >= 16, 15_000);
   const votes = events.slice(before).flatMap((event) => (event.kind === "vote-cast" ? [event.vote] : []));
   expect(new Set(votes)).toEqual(new Set(["notarize", "finalize"]));
 });
 
 test("while no block comes, a message is not accepted and the status says why", async () => {
-  const swarm = createSwarm({ seed: 1 });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 1 });
   await submitUntilAccepted(swarm, 0, "a", 1);
   await swarm.until(() => swarm.settled(0) === 1, 1_000);
   // The peers stay connected, but no vote arrives.
   swarm.network.tap(() => undefined);
-  await swarm.until(() => status(swarm).notReady !== "", 8_000);
-  expect(status(swarm).notReady).toBe("no block becomes final");
+  await swarm.until(() => swarm.status(0).notReady !== "", 8_000);
+  expect(swarm.status(0).notReady).toBe("no block becomes final");
   expect(await submitAndAwait(swarm, 0, "b")).toEqual({ kind: "not-ready", reason: "no block becomes final" });
   swarm.network.tap((_from, _to, bytes) => bytes);
-  await swarm.until(() => status(swarm).notReady === "", 5_000);
+  await swarm.until(() => swarm.status(0).notReady === "", 5_000);
   expect(await submitAndAwait(swarm, 0, "b")).toMatchObject({ kind: "accepted" });
 });

@@ -1,18 +1,17 @@
 import { expect, test } from "vitest";
-import { createSwarm } from "./testing/swarm.ts";
+import { startSwarm } from "./testing/swarm.ts";
 
 test.each([
   ["its sender's share is taken", { institution: 0, payments: 1 }, "overloaded"],
   ["less room is left than it needs", { institution: 1, payments: 5 }, "overloaded"],
   ["there is room", { institution: 1, payments: 4 }, "refused"],
 ])("a message is checked only if the queue could take it: %s", async (_, options, kind) => {
-  const swarm = createSwarm({ seed: 92, limits: { queuePayments: 16 } });
-  await swarm.startAll();
-  await swarm.until(() => swarm.driver(0).services.status().executedHeight > 0, 20_000);
+  const swarm = await startSwarm({ seed: 92, limits: { queuePayments: 16 } });
+  await swarm.until(() => swarm.status(0).executedHeight > 0, 20_000);
   // Without a quorum the first message stays in the queue.
   for (const i of [2, 3]) swarm.crash(i);
   swarm.submit(0, swarm.message({ id: "first", payments: 12 }));
-  await swarm.until(() => swarm.driver(0).services.status().queuedPayments === 12, 20_000);
+  await swarm.until(() => swarm.status(0).queuedPayments === 12, 20_000);
   const forged = swarm.message({ id: "second", ...options });
   forged[170]! ^= 1;
   const answer = swarm.submit(0, forged);
@@ -21,9 +20,8 @@ test.each([
 });
 
 test("messages awaiting verification use queue capacity, and forged ones release it", async () => {
-  const swarm = createSwarm({ seed: 93, limits: { queuePayments: 16 } });
-  await swarm.startAll();
-  await swarm.until(() => swarm.driver(0).services.status().executedHeight > 0, 20_000);
+  const swarm = await startSwarm({ seed: 93, limits: { queuePayments: 16 } });
+  await swarm.until(() => swarm.status(0).executedHeight > 0, 20_000);
   const { services } = swarm.driver(0);
   const answers = ["a", "b", "c"].map((id) => {
     const forged = swarm.message({ id, payments: 6 });

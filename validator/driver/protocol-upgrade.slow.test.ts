@@ -23,7 +23,7 @@ test("governance brings the next rules into force at a height; a release without
   const releases: (RuleBook | undefined)[] = [rulesOfTwo, rulesOfTwo, rulesOfTwo, ruleBook];
   const swarm = createSwarm({ seed: 81, parameters, rules: (node) => releases[node] });
   await swarm.startAll();
-  const status = (node: number) => swarm.driver(node).services.status();
+  const status = (node: number) => swarm.status(node);
   await submitUntilAccepted(swarm, 0, "first");
   const height = status(0).finalizedHeight + minActivationDelayBlocks + 16;
   const activation = swarm.governance(0, { kind: "activate-protocol", version: 2, height });
@@ -65,7 +65,7 @@ test("governance brings the next rules into force at a height; a release without
 test("payments go on while the next version comes into force", async () => {
   const swarm = createSwarm({ seed: 83, parameters, rules: () => rulesOfTwo });
   await swarm.startAll();
-  const status = () => swarm.driver(0).services.status();
+  const status = () => swarm.status(0);
   const height = status().finalizedHeight + minActivationDelayBlocks + 16;
   const activation = swarm.governance(0, { kind: "activate-protocol", version: 2, height });
   expect(await swarm.driver(0).services.submitGovernance(activation.bytes)).toMatchObject({ kind: "accepted" });
@@ -101,7 +101,7 @@ test("learners that try the next rules agree with each other, beside a real exec
   });
   await swarm.startAll();
   const rehearsed = async (node: number) => (await swarm.driver(node).services.chainReport(0, [])).rehearsed;
-  const executed = () => Math.min(...[4, 5, 6, 7].map((node) => swarm.driver(node).services.status().executedHeight));
+  const executed = () => Math.min(...[4, 5, 6, 7].map((node) => swarm.status(node).executedHeight));
   await swarm.until(() => executed() >= blocks, 60_000);
   expect(await settledOf(swarm, "part")).toBe(2);
   // A restarted process joins at the next height that all processes share.

@@ -1,16 +1,15 @@
 import { expect, test } from "vitest";
 import { decodeFetchBlocks, encodeBatchPush, encodeFetchBlocks } from "../../protocol/codec/peer-requests.ts";
 import type { Digest } from "../../protocol/consensus/types.ts";
-import { createSwarm, type Swarm } from "./testing/swarm.ts";
+import { startSwarm, createSwarm, type Swarm } from "./testing/swarm.ts";
 import { allMembers, submitUntilAccepted } from "./testing/swarm-helpers.ts";
 
 test("a batch of an old block, sent to a member that forgot it in a restart, costs it a few turns and not all", async () => {
-  const swarm = createSwarm({
+  const swarm = await startSwarm({
     seed: 93,
     segmentBytes: 1 << 13,
     parameters: { checkpointInterval: 5, idleInterval: 200 },
   });
-  await swarm.startAll();
   await submitUntilAccepted(swarm, 0, "a");
   await swarm.until(() => swarm.settled(3) === 10, 10_000);
   const [digest] = swarm.nodes[3]!.events.flatMap((event) => (event.kind === "block-final" ? event.batches : []));
@@ -40,11 +39,10 @@ const others = [0, 1, fourth];
 /** Blocks come fast, and the log soon drops them. */
 const forgetful = { segmentBytes: 1 << 13, limits: { replyBlocks: 8 } };
 const parameters = { checkpointInterval: 6, idleInterval: 100 };
-const status = (swarm: Swarm, index: number) => swarm.driver(index).services.status();
 
 /** Runs until these members have dropped the blocks that the absent one lacks. */
 async function leaveBehind(swarm: Swarm, who: readonly number[]): Promise<void> {
-  const { finalizedHeight } = status(swarm, 0);
+  const { finalizedHeight } = swarm.status(0);
   await swarm.until(() => who.every((i) => swarm.nodes[i]!.store!.lowestHeight > finalizedHeight + 20), 60_000);
 }
 
@@ -77,9 +75,9 @@ test("a slow member that alone retains old blocks does not delay a validator tha
     swarm.network.link(swarm.nodes[from]!.name, swarm.nodes[to]!.name, { delay: [0.1, 0.2] });
   lies = true;
   await swarm.world.runFor(500);
-  const { finalizedHeight } = status(swarm, 0);
+  const { finalizedHeight } = swarm.status(0);
   await swarm.start(away);
-  await swarm.until(() => status(swarm, 0).finalizedHeight > finalizedHeight + 3, 20_000);
+  await swarm.until(() => swarm.status(0).finalizedHeight > finalizedHeight + 3, 20_000);
 }, 20_000);
 
 test("a checkpoint is available for rejoining when an epoch ended before its last one was proven", async () => {
@@ -106,10 +104,10 @@ test("a checkpoint is available for rejoining when an epoch ended before its las
   swarm.crash(away);
   await leaveBehind(swarm, others);
   ending = true;
-  await swarm.until(() => [0, 1].every((i) => status(swarm, i).epoch === 1), 20_000);
+  await swarm.until(() => [0, 1].every((i) => swarm.status(i).epoch === 1), 20_000);
   swarm.crash(fourth);
-  const { finalizedHeight } = status(swarm, 0);
+  const { finalizedHeight } = swarm.status(0);
   expect(finalizedHeight % checkpointInterval).toBe(1);
   await swarm.start(away);
-  await swarm.until(() => status(swarm, 0).finalizedHeight > finalizedHeight + 3, 20_000);
+  await swarm.until(() => swarm.status(0).finalizedHeight > finalizedHeight + 3, 20_000);
 }, 20_000);

@@ -7,7 +7,7 @@ import { decodeBatches, decodeBatchPush, encodeBatches, encodeBatchPush } from "
 import { zeroDigest } from "../../protocol/consensus/types.ts";
 import type { SimNetworkPort } from "../simulator/ports/sim-network.ts";
 import type { Network, StreamProtocol } from "./ports.ts";
-import { createSwarm, type Swarm } from "./testing/swarm.ts";
+import { startSwarm, createSwarm, type Swarm } from "./testing/swarm.ts";
 import { allMembers, allSettled, expectSameRoots, submitUntilAccepted } from "./testing/swarm-helpers.ts";
 
 const before = [["EU"], ["EU"], ["EU"], []] as const;
@@ -19,7 +19,7 @@ async function moveZone(swarm: Swarm, zones: readonly (readonly string[])[] = [[
   const { bytes } = swarm.governance(0, { kind: "set-members", members });
   expect(await swarm.driver(1).services.submitGovernance(bytes)).toMatchObject({ kind: "accepted" });
 }
-const epochOf = (swarm: Swarm, index: number) => swarm.driver(index).services.status().epoch;
+const epochOf = (swarm: Swarm, index: number) => swarm.status(index).epoch;
 
 /** Changes a node's requests to other nodes. */
 const asking =
@@ -31,8 +31,7 @@ const asking =
   });
 
 test("a member that was offline while its zone changed pushes to the former zone, and is not penalized", async () => {
-  const swarm = createSwarm({ seed: 40, zones: before });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 40, zones: before });
   const names = swarm.nodes.map(({ name }) => name);
   swarm.network.partition([names.slice(0, 1), names.slice(1)]);
   swarm.submit(0, swarm.message(message), swarm.privateOf(message));
@@ -155,7 +154,7 @@ test("a member that does not know yet that it joined a zone does not count as a 
       return {
         ...port,
         onBroadcast: (handler) => port.onBroadcast((from, bytes) => void (isDeaf() || handler(from, bytes))),
-        request: (peer, ...rest) => port.request(isDeaf() ? "nobody" : peer, ...rest),
+        request: (peer, ...rest) => port.request(isDeaf() ? "unreachable" : peer, ...rest),
       };
     },
   });
@@ -181,8 +180,7 @@ test("a member that does not know yet that it joined a zone does not count as a 
 });
 
 test("a member that joins a zone signs for its unsettled payments only once it has their private payloads", async () => {
-  const swarm = createSwarm({ seed: 44, zones: before });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 44, zones: before });
   // Without this member too little of the zone signs.
   swarm.crash(1);
   const bytes = swarm.message(message);
@@ -201,8 +199,7 @@ test("a member that joins a zone signs for its unsettled payments only once it h
 });
 
 test("private payloads are fetched from any holder, however many members outside the zone lack them", async () => {
-  const swarm = createSwarm({ seed: 45, members: 7, zones: [["EU"], ["EU"], ["EU"], [], [], [], []] });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 45, members: 7, zones: [["EU"], ["EU"], ["EU"], [], [], [], []] });
   const names = swarm.nodes.map(({ name }) => name);
   for (const other of names.slice(0, 2)) {
     swarm.network.link(other, names[2]!, { up: false });
@@ -274,8 +271,8 @@ test("a member that withholds private payloads and finalize votes delays its zon
     },
   });
   swarm.network.tap((from, _to, bytes) => {
-    const said = decodeGossip(bytes);
-    const isNotarize = said.kind === "ok" && said.value.kind === "vote" && said.value.vote.kind === "notarize";
+    const decoded = decodeGossip(bytes);
+    const isNotarize = decoded.kind === "ok" && decoded.value.kind === "vote" && decoded.value.vote.kind === "notarize";
     return from !== swarm.nodes[0]?.name || isNotarize ? bytes : undefined;
   });
   await swarm.startAll();
@@ -290,10 +287,9 @@ test("a member that withholds private payloads and finalize votes delays its zon
 test("a member that rejoins by checkpoint reports a zone's payment as settled only after the zone has signed for it", async () => {
   const parameters = { checkpointInterval: 5, idleInterval: 50, suspectAfter: 200 };
   const zones = [["EU"], ["EU"], [], [], [], [], []];
-  const swarm = createSwarm({ seed: 47, members: 7, zones, parameters, segmentBytes: 1 << 14 });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 47, members: 7, zones, parameters, segmentBytes: 1 << 14 });
   const [present, away, late] = [0, 1, 6];
-  const status = (index: number) => swarm.driver(index).services.status();
+  const status = (index: number) => swarm.status(index);
   const stateAt = async (index: number) => (await swarm.driver(index).services.message(0, messageKey(message.id))).kind;
   swarm.crash(late);
   await swarm.until(() => status(present).settledHeight >= 40, 20_000);

@@ -23,7 +23,7 @@ test.each([
   const arena = createHarness({ seed: 1, faulty: [byzantine], parameters: { maxTimeout: 200, epochBlocks }, limits });
   const { swarm } = arena;
   for (const i of arena.correct) await swarm.start(i);
-  const status = (member: number) => swarm.driver(member).services.status();
+  const status = (member: number) => swarm.status(member);
   await arena.until(() => status(0).finalizedHeight > 0, 10_000, "liveness", "a first block is final");
   const { view: first, finalizedHeight: height } = status(0);
   const nameOf = (member: number) => swarm.nodes[member]!.name;

@@ -4,31 +4,21 @@ import { connect } from "node:http2";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import {
   createClients,
-  type Script,
   scriptedHost,
   scriptedServices,
   sha256,
   startTestServer,
   type status,
-  type TestServer,
 } from "./testing/servers.ts";
 
-const open: TestServer[] = [];
-afterEach(async () => {
-  await Promise.all(open.splice(0).map((server) => server.rpc.close()));
-});
-
-async function start(): Promise<{
-  readonly script: Script;
-  readonly admin: ReturnType<typeof createClients>["admin"];
-}> {
+async function start({ hasChain = true } = {}) {
   const script = scriptedServices();
-  const server = await startTestServer(scriptedHost(script.services));
-  open.push(server);
-  return { script, admin: createClients(server.url).admin };
+  const server = await startTestServer(scriptedHost(hasChain ? script.services : undefined));
+  onTestFinished(() => server.rpc.close());
+  return { script, server, admin: createClients(server.url).admin };
 }
 
 const refusal = (call: Promise<unknown>) =>
@@ -39,9 +29,7 @@ const refusal = (call: Promise<unknown>) =>
 
 describe("a watcher that asked for significant changes", () => {
   test("is notified at once that the chain has started", async () => {
-    const server = await startTestServer(scriptedHost(undefined));
-    open.push(server);
-    const { admin } = createClients(server.url);
+    const { admin } = await start({ hasChain: false });
     const watch = admin.watchStatus({ intervalMs: 60_000, closestMs: 20, heightStep: 16 })[Symbol.asyncIterator]();
     expect((await watch.next()).value).toMatchObject({ role: "waiting" });
     await admin.provideGenesis({ genesis: new TextEncoder().encode("{}") });
@@ -76,8 +64,7 @@ describe("a watcher that asked for significant changes", () => {
 });
 
 test("a watcher that disconnects is not an error, with or without a reason", async () => {
-  const server = await startTestServer(scriptedHost(scriptedServices().services));
-  open.push(server);
+  const { server } = await start();
   const session = connect(server.url);
   const headers = { ":method": "POST", ":path": "/validator.v1.AdminService/WatchStatus" };
   const watch = session.request({ ...headers, "content-type": "application/connect+proto" }).end(new Uint8Array(5));
@@ -105,8 +92,7 @@ test("submitting a governance transaction to a full pool returns a retry delay",
 test("a transaction can be submitted with curl, at the address that docs/operations/governance.md names", async () => {
   const page = readFileSync(join(import.meta.dirname, "../../docs/operations/governance.md"), "utf8");
   const [path = ""] = /\/validator\.v1\.\w+\/\w+/.exec(page) ?? [];
-  const server = await startTestServer(scriptedHost(scriptedServices().services));
-  open.push(server);
+  const { server } = await start();
   const session = connect(server.url);
   const stream = session.request({ ":method": "POST", ":path": path, "content-type": "application/json" });
   const transaction = Uint8Array.of(1, 2);
@@ -134,9 +120,7 @@ describe("a chain report", () => {
   });
 
   test("waits for a chain", async () => {
-    const server = await startTestServer(scriptedHost(undefined));
-    open.push(server);
-    const { admin } = createClients(server.url);
+    const { admin } = await start({ hasChain: false });
     expect(await admin.getStatus({})).toMatchObject({
       role: "waiting",
       notReady: "waits for its genesis document",

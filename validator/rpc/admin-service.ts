@@ -2,10 +2,10 @@
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
 import { challengeLength } from "../../protocol/crypto/challenge.ts";
 import { ruleBook } from "../../protocol/ledger/rules.ts";
-import { AdminService } from "../../protocol/proto/validator/v1/validator_pb.js";
+import { AdminService, type WatchStatusRequest } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { callerKey, mayOperate } from "./authorization.ts";
-import { forbidden, invalid, noChain, retryLater } from "./errors.ts";
-import { type Host, statusWithoutChain } from "./host.ts";
+import { forbidden, invalid, retryLater } from "./errors.ts";
+import { type Host, requireServices, statusWithoutChain } from "./host.ts";
 import type { Log } from "./logging.ts";
 import type { Middleware } from "./middleware.ts";
 import type { Watchers } from "./stream-limits.ts";
@@ -35,49 +35,13 @@ export function routeAdmin(router: ConnectRouter, options: AdminOptions): void {
   const requireOperator = (context: HandlerContext, what: string): void => {
     if (!mayOperate(context.values.get(callerKey), options.operators)) throw forbidden(what);
   };
-  const residentMemory = createMemoryReader();
-  const status = (): ReturnType<typeof statusMessage> => {
-    const services = host.services();
-    const software = {
-      release: options.release,
-      residentMemoryBytes: BigInt(residentMemory()),
-      protocolVersions: [...ruleBook.keys()],
-    };
-    if (!services) return { seat: host.seat, region: host.region, ...statusWithoutChain(host), ...software };
-    return { ...statusMessage(services.status(), options.settlementLatency()), ...software };
-  };
+  const status = createStatusReader(options);
 
   router.rpc(AdminService.method.getStatus, unary(status));
 
   router.rpc(
     AdminService.method.watchStatus,
-    stream(async function* (request, context) {
-      const interval = Math.min(60_000, Math.max(minIntervalMs, request.intervalMs || defaultIntervalMs));
-      const minInterval = Math.min(interval, Math.max(minIntervalMs, request.closestMs));
-      const releaseSlot = options.watchers.acquire(context.values.get(callerKey));
-      const change = createChangeWatcher(host, context.signal);
-      try {
-        let lastSent = status();
-        while (!context.signal.aborted) {
-          yield lastSent;
-          const due = performance.now() + interval;
-          let now: StatusMessage;
-          do {
-            await change.sleep(minInterval);
-            await change.next(due - performance.now());
-            now = status();
-          } while (
-            !context.signal.aborted &&
-            performance.now() < due &&
-            !isSignificantChange(lastSent, now, request.heightStep)
-          );
-          lastSent = now;
-        }
-      } finally {
-        change.close();
-        releaseSlot();
-      }
-    }),
+    stream((request, context) => streamStatus(options, status, request, context)),
   );
 
   router.rpc(
@@ -107,9 +71,7 @@ export function routeAdmin(router: ConnectRouter, options: AdminOptions): void {
     AdminService.method.submitGovernance,
     unary(async ({ transaction }, context) => {
       requireOperator(context, "submit governance transactions");
-      const services = host.services();
-      if (!services) throw noChain(statusWithoutChain(host).notReady);
-      const result = await services.submitGovernance(transaction);
+      const result = await requireServices(host).submitGovernance(transaction);
       if (result.kind === "refused") throw invalid("transaction", result.reason);
       if (result.kind === "overloaded")
         throw retryLater(Code.ResourceExhausted, "the pool of governance transactions is full", result.retryAfterMs);
@@ -129,14 +91,61 @@ export function routeAdmin(router: ConnectRouter, options: AdminOptions): void {
   router.rpc(
     AdminService.method.getChainReport,
     unary(async ({ trustedEpoch, transactions }) => {
-      const services = host.services();
-      if (!services) throw noChain(statusWithoutChain(host).notReady);
+      const services = requireServices(host);
       if (trustedEpoch > Number.MAX_SAFE_INTEGER) throw invalid("trusted_epoch", "is above 2^53 − 1");
       if (transactions.length > maxTransactions) throw invalid("transactions", `at most ${maxTransactions}`);
       if (transactions.some(({ length }) => length !== 32)) throw invalid("transactions", "are 32 bytes each");
       return chainReportMessage(await services.chainReport(Number(trustedEpoch), transactions));
     }),
   );
+}
+
+function createStatusReader({ host, release, settlementLatency }: AdminOptions): () => StatusMessage {
+  const residentMemory = createMemoryReader();
+  return () => {
+    const services = host.services();
+    const software = {
+      release,
+      residentMemoryBytes: BigInt(residentMemory()),
+      protocolVersions: [...ruleBook.keys()],
+    };
+    if (!services) return { seat: host.seat, region: host.region, ...statusWithoutChain(host), ...software };
+    return { ...statusMessage(services.status(), settlementLatency()), ...software };
+  };
+}
+
+/** Yields the status at once, after each significant change, and at least once per requested interval. */
+async function* streamStatus(
+  { host, watchers }: AdminOptions,
+  status: () => StatusMessage,
+  request: WatchStatusRequest,
+  { signal, values }: HandlerContext,
+): AsyncGenerator<StatusMessage> {
+  const interval = Math.min(60_000, Math.max(minIntervalMs, request.intervalMs || defaultIntervalMs));
+  const minInterval = Math.min(interval, Math.max(minIntervalMs, request.closestMs));
+  const releaseSlot = watchers.acquire(values.get(callerKey));
+  const change = createChangeWatcher(host, signal);
+  try {
+    let lastSent = status();
+    while (!signal.aborted) {
+      yield lastSent;
+      const due = performance.now() + interval;
+      let now: StatusMessage;
+      do {
+        await change.sleep(minInterval);
+        await change.next(due - performance.now());
+        now = status();
+      } while (
+        !signal.aborted &&
+        performance.now() < due &&
+        !isSignificantChange(lastSent, now, request.heightStep)
+      );
+      lastSent = now;
+    }
+  } finally {
+    change.close();
+    releaseSlot();
+  }
 }
 
 /** Reads the process's resident memory, bytes, at most once a second: for each status it took 1 % of the CPU time. */

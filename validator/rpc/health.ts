@@ -1,4 +1,5 @@
 /** Serves `/healthz`, `/readyz`, `/metrics` and `/final-block` over plain HTTP/1.1. None of them is secret. */
+import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { monitorEventLoopDelay } from "node:perf_hooks";
@@ -78,13 +79,7 @@ export async function startHealthServer(options: HealthOptions): Promise<HealthS
     }),
   );
   limitProbeConnections(server);
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(options.port, options.host, () => {
-      server.off("error", reject);
-      resolve();
-    });
-  });
+  await once(server.listen(options.port, options.host), "listening");
   return {
     port: (server.address() as AddressInfo).port,
     close: () =>

@@ -3,6 +3,7 @@ import type { StatePart } from "../driver/catch-up/state-receiver.ts";
 import type { ValidatorServices } from "../driver/services.ts";
 import type { AuditTrail } from "../storage/trail.ts";
 import type { RecordAction } from "./call-audit.ts";
+import { noChain } from "./errors.ts";
 
 /** Public keys of the seat's identity. */
 export interface PublicIdentity {
@@ -66,4 +67,11 @@ export function statusWithoutChain(host: Host): { readonly role: "waiting" | "re
   return reason === ""
     ? { role: "waiting", notReady: host.waitsFor() === "state" ? waitsForState : "waits for its genesis document" }
     : { role: "retired", notReady: `is retired: ${reason}` };
+}
+
+/** Returns the running chain's services. Throws UNAVAILABLE, with the reason, while there is no chain. */
+export function requireServices(host: Host): ValidatorServices {
+  const services = host.services();
+  if (!services) throw noChain(statusWithoutChain(host).notReady);
+  return services;
 }

@@ -94,6 +94,10 @@ async function codeOf(call: Promise<unknown>): Promise<Code | "ok"> {
   );
 }
 
+async function expectDenied(call: Promise<unknown>): Promise<void> {
+  expect(await codeOf(call)).toBe(Code.PermissionDenied);
+}
+
 describe("who may connect", () => {
   test("a certificate of the authority, over HTTP/2 with TLS", async () => {
     expect((await as(bankA).admin.getStatus({})).seat).toBe("one");
@@ -126,8 +130,8 @@ describe("a certificate of another swarm, by the same authority", () => {
     const others = await Promise.all(
       ["a", "b", "c", "d", "e"].map((name) => issueCertificate(authority, `O=else, CN=${name}`)),
     );
-    const [stranger] = others as [Issued];
-    const { admin, settlement } = as(stranger);
+    const [outsider] = others as [Issued];
+    const { admin, settlement } = as(outsider);
     const watch = async () => {
       for await (const _ of admin.watchStatus({ intervalMs: 50 })) return;
     };
@@ -153,12 +157,12 @@ describe("a certificate of another swarm, by the same authority", () => {
   });
 });
 
-describe("what a certificate allows", () => {
+describe("what a certificate may submit", () => {
   test("an institution submits only its own messages", async () => {
     expect((await as(bankA).settlement.submit({ message: paymentMessage(0) })).outcome).toBe(Outcome.ACCEPTED);
     const before = script.submitted.length;
-    expect(await codeOf(as(bankB).settlement.submit({ message: paymentMessage(0) }))).toBe(Code.PermissionDenied);
-    expect(await codeOf(as(operator).settlement.submit({ message: paymentMessage(0) }))).toBe(Code.PermissionDenied);
+    await expectDenied(as(bankB).settlement.submit({ message: paymentMessage(0) }));
+    await expectDenied(as(operator).settlement.submit({ message: paymentMessage(0) }));
     expect(script.submitted.length).toBe(before);
     expect((await server.metrics.scrape()).text).toContain('ingress_messages_total{outcome="forbidden",seat="one"} 2');
   });
@@ -184,22 +188,37 @@ describe("what a certificate allows", () => {
     expect(await stateFor(operator, [0])).toBe(State.UNKNOWN);
   });
 
-  test("an institution reads only its own balances", async () => {
-    expect((await as(bankA).settlement.getAccounts({ institution: 0 })).accounts).toHaveLength(1);
-    expect(await codeOf(as(bankB).settlement.getAccounts({ institution: 0 }))).toBe(Code.PermissionDenied);
-    expect(await codeOf(as(bankB).settlement.getAccounts({ institution: 4_000_000_000 }))).toBe(Code.PermissionDenied);
-    expect(await codeOf(as(operator).settlement.getAccounts({ institution: 0 }))).toBe("ok");
-  });
-
   test("no caller acts for an institution that has no registered certificate or does not exist", async () => {
-    expect(await codeOf(as(bankA).settlement.submit({ message: paymentMessage(2) }))).toBe(Code.PermissionDenied);
-    expect(await codeOf(as(bankA).settlement.submit({ message: paymentMessage(4_000_000_000) }))).toBe(
-      Code.PermissionDenied,
-    );
+    await expectDenied(as(bankA).settlement.submit({ message: paymentMessage(2) }));
+    await expectDenied(as(bankA).settlement.submit({ message: paymentMessage(4_000_000_000) }));
   });
 
   test("bytes that are no payment message are refused before they count for anyone", async () => {
     expect(await codeOf(as(bankA).settlement.submit({ message: new Uint8Array(300) }))).toBe(Code.InvalidArgument);
+  });
+
+  test("the swarm's gateways act for every institution, and govern nothing", async () => {
+    expect((await as(gateway).settlement.submit({ message: paymentMessage(0) })).outcome).toBe(Outcome.ACCEPTED);
+    expect(await codeOf(as(gateway).settlement.getPrivate({ messages: [new Uint8Array(32).fill(2)] }))).toBe("ok");
+    for await (const _ of as(gateway).settlement.watchSettlements({ fromHeight: 1n, institution: allInstitutions }))
+      break;
+    await expectDenied(as(gateway).admin.provideGenesis({ genesis: Buffer.from("{}") }));
+  });
+
+  test("genesis and governance are the operators'", async () => {
+    await expectDenied(as(bankA).admin.provideGenesis({ genesis: Buffer.from("{}") }));
+    await expectDenied(as(bankA).admin.submitGovernance({ transaction: Uint8Array.of(1, 2) }));
+    expect(await codeOf(as(operator).admin.provideGenesis({ genesis: Buffer.from("{}") }))).toBe("ok");
+    expect(await codeOf(as(operator).admin.submitGovernance({ transaction: Uint8Array.of(1, 2) }))).toBe("ok");
+  });
+});
+
+describe("what a certificate may read", () => {
+  test("an institution reads only its own balances", async () => {
+    expect((await as(bankA).settlement.getAccounts({ institution: 0 })).accounts).toHaveLength(1);
+    await expectDenied(as(bankB).settlement.getAccounts({ institution: 0 }));
+    await expectDenied(as(bankB).settlement.getAccounts({ institution: 4_000_000_000 }));
+    expect(await codeOf(as(operator).settlement.getAccounts({ institution: 0 }))).toBe("ok");
   });
 
   test("private payloads go to the sender and to those it credited", async () => {
@@ -210,20 +229,18 @@ describe("what a certificate allows", () => {
   });
 
   test("messages, payments and proofs are read by their parties and by operators", async () => {
-    const stranger = await issueCertificate(authority, "CN=stranger");
+    const outsider = await issueCertificate(authority, "CN=outsider");
     const uetr = new Uint8Array(16);
     for (const party of [bankA, bankB, operator]) {
       expect(await codeOf(as(party).settlement.getPayment({ institution: 0, uetr }))).toBe("ok");
       expect(await codeOf(as(party).settlement.getProof({ institution: 0, uetr }))).toBe("ok");
     }
-    expect(await codeOf(as(stranger).settlement.getPayment({ institution: 0, uetr }))).toBe(Code.PermissionDenied);
+    await expectDenied(as(outsider).settlement.getPayment({ institution: 0, uetr }));
     for (const party of [bankB, operator])
       expect(await codeOf(as(party).settlement.getReceivedPayment({ institution: 1, uetr }))).toBe("ok");
-    expect(await codeOf(as(bankA).settlement.getReceivedPayment({ institution: 1, uetr }))).toBe(Code.PermissionDenied);
-    expect(await codeOf(as(stranger).settlement.getProof({ institution: 0, uetr }))).toBe(Code.PermissionDenied);
-    expect(await codeOf(as(stranger).settlement.getMessage({ institution: 0, messageKey: new Uint8Array(32) }))).toBe(
-      Code.PermissionDenied,
-    );
+    await expectDenied(as(bankA).settlement.getReceivedPayment({ institution: 1, uetr }));
+    await expectDenied(as(outsider).settlement.getProof({ institution: 0, uetr }));
+    await expectDenied(as(outsider).settlement.getMessage({ institution: 0, messageKey: new Uint8Array(32) }));
   });
 
   test("all settlements are an operator's to watch, an institution's its own", async () => {
@@ -232,30 +249,13 @@ describe("what a certificate allows", () => {
     };
     expect(await codeOf(first(operator, allInstitutions))).toBe("ok");
     expect(await codeOf(first(bankB, 1))).toBe("ok");
-    expect(await codeOf(first(bankB, 0))).toBe(Code.PermissionDenied);
-    expect(await codeOf(first(bankB, allInstitutions))).toBe(Code.PermissionDenied);
-  });
-
-  test("the swarm's gateways act for every institution, and govern nothing", async () => {
-    expect((await as(gateway).settlement.submit({ message: paymentMessage(0) })).outcome).toBe(Outcome.ACCEPTED);
-    expect(await codeOf(as(gateway).settlement.getPrivate({ messages: [new Uint8Array(32).fill(2)] }))).toBe("ok");
-    for await (const _ of as(gateway).settlement.watchSettlements({ fromHeight: 1n, institution: allInstitutions }))
-      break;
-    expect(await codeOf(as(gateway).admin.provideGenesis({ genesis: Buffer.from("{}") }))).toBe(Code.PermissionDenied);
-  });
-
-  test("genesis and governance are the operators'", async () => {
-    expect(await codeOf(as(bankA).admin.provideGenesis({ genesis: Buffer.from("{}") }))).toBe(Code.PermissionDenied);
-    expect(await codeOf(as(bankA).admin.submitGovernance({ transaction: Uint8Array.of(1, 2) }))).toBe(
-      Code.PermissionDenied,
-    );
-    expect(await codeOf(as(operator).admin.provideGenesis({ genesis: Buffer.from("{}") }))).toBe("ok");
-    expect(await codeOf(as(operator).admin.submitGovernance({ transaction: Uint8Array.of(1, 2) }))).toBe("ok");
+    await expectDenied(first(bankB, 0));
+    await expectDenied(first(bankB, allInstitutions));
   });
 });
 
 test("only operators say who gave an order", async () => {
-  expect(await codeOf(as(bankA).admin.noteOrder({ order: "restart", by: "ann" }))).toBe(Code.PermissionDenied);
+  await expectDenied(as(bankA).admin.noteOrder({ order: "restart", by: "ann" }));
   expect(await codeOf(as(operator).admin.noteOrder({ order: "restart", by: "ann" }))).toBe("ok");
 });
 
@@ -269,7 +269,7 @@ describe("the backup role", () => {
     // The caller is allowed, but this validator has no checkpoint.
     expect(await codeOf(read(backup))).toBe(Code.Unavailable);
     expect(await codeOf(read(operator))).toBe(Code.Unavailable);
-    expect(await codeOf(read(bankA))).toBe(Code.PermissionDenied);
+    await expectDenied(read(bankA));
     expect(await codeOf(read(backup, 100_000))).toBe(Code.InvalidArgument);
   });
 
@@ -278,8 +278,8 @@ describe("the backup role", () => {
     const part = { case: "state", value: Uint8Array.of(1) } as const;
     expect(await codeOf(as(backup).admin.provideState({ index: 0, part }))).toBe(Code.FailedPrecondition);
     expect(await codeOf(as(backup).admin.provideState({ index: 0 }))).toBe(Code.InvalidArgument);
-    expect(await codeOf(as(bankA).admin.provideState({ index: 0, part }))).toBe(Code.PermissionDenied);
-    expect(await codeOf(as(backup).admin.provideGenesis({ genesis: Buffer.from("{}") }))).toBe(Code.PermissionDenied);
+    await expectDenied(as(bankA).admin.provideState({ index: 0, part }));
+    await expectDenied(as(backup).admin.provideGenesis({ genesis: Buffer.from("{}") }));
   });
 });
 
@@ -310,7 +310,7 @@ test("a certificate that no longer represents an institution stops receiving its
   };
   const watch = as(bankB).settlement.watchSettlements({ fromHeight: 1n, institution: 1 })[Symbol.asyncIterator]();
   expect((await watch.next()).value).toMatchObject({ height: 1n });
-  expect(await codeOf(watch.next())).toBe(Code.PermissionDenied);
+  await expectDenied(watch.next());
   Object.assign(script.services, { directory, settlements });
 });
 

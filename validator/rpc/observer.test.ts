@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { digest, epoch, height, seatIndex, view, zeroDigest } from "../../protocol/consensus/types.ts";
 import type { DriverEvent } from "../driver/services.ts";
-import { type HealthServer, startHealthServer } from "./health.ts";
+import { startHealthServer } from "./health.ts";
 import { logEvents } from "./log-events.ts";
 import { createLog } from "./logging.ts";
 import { createMetrics } from "./metrics.ts";
@@ -13,16 +13,17 @@ import { createReachability } from "./reachability.ts";
 import { generateValidatorDocs } from "./reference-docs.ts";
 import { scriptedHost, scriptedServices, status } from "./testing/servers.ts";
 
-/** Feeds a driver's events at chosen times. */
-function observed(peers: readonly string[] = []) {
-  let now = 0;
+function captureLog(level: string) {
   const lines: Record<string, unknown>[] = [];
+  const log = createLog({ level, seat: "one", destination: { write: (line) => void lines.push(JSON.parse(line)) } });
+  return { log, lines };
+}
+
+/** Feeds a driver's events at chosen times. */
+function startObservation(peers: readonly string[] = []) {
+  let now = 0;
   const metrics = createMetrics("one");
-  const log = createLog({
-    level: "info",
-    seat: "one",
-    destination: { write: (line) => void lines.push(JSON.parse(line)) },
-  });
+  const { log, lines } = captureLog("info");
   const observation = createObservation({ metrics, log, unreachableAfterMs: 1_000, peers, now: () => now });
   return {
     lines,
@@ -49,15 +50,15 @@ function observed(peers: readonly string[] = []) {
 }
 
 const block = digest("11".repeat(32));
-const enters = (n: number): DriverEvent => ({
+const enteredView = (n: number): DriverEvent => ({
   kind: "consensus",
   event: { kind: "entered-view", view: view(n), leader: seatIndex(0), blocks: 0 },
 });
 
 describe("a view's phases", () => {
   test("on a follower the proposal counts from its own vote", async () => {
-    const { at, value } = observed();
-    at(0, enters(7));
+    const { at, value } = startObservation();
+    at(0, enteredView(7));
     at(5, { kind: "vote-cast", vote: "notarize", view: 7, reason: undefined });
     at(9, { kind: "consensus", event: { kind: "notarized", view: view(7), block } });
     at(11, { kind: "consensus", event: { kind: "finalized", view: view(7), height: height(3), block } });
@@ -72,8 +73,8 @@ describe("a view's phases", () => {
   });
 
   test("the leader's own vote does not count its proposal twice, and one settlement covers all heights below", async () => {
-    const { at, value } = observed();
-    at(0, enters(1));
+    const { at, value } = startObservation();
+    at(0, enteredView(1));
     at(2, { kind: "consensus", event: { kind: "proposed", view: view(1), block } });
     at(3, { kind: "vote-cast", vote: "notarize", view: 1, reason: undefined });
     for (const h of [1, 2, 3]) at(10, { kind: "block-final", height: h, view: h, block, batches: [], payments: 0 });
@@ -84,10 +85,10 @@ describe("a view's phases", () => {
 
   test("only recent views and heights are remembered", () => {
     const clock = createPhaseClock();
-    clock(enters(1), 0);
+    clock(enteredView(1), 0);
     clock({ kind: "block-final", height: 1, view: 1, block, batches: [], payments: 0 }, 0);
     for (let n = 2; n <= 300; n++) {
-      clock(enters(n), n);
+      clock(enteredView(n), n);
       clock({ kind: "block-final", height: n, view: n, block, batches: [], payments: 0 }, n);
     }
     expect(clock({ kind: "vote-cast", vote: "notarize", view: 1, reason: undefined }, 400)).toEqual([]);
@@ -100,25 +101,9 @@ describe("a view's phases", () => {
 
 describe("counters", () => {
   test("votes by result", async () => {
-    const { at, value } = observed();
-    at(0, {
-      kind: "vote-received",
-      from: "ab",
-      seat: undefined,
-      vote: "notarize",
-      epoch: 0,
-      view: 1,
-      block: zeroDigest,
-    });
-    at(0, {
-      kind: "vote-received",
-      from: "ab",
-      seat: undefined,
-      vote: "finalize",
-      epoch: 0,
-      view: 1,
-      block: zeroDigest,
-    });
+    const { at, value } = startObservation();
+    for (const vote of ["notarize", "finalize"] as const)
+      at(0, { kind: "vote-received", from: "ab", seat: undefined, vote, epoch: 0, view: 1, block: zeroDigest });
     at(0, { kind: "vote-cast", vote: "nullify", view: 1, reason: "timeout" });
     at(0, { kind: "consensus", event: { kind: "bad-vote", signer: seatIndex(2), voteKind: "finalize" } });
     const votes = (result: string): Promise<number> => value(`consensus_votes_total{result="${result}"}`);
@@ -128,7 +113,7 @@ describe("counters", () => {
   });
 
   test("stages sum to seconds over scrapes", async () => {
-    const { at, value } = observed();
+    const { at, value } = startObservation();
     at(0, { kind: "stage", stage: "execute", microseconds: 250_000 });
     at(0, { kind: "stage", stage: "execute", microseconds: 250_000 });
     expect(await value('stage_seconds_total{stage="execute"}')).toBe(0.5);
@@ -138,7 +123,7 @@ describe("counters", () => {
   });
 
   test("settlement latency feeds the status's percentiles over the last 256", () => {
-    const { at, observation } = observed();
+    const { at, observation } = startObservation();
     expect(observation.settlementLatency()).toEqual({ p50: 0, p99: 0 });
     for (let i = 0; i < 1_000; i++)
       at(i, { kind: "message-settled", payments: 1, milliseconds: i < 744 ? 5_000 : i - 743 });
@@ -146,7 +131,7 @@ describe("counters", () => {
   });
 
   test("disk, quarantine and regions show as states and as log lines", async () => {
-    const { at, value, lines } = observed();
+    const { at, value, lines } = startObservation();
     at(0, { kind: "disk", healthy: false, fault: "no-space: log/7" });
     expect(await value("storage_healthy")).toBe(0);
     at(1, { kind: "disk", healthy: true, fault: "" });
@@ -170,7 +155,7 @@ describe("counters", () => {
   });
 
   test("a refused signature is logged with both statements", async () => {
-    const { at, value, lines } = observed();
+    const { at, value, lines } = startObservation();
     const place = { epoch: epoch(2), view: view(7) };
     const against = { kind: "nullify", ...place, block: zeroDigest } as const;
     at(0, { kind: "signing-refused", asked: { kind: "finalize", ...place, block }, against });
@@ -185,7 +170,7 @@ describe("counters", () => {
 
 describe("partitions", () => {
   test("one event per silence, not per check", async () => {
-    const { at, tick, value, lines } = observed(["two"]);
+    const { at, tick, value, lines } = startObservation(["two"]);
     const events = (): Promise<number> => value('network_partition_events_total{peer="two"}');
     tick(900);
     expect(await events()).toBeNaN();
@@ -250,16 +235,8 @@ describe("the tables", () => {
 });
 
 describe("the log", () => {
-  const capture = (level: string) => {
-    const lines: Record<string, unknown>[] = [];
-    return {
-      lines,
-      log: createLog({ level, seat: "one", destination: { write: (line) => void lines.push(JSON.parse(line)) } }),
-    };
-  };
-
   test("a line has its declared fields and nothing an object carries besides", () => {
-    const { log, lines } = capture("info");
+    const { log, lines } = captureLog("info");
     const carrying = { peer: "two", reason: "bad frame", secret: "s3cret", content: "Jane Doe" };
     log("peer-penalized", carrying);
     expect(Object.keys(lines[0] ?? {}).sort()).toEqual(["event", "level", "peer", "reason", "seat", "time"]);
@@ -267,19 +244,19 @@ describe("the log", () => {
   });
 
   test("says why a member's checkpoint was not taken", () => {
-    const { at, lines } = observed();
+    const { at, lines } = startObservation();
     at(0, { kind: "checkpoint-refused", peer: "two", reason: "no answer" });
     expect(lines).toMatchObject([{ level: "info", event: "checkpoint-refused", peer: "two", reason: "no answer" }]);
   });
 
   test("long text is cut", () => {
-    const { log, lines } = capture("info");
+    const { log, lines } = captureLog("info");
     log("genesis-refused", { reason: "x".repeat(10_000) });
     expect(String(lines[0]?.["reason"]).length).toBe(256);
   });
 
   test("levels below the configured one are not written", () => {
-    const { log, lines } = capture("warn");
+    const { log, lines } = captureLog("warn");
     log("checkpoint", { height: 1 });
     log("voting-stopped", { reason: "clock" });
     expect(lines.map(({ event }) => event)).toEqual(["voting-stopped"]);
@@ -287,17 +264,11 @@ describe("the log", () => {
 });
 
 describe("health", () => {
-  const open: HealthServer[] = [];
-  afterEach(async () => {
-    await Promise.all(open.splice(0).map((server) => server.close()));
-  });
-  const start = async (
-    host = scriptedHost(undefined),
-  ): Promise<(path: string, init?: RequestInit) => Promise<[number, string]>> => {
+  const start = async (host = scriptedHost(undefined)) => {
     const place = { host: "127.0.0.1", port: 0 };
     const server = await startHealthServer({ ...place, metrics: createMetrics("one"), process: host });
-    open.push(server);
-    return async (path, init) => {
+    onTestFinished(() => server.close());
+    return async (path: string, init?: RequestInit): Promise<[number, string]> => {
       const response = await fetch(`http://127.0.0.1:${server.port}${path}`, init);
       return [response.status, await response.text()];
     };

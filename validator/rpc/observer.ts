@@ -38,14 +38,10 @@ const latencyWindow = 256;
 
 /** Connects the metrics, log and statistics to one driver's events. */
 export function createObservation(options: ObservationOptions): Observation {
-  const { metrics, log, now } = options;
+  const { metrics, log, now, peers, unreachableAfterMs } = options;
   const phases = createPhaseClock();
-  const memberViews = createParticipationTracker(options.peers);
-  const reachability = createReachability({
-    unreachableAfterMs: options.unreachableAfterMs,
-    expected: options.peers,
-    now: now(),
-  });
+  const memberViews = createParticipationTracker(peers);
+  const reachability = createReachability({ unreachableAfterMs, expected: peers, now: now() });
   const connected = new Set<string>();
   const roundTrips = new Map<string, number>();
   const latencies: number[] = [];
@@ -73,41 +69,15 @@ export function createObservation(options: ObservationOptions): Observation {
     switch (event.kind) {
       case "consensus":
         return observeConsensus(event.event, metrics, log);
-      case "vote-received":
-        log("vote-received", {
-          peerId: event.from,
-          vote: event.vote,
-          epoch: event.epoch,
-          view: event.view,
-          block: event.block,
-        });
-        return countVote(event.vote);
+      case "vote-received": {
+        const { from, vote, epoch, view, block } = event;
+        log("vote-received", { peerId: from, vote, epoch, view, block });
+        return countVote(vote);
+      }
       case "vote-cast":
         // Voting that was allowed from the start is not reported as a change.
         metrics.set("consensus_voting", {}, 1);
         return countVote(event.vote);
-      case "batch-sealed":
-        return;
-      case "batch-available":
-        return metrics.record("batch_available_seconds", {}, event.milliseconds / 1000);
-      case "batch-stored":
-        metrics.count("batches_total", { source: event.source });
-        return metrics.count("batch_bytes_total", { source: event.source }, event.bytes);
-      case "queue":
-        metrics.set("ingress_queue_payments", {}, event.payments);
-        return metrics.set("ingress_queue_bytes", {}, event.bytes);
-      case "block-final":
-        metrics.count("consensus_blocks_total", {});
-        return metrics.set("consensus_height", { state: "final" }, event.height);
-      case "block-executed":
-        metrics.set("consensus_height", { state: "executed" }, event.height);
-        metrics.count("ledger_payments_total", { result: "settled" }, event.settled);
-        return metrics.count("ledger_payments_total", { result: "rejected" }, event.rejected);
-      case "block-settled":
-        return metrics.set("consensus_height", { state: "settled" }, event.height);
-      case "history":
-        metrics.set("storage_history_height", {}, event.from);
-        return metrics.set("storage_history_bytes", {}, event.bytes);
       case "message-settled":
         latencies[latencyAt] = event.milliseconds;
         latencyAt = (latencyAt + 1) % latencyWindow;
@@ -127,20 +97,8 @@ export function createObservation(options: ObservationOptions): Observation {
         metrics.set("peer_rtt_seconds", { peer: event.seat }, smoothed / 1000);
         return markReachable(event.seat);
       }
-      case "peer-penalized":
-        metrics.count("network_penalties_total", {});
-        return log("peer-penalized", { peer: event.peer, reason: event.reason });
-      case "signing-refused":
-        metrics.count("signing_refused_total", {});
-        return log("signing-refused", {
-          requested: describeStatement(event.asked),
-          conflict: describeStatement(event.against),
-        });
-      case "equivocation":
-        metrics.count("consensus_equivocations_total", { evidence: event.evidence });
-        return log("equivocation", { peer: event.offender, evidence: event.evidence });
       default:
-        return observeState(event, metrics, log);
+        return observeStateless(event, metrics, log);
     }
   };
 
@@ -152,13 +110,15 @@ export function createObservation(options: ObservationOptions): Observation {
         log("peer-unreachable", { peer: seat, silentMs: Math.round(silentMs) });
       }
     },
-    settlementLatency: () => {
-      // Numbers of an own array are sorted several times as fast, and each status has these.
-      const sorted = Float64Array.from(latencies).sort();
-      const at = (share: number): number => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0;
-      return { p50: at(0.5), p99: at(0.99) };
-    },
+    settlementLatency: () => percentilesOf(latencies),
   };
+}
+
+function percentilesOf(latencies: readonly number[]): ReturnType<Observation["settlementLatency"]> {
+  // A typed array sorts several times as fast, and every status request runs this.
+  const sorted = Float64Array.from(latencies).sort();
+  const at = (share: number): number => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0;
+  return { p50: at(0.5), p99: at(0.99) };
 }
 
 function observeConsensus(
@@ -190,25 +150,48 @@ function observeConsensus(
   }
 }
 
-type StateEvent = Extract<
+/** Events whose metrics and log lines do not depend on earlier events. */
+type StatelessEvent = Exclude<
   DriverEvent,
-  {
-    kind:
-      | "quarantined"
-      | "disk"
-      | "clock-step"
-      | "voting"
-      | "unsupported-protocol"
-      | "region-mode"
-      | "epoch"
-      | "catch-up"
-      | "checkpoint-refused"
-      | "checkpoint";
-  }
+  { kind: "stage" | "consensus" | "vote-received" | "vote-cast" | "message-settled" | "peer" | "round-trip" }
 >;
 
-function observeState(event: StateEvent, metrics: Metrics, log: Log): void {
+function observeStateless(event: StatelessEvent, metrics: Metrics, log: Log): void {
   switch (event.kind) {
+    case "batch-sealed":
+      return;
+    case "batch-available":
+      return metrics.record("batch_available_seconds", {}, event.milliseconds / 1000);
+    case "batch-stored":
+      metrics.count("batches_total", { source: event.source });
+      return metrics.count("batch_bytes_total", { source: event.source }, event.bytes);
+    case "queue":
+      metrics.set("ingress_queue_payments", {}, event.payments);
+      return metrics.set("ingress_queue_bytes", {}, event.bytes);
+    case "block-final":
+      metrics.count("consensus_blocks_total", {});
+      return metrics.set("consensus_height", { state: "final" }, event.height);
+    case "block-executed":
+      metrics.set("consensus_height", { state: "executed" }, event.height);
+      metrics.count("ledger_payments_total", { result: "settled" }, event.settled);
+      return metrics.count("ledger_payments_total", { result: "rejected" }, event.rejected);
+    case "block-settled":
+      return metrics.set("consensus_height", { state: "settled" }, event.height);
+    case "history":
+      metrics.set("storage_history_height", {}, event.from);
+      return metrics.set("storage_history_bytes", {}, event.bytes);
+    case "peer-penalized":
+      metrics.count("network_penalties_total", {});
+      return log("peer-penalized", { peer: event.peer, reason: event.reason });
+    case "signing-refused":
+      metrics.count("signing_refused_total", {});
+      return log("signing-refused", {
+        requested: describeStatement(event.asked),
+        conflict: describeStatement(event.against),
+      });
+    case "equivocation":
+      metrics.count("consensus_equivocations_total", { evidence: event.evidence });
+      return log("equivocation", { peer: event.offender, evidence: event.evidence });
     case "quarantined":
       metrics.set("consensus_quarantined", {}, 1);
       return log("quarantined", { height: event.height, own: event.own, certified: event.certified });
@@ -224,15 +207,13 @@ function observeState(event: StateEvent, metrics: Metrics, log: Log): void {
       return log(event.allowed ? "voting-resumed" : "voting-stopped", { reason: event.reason });
     case "unsupported-protocol":
       metrics.set("ledger_unsupported_protocol_height", {}, event.height);
-      return event.version === 0
-        ? undefined
-        : log("unsupported-protocol", { version: event.version, height: event.height });
-    case "region-mode":
-      metrics.set("coverage_degraded", { region: event.region }, event.degraded ? 1 : 0);
-      return log(event.degraded ? "region-degraded" : "region-restored", {
-        region: event.region,
-        height: event.height,
-      });
+      if (event.version === 0) return;
+      return log("unsupported-protocol", { version: event.version, height: event.height });
+    case "region-mode": {
+      const { region, degraded, height } = event;
+      metrics.set("coverage_degraded", { region }, degraded ? 1 : 0);
+      return log(degraded ? "region-degraded" : "region-restored", { region, height });
+    }
     case "epoch":
       metrics.set("consensus_epoch", {}, event.epoch);
       return log("epoch", { epoch: event.epoch, members: event.powers.length });
@@ -243,6 +224,8 @@ function observeState(event: StateEvent, metrics: Metrics, log: Log): void {
     case "checkpoint":
       metrics.set("storage_checkpoint_height", {}, event.height);
       return log("checkpoint", { height: event.height });
+    default:
+      event satisfies never;
   }
 }
 

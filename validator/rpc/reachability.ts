@@ -22,24 +22,24 @@ export function createReachability(options: {
   readonly expected: readonly string[];
   readonly now: number;
 }): Reachability {
-  const members = new Map<string, { heard: number; unreachable: boolean }>(
-    options.expected.map((seat) => [seat, { heard: options.now, unreachable: false }]),
+  const members = new Map<string, { lastContactMs: number; unreachable: boolean }>(
+    options.expected.map((seat) => [seat, { lastContactMs: options.now, unreachable: false }]),
   );
   return {
     recordContact: (seat, now) => {
       const member = members.get(seat);
-      members.set(seat, { heard: now, unreachable: false });
-      return member?.unreachable ? { kind: "reachable", seat, silentMs: now - member.heard } : undefined;
+      members.set(seat, { lastContactMs: now, unreachable: false });
+      return member?.unreachable ? { kind: "reachable", seat, silentMs: now - member.lastContactMs } : undefined;
     },
     recordDisconnect: (seat, now) => {
-      if (!members.has(seat)) members.set(seat, { heard: now, unreachable: false });
+      if (!members.has(seat)) members.set(seat, { lastContactMs: now, unreachable: false });
     },
     check: (now) => {
       const changes: ReachabilityChange[] = [];
       for (const [seat, member] of members) {
-        if (member.unreachable || now - member.heard <= options.unreachableAfterMs) continue;
+        if (member.unreachable || now - member.lastContactMs <= options.unreachableAfterMs) continue;
         members.set(seat, { ...member, unreachable: true });
-        changes.push({ kind: "unreachable", seat, silentMs: now - member.heard });
+        changes.push({ kind: "unreachable", seat, silentMs: now - member.lastContactMs });
       }
       return changes;
     },

@@ -22,7 +22,7 @@ function configurationDocument(): string {
     "<!-- Made by `npm run generate` from validator/config.ts. -->",
     "# Configuration of a validator",
     "",
-    "`--config` names a file with one JSON object. Unknown fields are errors. Parameters that all members must agree on are in the chain's state instead: [parameters.md](parameters.md).",
+    "`--config` names a file with one JSON object. Unknown fields are errors. Parameters that all members must agree on are in the chain's state instead: [protocol parameters](../reference/parameters.md).",
     "",
     "| field | type | default | meaning |",
     "|---|---|---|---|",

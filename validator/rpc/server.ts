@@ -1,4 +1,5 @@
 /** The HTTP/2 server under the Connect services: plain on the loopback address, otherwise with mutual TLS. */
+import { once } from "node:events";
 import {
   constants,
   createSecureServer,
@@ -185,13 +186,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   metrics.beforeScrape(() => metrics.set("rpc_connections", {}, sessions.size));
   metrics.beforeScrape(() => metrics.set("ingress_in_flight_bytes", {}, budget.used()));
 
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(options.port, options.host, () => {
-      server.off("error", reject);
-      resolve();
-    });
-  });
+  await once(server.listen(options.port, options.host), "listening");
 
   return {
     port: (server.address() as AddressInfo).port,

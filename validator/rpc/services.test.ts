@@ -1,6 +1,6 @@
 import { connect } from "node:http2";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_pb.js";
 import {
   SubmitResponse_Outcome as Outcome,
@@ -12,31 +12,22 @@ import {
   configFrom,
   createClients,
   paymentMessage,
-  type Script,
   scriptedHost,
   scriptedServices,
   settledBlock,
   sha256,
   startTestServer,
   status,
-  type TestServer,
 } from "./testing/servers.ts";
 
-const open: TestServer[] = [];
-afterEach(async () => {
-  await Promise.all(open.splice(0).map((server) => server.rpc.close()));
-});
-
-async function start(
-  options: Parameters<typeof startTestServer>[1] = {},
-): Promise<TestServer & { readonly script: Script }> {
+async function start(options: Parameters<typeof startTestServer>[1] = {}) {
   const script = scriptedServices();
   const server = await startTestServer(scriptedHost(script.services), options);
-  open.push(server);
+  onTestFinished(() => server.rpc.close());
   return { ...server, script };
 }
 
-async function failure(call: Promise<unknown>): Promise<ConnectError> {
+async function errorOf(call: Promise<unknown>): Promise<ConnectError> {
   try {
     await call;
   } catch (error) {
@@ -45,7 +36,7 @@ async function failure(call: Promise<unknown>): Promise<ConnectError> {
   throw new Error("the call succeeded");
 }
 
-async function inFlight(metrics: Metrics): Promise<number> {
+async function inFlightBytes(metrics: Metrics): Promise<number> {
   return Number(/^ingress_in_flight_bytes\{.*\} (.*)$/m.exec((await metrics.scrape()).text)?.[1]);
 }
 
@@ -85,7 +76,7 @@ for (const protocol of ["connect", "grpc"] as const) {
     test("a full queue is RESOURCE_EXHAUSTED with advice when to retry", async () => {
       const { url, script } = await start();
       script.answerSubmit = async () => ({ kind: "overloaded", retryAfterMs: 1_250 });
-      const error = await failure(createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) }));
+      const error = await errorOf(createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) }));
       expect(error.code).toBe(Code.ResourceExhausted);
       expect(error.metadata.get("retry-after-ms")).toBe("1250");
       expect(error.findDetails(RetryInfoSchema)[0]?.retryDelay).toMatchObject({ seconds: 1n, nanos: 250_000_000 });
@@ -94,7 +85,7 @@ for (const protocol of ["connect", "grpc"] as const) {
     test("a validator that cannot accept now is UNAVAILABLE and says why", async () => {
       const { url, script } = await start();
       script.answerSubmit = async () => ({ kind: "not-ready", reason: "quarantined" });
-      const error = await failure(createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) }));
+      const error = await errorOf(createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) }));
       expect([error.code, error.rawMessage, error.metadata.get("retry-after-ms")]).toEqual([
         Code.Unavailable,
         "quarantined",
@@ -107,7 +98,7 @@ for (const protocol of ["connect", "grpc"] as const) {
       script.answerSubmit = async () => {
         throw new Error("table of secrets");
       };
-      const error = await failure(createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) }));
+      const error = await errorOf(createClients(url, {}, protocol).settlement.submit({ message: paymentMessage(0) }));
       expect([error.code, error.rawMessage]).toEqual([Code.Internal, "internal error"]);
       expect(lines).toContainEqual(
         expect.objectContaining({ event: "rpc-failed", method: "Submit", error: "table of secrets", level: "error" }),
@@ -130,7 +121,7 @@ for (const protocol of ["connect", "grpc"] as const) {
           if (seen.length === 2) leave.abort();
         }
       };
-      expect((await failure(watch())).code).toBe(Code.Canceled);
+      expect((await errorOf(watch())).code).toBe(Code.Canceled);
       expect(seen).toEqual([2n, 3n]);
       await expect.poll(script.ended).toBe(1);
     });
@@ -161,7 +152,7 @@ test("watching from below what is kept is OUT_OF_RANGE, and says from where on i
   const watch = async (): Promise<void> => {
     for await (const _ of createClients(url).settlement.watchSettlements({ fromHeight: 99n, institution: 0 })) return;
   };
-  const { code, metadata } = await failure(watch());
+  const { code, metadata } = await errorOf(watch());
   expect([code, metadata.get("kept-from")]).toEqual([Code.OutOfRange, "100"]);
 });
 
@@ -171,9 +162,7 @@ test("queries answer what the validator knows", async () => {
     state: State.SETTLED,
     height: 1n,
   });
-  expect(await settlement.getMessage({ institution: 1, messageKey: new Uint8Array(32) })).toMatchObject({
-    state: State.UNKNOWN,
-  });
+  expect((await settlement.getMessage({ institution: 1, messageKey: new Uint8Array(32) })).state).toBe(State.UNKNOWN);
   expect(await settlement.getPayment({ institution: 0, uetr: new Uint8Array(16).fill(5) })).toMatchObject({
     state: State.SETTLED,
     reason: 0,
@@ -181,11 +170,11 @@ test("queries answer what the validator knows", async () => {
   expect(Buffer.from((await settlement.getProof({ institution: 0, uetr: new Uint8Array(16) })).proof)).toEqual(
     Buffer.of(1, 2, 3),
   );
-  expect((await failure(settlement.getProof({ institution: 1, uetr: new Uint8Array(16) }))).code).toBe(Code.NotFound);
+  expect((await errorOf(settlement.getProof({ institution: 1, uetr: new Uint8Array(16) }))).code).toBe(Code.NotFound);
   expect(Buffer.from((await settlement.getPrivate({ messages: [new Uint8Array(32).fill(2)] })).signed[0]!)).toEqual(
     Buffer.of(8),
   );
-  expect((await failure(settlement.getPrivate({ messages: [new Uint8Array(32)] }))).code).toBe(Code.NotFound);
+  expect((await errorOf(settlement.getPrivate({ messages: [new Uint8Array(32)] }))).code).toBe(Code.NotFound);
   const directory = await settlement.getDirectory({});
   expect(directory.institutions.map(({ bic }) => bic)).toEqual(["BANK0", "BANK1", "BANK2"]);
   expect(directory.accounts[0]).toMatchObject({ institution: 0, currency: "EUR" });
@@ -211,29 +200,25 @@ test("private payloads come together: those that are here, in the order asked, a
   });
   expect(await sizes(1, 2, 3)).toEqual([1 << 20, 2 << 20]);
   expect(await sizes(5, 1)).toEqual([5 << 20]);
-  expect((await failure(settlement.getPrivate({ messages: [] }))).code).toBe(Code.InvalidArgument);
-  expect((await failure(settlement.getPrivate({ messages: named(1), height: 5n }))).code).toBe(Code.Unavailable);
+  expect((await errorOf(settlement.getPrivate({ messages: [] }))).code).toBe(Code.InvalidArgument);
+  expect((await errorOf(settlement.getPrivate({ messages: named(1), height: 5n }))).code).toBe(Code.Unavailable);
 });
 
 test("an institution the chain does not have is unknown, whatever its number", async () => {
   const { settlement } = createClients((await start()).url);
   const institution = 0xffff_fffe;
-  expect(await settlement.getMessage({ institution, messageKey: new Uint8Array(32) })).toMatchObject({
-    state: State.UNKNOWN,
-  });
-  expect(await settlement.getPayment({ institution, uetr: new Uint8Array(16) })).toMatchObject({
-    state: State.UNKNOWN,
-  });
-  expect((await failure(settlement.getProof({ institution, uetr: new Uint8Array(16) }))).code).toBe(Code.NotFound);
+  expect((await settlement.getMessage({ institution, messageKey: new Uint8Array(32) })).state).toBe(State.UNKNOWN);
+  expect((await settlement.getPayment({ institution, uetr: new Uint8Array(16) })).state).toBe(State.UNKNOWN);
+  expect((await errorOf(settlement.getProof({ institution, uetr: new Uint8Array(16) }))).code).toBe(Code.NotFound);
 });
 
 test("keys of a wrong length are refused by name", async () => {
   const { settlement } = createClients((await start()).url);
   const errors = await Promise.all([
-    failure(settlement.getPayment({ institution: 0, uetr: new Uint8Array(15) })),
-    failure(settlement.getMessage({ institution: 0, messageKey: new Uint8Array(31) })),
-    failure(settlement.getPrivate({ messages: [new Uint8Array(0)] })),
-    failure(settlement.getProof({ institution: 0, uetr: new Uint8Array(17) })),
+    errorOf(settlement.getPayment({ institution: 0, uetr: new Uint8Array(15) })),
+    errorOf(settlement.getMessage({ institution: 0, messageKey: new Uint8Array(31) })),
+    errorOf(settlement.getPrivate({ messages: [new Uint8Array(0)] })),
+    errorOf(settlement.getProof({ institution: 0, uetr: new Uint8Array(17) })),
   ]);
   expect(errors.map(({ code }) => code)).toEqual(Array(4).fill(Code.InvalidArgument));
   expect(errors.map(({ rawMessage }) => rawMessage.split(":")[0])).toEqual(["uetr", "message_key", "messages", "uetr"]);
@@ -246,7 +231,7 @@ describe("bounds", () => {
     expect((await settlement.submit({ message: new Uint8Array(maxPaymentMessageBytes) })).outcome).toBe(
       Outcome.ACCEPTED,
     );
-    expect((await failure(settlement.submit({ message: new Uint8Array(maxPaymentMessageBytes + 1) }))).code).toBe(
+    expect((await errorOf(settlement.submit({ message: new Uint8Array(maxPaymentMessageBytes + 1) }))).code).toBe(
       Code.InvalidArgument,
     );
     expect(script.submitted.length).toBe(1);
@@ -257,26 +242,25 @@ describe("bounds", () => {
       const { url, script, metrics } = await start();
       const { settlement } = createClients(url, {}, protocol);
       const huge = new Uint8Array(6 << 20);
-      const error = await failure(settlement.submit({ message: paymentMessage(0), private: huge }));
+      const error = await errorOf(settlement.submit({ message: paymentMessage(0), private: huge }));
       expect([error.code, error.rawMessage.split(":")[0]]).toEqual([Code.InvalidArgument, "request"]);
       expect((await settlement.submit({ message: paymentMessage(0) })).outcome).toBe(Outcome.ACCEPTED);
       expect(script.submitted.length).toBe(1);
-      await expect.poll(() => inFlight(metrics)).toBe(0);
+      await expect.poll(() => inFlightBytes(metrics)).toBe(0);
     });
 
   test("small methods take small requests only", async () => {
     const { admin, settlement } = createClients((await start()).url);
     const errors = await Promise.all([
-      failure(settlement.getPrivate({ messages: [new Uint8Array(8_192)] })),
-      failure(admin.submitGovernance({ transaction: new Uint8Array(70_000) })),
+      errorOf(settlement.getPrivate({ messages: [new Uint8Array(8_192)] })),
+      errorOf(admin.submitGovernance({ transaction: new Uint8Array(70_000) })),
     ]);
     expect(errors.map(({ code }) => code)).toEqual([Code.InvalidArgument, Code.InvalidArgument]);
   });
 
   test("submissions in flight are bounded in bytes: the next has to retry, and passes once they are answered", async () => {
-    const { url, script, metrics } = await start({
-      config: configFrom({ rpc: { host: "127.0.0.1", port: 0, limits: { inFlightBytes: 8_388_608 } } }).rpc,
-    });
+    const config = configFrom({ rpc: { host: "127.0.0.1", port: 0, limits: { inFlightBytes: 8_388_608 } } }).rpc;
+    const { url, script, metrics } = await start({ config });
     const { settlement } = createClients(url);
     const { promise: released, resolve: release } = Promise.withResolvers<void>();
     script.answerSubmit = async () => {
@@ -294,14 +278,13 @@ describe("bounds", () => {
     await expect.poll(() => script.submitted.length).toBe(2);
     release();
     expect((await Promise.all(answers)).sort()).toEqual(["50", "accepted", "accepted"]);
-    await expect.poll(() => inFlight(metrics)).toBe(0);
+    await expect.poll(() => inFlightBytes(metrics)).toBe(0);
     expect((await settlement.submit({ message: paymentMessage(0) })).outcome).toBe(Outcome.ACCEPTED);
   });
 
   test("watchers are bounded, and a slot is freed when one disconnects", async () => {
-    const { url } = await start({
-      config: configFrom({ rpc: { host: "127.0.0.1", port: 0, limits: { watchers: 1 } } }).rpc,
-    });
+    const config = configFrom({ rpc: { host: "127.0.0.1", port: 0, limits: { watchers: 1 } } }).rpc;
+    const { url } = await start({ config });
     const { admin } = createClients(url);
     const leave = new AbortController();
     const first = admin.watchStatus({ intervalMs: 50 }, { signal: leave.signal })[Symbol.asyncIterator]();
@@ -310,7 +293,7 @@ describe("bounds", () => {
       for await (const { seat } of admin.watchStatus({ intervalMs: 50 })) return seat;
       return "";
     };
-    expect((await failure(second())).code).toBe(Code.ResourceExhausted);
+    expect((await errorOf(second())).code).toBe(Code.ResourceExhausted);
     leave.abort();
     await expect.poll(() => second().catch(() => "")).toBe("one");
   });
@@ -340,33 +323,34 @@ describe("malformed requests", () => {
       stream.end(body);
     });
   const submit = "/validator.v1.SettlementService/Submit";
+  const protobuf = { ":path": submit, "content-type": "application/proto"};
 
   test.each([
     // Connect itself answers bytes that are not the message.
-    ["truncated protobuf", { ":path": submit, "content-type": "application/proto" }, Uint8Array.of(0x0a, 0xff), 500],
+    ["truncated protobuf", protobuf, Uint8Array.of(0x0a, 0xff), 500],
     ["an unknown content type", { ":path": submit, "content-type": "text/html" }, new Uint8Array(0), 415],
     [
       "compressed, which the server did not offer",
-      { ":path": submit, "content-type": "application/proto", "content-encoding": "gzip" },
+      { ...protobuf, "content-encoding": "gzip" },
       Uint8Array.of(1),
       501,
     ],
     [
       "an unknown method",
-      { ":path": "/validator.v1.SettlementService/Steal", "content-type": "application/proto" },
+      { ...protobuf, ":path": "/validator.v1.SettlementService/Steal" },
       new Uint8Array(0),
       404,
     ],
     // HTTP/2 itself resets the stream.
     [
       "a length that is not the body's",
-      { ":path": submit, "content-type": "application/proto", "content-length": "9999999" },
+      { ...protobuf, "content-length": "9999999" },
       new Uint8Array(0),
       0,
     ],
-    ["JSON that is none", { ":path": submit, "content-type": "application/json" }, Buffer.from("{"), 400],
+    ["invalid JSON", { ":path": submit, "content-type": "application/json" }, Buffer.from("{"), 400],
     ["GET", { ":method": "GET", ":path": submit }, new Uint8Array(0), 405],
-    ["a host that is none", { ":path": submit, ":authority": "a:b" }, new Uint8Array(0), 415],
+    ["an invalid host", { ":path": submit, ":authority": "a:b" }, new Uint8Array(0), 415],
   ])("%s", async (_, headers, body, expected) => {
     const { url, script } = await start();
     expect((await send(url, headers, body)).status).toBe(expected);
@@ -412,13 +396,13 @@ describe("administration", () => {
 
   test("identity and genesis are served before there is a chain, everything else waits", async () => {
     const server = await startTestServer(scriptedHost(undefined));
-    open.push(server);
+    onTestFinished(() => server.rpc.close());
     const { admin, settlement } = createClients(server.url);
     expect((await admin.getIdentity({})).blsKey.length).toBe(48);
     expect((await admin.getStatus({})).notReady).toBe("waits for its genesis document");
-    expect((await failure(settlement.submit({ message: paymentMessage(0) }))).code).toBe(Code.Unavailable);
-    expect((await failure(admin.provideGenesis({}))).code).toBe(Code.InvalidArgument);
-    expect((await failure(admin.provideGenesis({ genesis: Buffer.from("[]") }))).code).toBe(Code.FailedPrecondition);
+    expect((await errorOf(settlement.submit({ message: paymentMessage(0) }))).code).toBe(Code.Unavailable);
+    expect((await errorOf(admin.provideGenesis({}))).code).toBe(Code.InvalidArgument);
+    expect((await errorOf(admin.provideGenesis({ genesis: Buffer.from("[]") }))).code).toBe(Code.FailedPrecondition);
     expect((await admin.provideGenesis({ genesis: Buffer.from("{}") })).chainId.length).toBe(32);
     expect((await settlement.submit({ message: paymentMessage(0) })).outcome).toBe(Outcome.ACCEPTED);
   });
@@ -426,7 +410,7 @@ describe("administration", () => {
   test("governance answers with the hash or the reason", async () => {
     const { admin } = createClients((await start()).url);
     expect((await admin.submitGovernance({ transaction: Uint8Array.of(1, 2) })).transactionHash.length).toBe(32);
-    const error = await failure(admin.submitGovernance({ transaction: Uint8Array.of(1) }));
+    const error = await errorOf(admin.submitGovernance({ transaction: Uint8Array.of(1) }));
     expect([error.code, error.rawMessage]).toEqual([
       Code.InvalidArgument,
       "transaction: not signed by the governance set",
@@ -441,7 +425,7 @@ test("closing ends open streams with UNAVAILABLE and frees the port", async () =
     .settlement.watchSettlements({ fromHeight: 1n, institution: 0 })
     [Symbol.asyncIterator]();
   await stream.next();
-  const end = failure(stream.next());
+  const end = errorOf(stream.next());
   await server.rpc.close();
   expect((await end).code).toBe(Code.Unavailable);
   expect(script.ended()).toBe(1);

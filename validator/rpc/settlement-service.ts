@@ -25,11 +25,10 @@ import {
   type PrivateResult,
   type SettledBlock,
   type SubmitResult,
-  type ValidatorServices,
 } from "../driver/services.ts";
 import { callerKey, mayActFor, mayOperate } from "./authorization.ts";
-import { callerGone, forbidden, invalid, noChain, queueFull, retryLater } from "./errors.ts";
-import { type Host, statusWithoutChain } from "./host.ts";
+import { callerGone, forbidden, invalid, queueFull, retryLater } from "./errors.ts";
+import { type Host, requireServices } from "./host.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Middleware } from "./middleware.ts";
 import { settledBlockMessage } from "./settled-block-encoding.ts";
@@ -59,36 +58,26 @@ export const allInstitutions = 0xffff_ffff;
 export function routeSettlement(router: ConnectRouter, options: SettlementOptions): void {
   const { host, calls, metrics, telemetry } = options;
   const { unary, stream } = calls;
-  const requireServices = (): ValidatorServices => {
-    const services = host.services();
-    if (!services) throw noChain(statusWithoutChain(host).notReady);
-    return services;
-  };
   const actsForAll = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), options.gateways);
   const actsFor = (context: HandlerContext, institutions: readonly number[]): boolean =>
-    actsForAll(context) || mayActFor(context.values.get(callerKey), institutions, requireServices().directory());
+    actsForAll(context) || mayActFor(context.values.get(callerKey), institutions, requireServices(host).directory());
   /** Returns whether the caller may submit the message. For a bundle it must act for the institution of every entry. */
   const maySubmit = (context: HandlerContext, { header, records }: PaymentMessage): boolean => {
     if (header.kind !== creditBundle) return actsFor(context, [header.institution]);
-    return (
-      actsForAll(context) ||
-      institutionsOf(records)
-        .values()
-        .every((each) => actsFor(context, [each]))
-    );
+    return actsForAll(context) || [...institutionsOf(records).values()].every((each) => actsFor(context, [each]));
   };
   const isOperator = (context: HandlerContext): boolean => mayOperate(context.values.get(callerKey), options.operators);
   /** Returns whether the institution exists. Requests may contain any u32. */
-  const exists = (institution: number): boolean => institution < requireServices().directory().institutions.length;
+  const exists = (institution: number): boolean => institution < requireServices(host).directory().institutions.length;
   /** Returns whether the caller may read a message's outcome: its sender, credited institutions, operators. */
   const mayRead = async (context: HandlerContext, institution: number, messageKey: Uint8Array): Promise<boolean> => {
     if (isOperator(context) || actsFor(context, [institution])) return true;
-    const state = await requireServices().message(institution, messageKey);
+    const state = await requireServices(host).message(institution, messageKey);
     return state.kind === "settled" && state.outcome !== undefined && actsFor(context, state.outcome.creditors);
   };
   /** Returns a bundle's state to callers that may submit it. For others it does not exist. */
   const bundleFor = async (context: HandlerContext, hash: Uint8Array): Promise<MessageState> => {
-    const state = await requireServices().message(multipleInstitutions, hash);
+    const state = await requireServices(host).message(multipleInstitutions, hash);
     if (actsForAll(context)) return state;
     const { entries, codes } = (state.kind === "settled" && state.outcome) || {};
     const isOwn =
@@ -99,7 +88,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
   router.rpc(
     SettlementService.method.submit,
     unary(async (request, context) => {
-      const services = requireServices();
+      const services = requireServices(host);
       if (request.message.length > maxPaymentMessageBytes)
         throw invalid("message", `at most ${maxPaymentMessageBytes} bytes`);
       const caller = context.values.get(callerKey);
@@ -135,12 +124,10 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
       const release = options.watchers.acquire(caller);
       try {
         const wanted = institution === allInstitutions ? undefined : institution;
-        const blocks = requireServices().settlements(safeNumber("from_height", fromHeight), context.signal);
+        const blocks = requireServices(host).settlements(safeNumber("from_height", fromHeight), context.signal);
         // Up to 50 gateways of the swarm share one certificate, and all read the newest block at once.
-        for await (const block of isPrivileged
-          ? blocks
-          : options.watchers.read(caller, whileAllowed(isAllowed, blocks)))
-          yield settledBlockMessage(block, wanted);
+        const readable = isPrivileged ? blocks : options.watchers.read(caller, whileAllowed(isAllowed, blocks));
+        for await (const block of readable) yield settledBlockMessage(block, wanted);
       } catch (error) {
         throw error instanceof BlockPrunedError ? outOfRange(error) : error;
       } finally {
@@ -156,7 +143,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
       if (institution === multipleInstitutions) return messageStateMessage(await bundleFor(context, messageKey));
       if (!exists(institution)) return messageStateMessage({ kind: "unknown" });
       if (!(await mayRead(context, institution, messageKey))) throw forbidden("read this message");
-      return messageStateMessage(await requireServices().message(institution, messageKey));
+      return messageStateMessage(await requireServices(host).message(institution, messageKey));
     }),
   );
 
@@ -165,7 +152,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
     unary(async ({ institution, uetr }, context) => {
       requireLength("uetr", uetr, 16);
       if (!exists(institution)) return paymentStateMessage({ kind: "unknown" });
-      const state = await requireServices().payment(institution, uetr);
+      const state = await requireServices(host).payment(institution, uetr);
       if (!(await mayRead(context, institution, state.kind === "unknown" ? uetr : state.messageKey)))
         throw forbidden("read this payment");
       return paymentStateMessage(state);
@@ -177,7 +164,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
     unary(async ({ institution, uetr }, context) => {
       requireLength("uetr", uetr, 16);
       if (!isOperator(context) && !actsFor(context, [institution])) throw forbidden("read this payment");
-      const found = await requireServices().received(institution, uetr, context.signal);
+      const found = await requireServices(host).received(institution, uetr, context.signal);
       return found ? { ...paymentStateMessage(found.state), sender: found.sender } : { state: State.UNKNOWN };
     }),
   );
@@ -188,10 +175,10 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
       requireLength("uetr", uetr, 16);
       const from = safeNumber("from_epoch", fromEpoch);
       if (!exists(institution)) throw new ConnectError("the chain has no such institution", Code.NotFound);
-      const state = await requireServices().payment(institution, uetr);
+      const state = await requireServices(host).payment(institution, uetr);
       if (!(await mayRead(context, institution, state.kind === "unknown" ? uetr : state.messageKey)))
         throw forbidden("read this payment");
-      const proof = await requireServices().proof(institution, uetr, from);
+      const proof = await requireServices(host).proof(institution, uetr, from);
       if (proof.kind === "none") throw new ConnectError(proof.reason, Code.NotFound);
       return { proof: proof.bytes };
     }),
@@ -204,10 +191,10 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
       for (const message of messages) requireLength("messages", message, 32);
       const of = height === 0n ? undefined : toHeight(safeNumber("height", height));
       // A caller takes NOT_FOUND for a denial, and this validator will have the block's payloads.
-      if (of !== undefined && of > requireServices().status().settledHeight)
+      if (of !== undefined && of > requireServices(host).status().settledHeight)
         throw retryLater(Code.Unavailable, `block ${of} has not settled here yet`, 1_000);
       return collectPrivatePayloads(messages, context.signal, async (message) => {
-        const found = await requireServices().privatePayload(message, of);
+        const found = await requireServices(host).privatePayload(message, of);
         // Absent payloads and those of others get the same answer, so that a caller learns nothing by asking.
         const isTheirs = found.kind === "none" || actsFor(context, [found.institution, ...found.creditors]);
         return isTheirs ? found : { kind: "none", reason: "no private payload of this message for this caller" };
@@ -217,7 +204,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
 
   router.rpc(
     SettlementService.method.getDirectory,
-    unary(() => directoryMessage(requireServices().directory())),
+    unary(() => directoryMessage(requireServices(host).directory())),
   );
 
   router.rpc(
@@ -225,7 +212,7 @@ export function routeSettlement(router: ConnectRouter, options: SettlementOption
     unary(({ institution }, context) => {
       if (!isOperator(context) && !(exists(institution) && actsFor(context, [institution])))
         throw forbidden("read these accounts");
-      return accountsMessage(requireServices().accounts(institution));
+      return accountsMessage(requireServices(host).accounts(institution));
     }),
   );
 }

@@ -15,7 +15,7 @@ import {
 } from "./telemetry.ts";
 import { createClients, paymentMessage, scriptedHost, scriptedServices, startTestServer } from "./testing/servers.ts";
 
-function recorded(): { readonly telemetry: Telemetry; readonly exporter: InMemorySpanExporter } {
+function recordSpans(): { readonly telemetry: Telemetry; readonly exporter: InMemorySpanExporter } {
   const exporter = new InMemorySpanExporter();
   const provider = new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
   const telemetry = createTracing(
@@ -47,7 +47,7 @@ function settle(telemetry: Telemetry, traceparents: readonly string[]): void {
 }
 
 test("a payment is one trace, from the gateway's span to its settlement", async () => {
-  const { telemetry, exporter } = recorded();
+  const { telemetry, exporter } = recordSpans();
   const script = scriptedServices();
   const server = await startTestServer(scriptedHost(script.services), { telemetry });
   await createClients(server.url).settlement.submit({ message: paymentMessage(0), traceparent: gateway });
@@ -70,7 +70,7 @@ test("a payment is one trace, from the gateway's span to its settlement", async 
 });
 
 test("what is not traced leaves no span and nothing in memory", () => {
-  const { telemetry, exporter } = recorded();
+  const { telemetry, exporter } = recordSpans();
   settle(telemetry, []);
   settle(telemetry, ["nonsense"]);
   expect(exporter.getFinishedSpans()).toEqual([]);
@@ -78,7 +78,7 @@ test("what is not traced leaves no span and nothing in memory", () => {
 });
 
 test("traces of messages that never settle are bounded", () => {
-  const { telemetry, exporter } = recorded();
+  const { telemetry, exporter } = recordSpans();
   for (let i = 0; i < 2_000; i++)
     telemetry.observe({
       kind: "batch-sealed",

@@ -31,7 +31,7 @@ describe("a view is evaluated once, some views later", () => {
     ["its finalization alone", [vote("ann", "finalize", 1)], "ann voted"],
     ["a vote for its end", [vote("ann", "nullify", 1)], "ann nullified"],
     ["the block first, then the end", [vote("ann", "notarize", 1), vote("ann", "nullify", 1)], "ann voted"],
-    ["votes said again", [vote("ann", "nullify", 1), vote("ann", "nullify", 1)], "ann nullified"],
+    ["repeated votes", [vote("ann", "nullify", 1), vote("ann", "nullify", 1)], "ann nullified"],
     ["a late vote", [enters(2), enters(9), vote("ann", "notarize", 1)], "ann voted"],
     ["a vote of no member", [vote(undefined, "notarize", 1)], "ann missed"],
     ["no vote", [], "ann missed"],

@@ -44,11 +44,11 @@ test("through final blocks, pruning, checkpoints and power cuts the log keeps wh
         if (evaluateStatement(record, asked).kind !== "allowed") continue;
         record = withSigned(record, asked);
         everything.push(asked);
-        const { kind: said, ...rest } = asked;
+        const { kind: statementKind, ...rest } = asked;
         await store.persist([
-          said === "proposal"
+          statementKind === "proposal"
             ? { kind: "proposal", proposal: { block, finalization: undefined } }
-            : { kind: "ballot", ballot: { kind: said, ...rest } },
+            : { kind: "ballot", ballot: { kind: statementKind, ...rest } },
         ]);
       } else if (what < 0.85) {
         final = at;

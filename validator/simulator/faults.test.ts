@@ -8,9 +8,9 @@ import { createWorld } from "./world.ts";
 test.each([false, true])(
   "a power cut armed for the next send happens unless everything has healed: %s",
   async (heals) => {
-    const world = createWorld(drawScenario(7, { strategies: [], members: 4 }), createTrace(), heard);
+    const world = createWorld(drawScenario(7, { strategies: [], members: 4 }), createTrace(), onFact);
     let speaker: number | undefined;
-    function heard(fact: Fact): void {
+    function onFact(fact: Fact): void {
       if (speaker !== undefined || fact.kind !== "sent-vote" || !world.correct.every(world.isUp)) return;
       speaker = fact.node;
       world.crashAfterSend(speaker);

@@ -79,17 +79,6 @@ export function createMemberMonitor(options: MemberMonitorOptions) {
       for (const each of missing) recorder.record({ kind: "payload-missing", node, ...each });
   }
 
-  /** Checks, when a member answers a push, that it has those private payloads of the batch that the push brought. */
-  function checkAnswered(node: number, bytes: Uint8Array): void {
-    const push = decodeBatchPush(bytes);
-    const store = swarm.nodes[node]?.store;
-    if (!store || push.kind === "refused") return;
-    const lacking = push.value.privates.map(({ message }) => toHex(message)).filter((name) => !store.hasPrivate(name));
-    const needed = lacking.length > 0 ? listPrivateMessages(push.value.batch) : [];
-    for (const message of lacking)
-      if (needed.includes(message)) recorder.record({ kind: "private-dropped", node, message });
-  }
-
   /** Newest settled height recorded for each member. */
   const recordedHeights = new Map<number, number>();
   async function follow(node: number): Promise<void> {
@@ -125,7 +114,18 @@ export function createMemberMonitor(options: MemberMonitorOptions) {
     }
   }
 
-  return { noteExecuted: recordExecuted, checkPayload, checkCovered, checkAnswered, follow };
+  return { recordExecuted, checkPayload, checkCovered, follow };
+}
+
+/** Checks, when a member answers a push, that it has those private payloads of the batch that the push brought. */
+export function checkPushStored(swarm: Swarm, recorder: Recorder, node: number, bytes: Uint8Array): void {
+  const push = decodeBatchPush(bytes);
+  const store = swarm.nodes[node]?.store;
+  if (!store || push.kind === "refused") return;
+  const lacking = push.value.privates.map(({ message }) => toHex(message)).filter((name) => !store.hasPrivate(name));
+  const needed = lacking.length > 0 ? listPrivateMessages(push.value.batch) : [];
+  for (const message of lacking)
+    if (needed.includes(message)) recorder.record({ kind: "private-dropped", node, message });
 }
 
 /** Returns whether the node is a member of the zone, as far as it knows. */

@@ -12,7 +12,7 @@ import { createClients } from "./clients.ts";
 import { createDiskFaults } from "./disk-faults.ts";
 import { createDurabilityTracker } from "./durability-tracker.ts";
 import type { Fact, History, Violation } from "./history.ts";
-import { createMemberMonitor } from "./member-monitor.ts";
+import { checkPushStored, createMemberMonitor } from "./member-monitor.ts";
 import { createRecorder, type Recorder } from "./recorder.ts";
 import { type Scenario, zoneName } from "./scenario.ts";
 import type { Trace } from "./trace.ts";
@@ -129,20 +129,19 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
           onRequest: (handler) =>
             recorded.onRequest(async (from, protocol, bytes) => {
               const answer = await handler(from, protocol, bytes);
-              if (protocol === "batch" && alive()) monitor.checkAnswered(node, bytes);
+              if (protocol === "batch" && alive()) checkPushStored(swarm, recorder, node, bytes);
               return answer;
             }),
         };
       }
       const seats = powers.map((_, seat) => seatIndex(seat));
-      const signers = swarm.signersOf(node);
       return createByzantineNetwork(port, strategy, {
         seat: seatOf(node),
         seats,
         faulty: seats.filter((seat) => faulty.has(seat)),
         names,
         config: swarm.genesisConfig,
-        signers: recorder.signers(seatOf(node), signers),
+        signers: recorder.signers(seatOf(node), swarm.signersOf(node)),
         random: swarm.world.random,
       });
     },
@@ -151,7 +150,7 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
       recorder.observe(node, event);
       if (event.kind === "signing-refused")
         reportViolation(
-          "the last gate",
+          "double-sign protection",
           `${node} asked for ${describeStatement(event.asked)} after ${describeStatement(event.against)}`,
         );
       if (event.kind === "voting") log(`${node} ${event.allowed ? "votes again" : `stops voting: ${event.reason}`}`);
@@ -164,7 +163,7 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
       if (event.kind === "region-mode") log(`${node} sees ${event.region} ${event.degraded ? "degraded" : "required"}`);
       if (event.kind === "block-executed") {
         const alive = watchProcess(swarm, node);
-        swarm.world.schedule(0, () => alive() && monitor.noteExecuted(node));
+        swarm.world.schedule(0, () => alive() && monitor.recordExecuted(node));
       }
     },
   });
@@ -226,7 +225,7 @@ export function createWorld(scenario: Scenario, trace: Trace, onFact: (fact: Fac
     if (swarm.world.events() > maxEvents) reportViolation("bounded work", `more than ${maxEvents} events`);
     for (const node of correct) {
       const { failures = [], retired = "" } = swarm.nodes[node] ?? {};
-      if (retired !== "") reportViolation("an intact volume", `${node}: ${retired}`);
+      if (retired !== "") reportViolation("stale-state check", `${node}: ${retired}`);
       const failure = failures[0];
       if (failure) reportViolation("fatal", `${node}: ${failure instanceof Error ? failure.message : String(failure)}`);
     }

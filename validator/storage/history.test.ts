@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { createRandom } from "../../lib/random.ts";
-import { height, zeroDigest } from "../../protocol/consensus/types.ts";
+import { height } from "../../protocol/consensus/types.ts";
 import { createSimDisk, type SimDisk } from "../simulator/ports/sim-disk.ts";
 import { openHistory } from "./history.ts";
 import { openStore } from "./store.ts";
-import { bytesFrom, digestOf, testBlock, testCertificate, testOutcome, unwrapStore } from "./testing.ts";
+import { bytesFrom, digestOf, finalize, prune, testBlock, testOutcome, unwrapStore } from "./testing.ts";
 import type { Store } from "./types.ts";
 
 const contentOf = (at: number) => Buffer.from(`batch ${at} `.repeat(30));
@@ -17,27 +17,15 @@ async function openAt(disk: SimDisk, seed: number, historyBytes = 1 << 20): Prom
 }
 
 async function settle(store: Store, at: number): Promise<void> {
-  const block = testBlock(at, [digestAt(at)]);
   await store.persist([
     { kind: "private", message: digestOf(`message ${at}`), content: Buffer.from(`name ${at}`) },
     { kind: "batch", digest: digestAt(at), bytes: contentOf(at) },
   ]);
-  const finalization = testCertificate("finalize", at, block.hash);
-  await store.persist([
-    { kind: "block", block },
-    { kind: "final", height: height(at), hash: block.hash, finalization },
-    { kind: "outcome", height: height(at), bytes: testOutcome(at, [digestOf(`message ${at}`)]) },
-  ]);
+  await finalize(store, at, [digestAt(at)], [digestOf(`message ${at}`)]);
 }
 
-/** Saves a checkpoint and prunes, as a validator does. */
-async function prune(store: Store, at: number): Promise<void> {
-  await store.saveCheckpoint({ height: height(at), root: zeroDigest, proof: undefined, parts: [] });
-  await store.prune(height(at - 5));
-}
-
-/** Returns everything that answers for the block, or undefined if any part is missing. */
-async function answer(store: Store, at: number) {
+/** Checks every stored part of the block. Returns its height, or undefined if any part is missing. */
+async function readBlock(store: Store, at: number) {
   const final = await store.finalBlock(height(at));
   const outcome = await store.outcome(height(at));
   const bytes = await store.batch(digestAt(at), height(at));
@@ -64,7 +52,7 @@ test("blocks pruned from the log are still served, after restarts too", async ()
   expect(store.lowestHeight).toBeGreaterThan(40);
   expect(store.hasBatch(digestAt(1))).toBe(false);
   expect(store.history.missingBelow(store.lowestHeight)).toBe(0);
-  for (let at = 1; at <= 60; at++) expect(await answer(store, at)).toBe(at);
+  for (let at = 1; at <= 60; at++) expect(await readBlock(store, at)).toBe(at);
   expect(await store.batch(digestAt(1), height(2))).toBeUndefined();
 });
 
@@ -88,7 +76,7 @@ test("a power cut within pruning loses no settled block", async () => {
     disk.crash(createRandom(cut));
     const again = await openAt(disk, cut);
     await prune(again, 30);
-    for (let at = 1; at <= 30; at++) expect(await answer(again, at), `cut ${cut}`).toBe(at);
+    for (let at = 1; at <= 30; at++) expect(await readBlock(again, at), `cut ${cut}`).toBe(at);
   }
 });
 
@@ -105,7 +93,7 @@ test("a damaged block is missing, not wrong; nothing else is, and the volume ope
       disk.flip(path, offset, 1 << Math.floor(draw() * 8));
       const damaged = await openAt(disk, 6);
       const lowest = damaged.lowestHeight;
-      const answers = await Promise.all(Array.from({ length: lowest - 1 }, (_, i) => answer(damaged, i + 1)));
+      const answers = await Promise.all(Array.from({ length: lowest - 1 }, (_, i) => readBlock(damaged, i + 1)));
       const missing = answers.flatMap((found, i) => (found === undefined ? [i + 1] : []));
       // Damage near the end of an index looks like a torn write, so the blocks after it are missing too.
       if (path.endsWith(".blocks")) expect(missing.length, `${path} at ${offset}`).toBeLessThanOrEqual(1);
@@ -125,7 +113,7 @@ test("its bytes are bounded, and the oldest blocks go first", async () => {
   const missing = store.history.missingBelow(store.lowestHeight);
   expect(missing).toBeGreaterThan(100);
   expect(missing).toBeLessThan(185);
-  for (let at = 1; at <= 200; at++) expect(await answer(store, at)).toBe(at > missing ? at : undefined);
+  for (let at = 1; at <= 200; at++) expect(await readBlock(store, at)).toBe(at > missing ? at : undefined);
 });
 
 test("a disk that fills costs the oldest blocks, never a commit", async () => {
@@ -139,7 +127,7 @@ test("a disk that fills costs the oldest blocks, never a commit", async () => {
     if (at % 10 === 0) await prune(store, at);
   }
   expect(store.history.missingBelow(store.lowestHeight)).toBeGreaterThan(50);
-  expect(await answer(store, 200)).toBe(200);
+  expect(await readBlock(store, 200)).toBe(200);
 });
 
 test("without a bound of its own the history takes no more than it leaves, whatever else fills the disk", async () => {
@@ -154,7 +142,7 @@ test("without a bound of its own the history takes no more than it leaves, whate
   }
   expect(store.history.bytes).toBeGreaterThan(10_000);
   expect(store.history.bytes).toBeLessThan(36_000);
-  expect(await answer(store, 190)).toBe(190);
+  expect(await readBlock(store, 190)).toBe(190);
 });
 
 test("older blocks are added below, in any order of the two ends, and go on after a restart", async () => {

@@ -4,43 +4,27 @@
  */
 import { expect, test } from "vitest";
 import { createRandom } from "../../lib/random.ts";
-import type { Digest } from "../../protocol/consensus/types.ts";
-import { height, zeroDigest } from "../../protocol/consensus/types.ts";
+import { height } from "../../protocol/consensus/types.ts";
 import { createSimDisk } from "../simulator/ports/sim-disk.ts";
 import { openStore } from "./store.ts";
-import { bytesFrom, digestOf, testBlock, testCertificate, testOutcome, unwrapStore } from "./testing.ts";
-import type { Entry, Store } from "./types.ts";
+import { bytesFrom, digestOf, finalize, prune, unwrapStore } from "./testing.ts";
+import type { Entry } from "./types.ts";
 
 const message = digestOf("a message");
 const content = bytesFrom(createRandom(1))(3_000);
 const batch = (name: string): Entry => ({ kind: "batch", digest: digestOf(name), bytes: Buffer.from(name) });
 
-async function begin(batchGrace = 10) {
+async function openVolume(batchGrace = 10) {
   const disk = createSimDisk(createRandom(1));
   const sizes = { segmentBytes: 16_384, minFreeBytes: 0, batchGrace, keysInMemory: 64, historyBytes: 1 << 20 };
   return { disk, store: unwrapStore(await openStore(disk, "/v", { ...sizes, random: bytesFrom(createRandom(1)) })) };
 }
 
-async function finalize(store: Store, at: number, batches: readonly Digest[], decided: readonly Digest[] = []) {
-  const block = testBlock(at, batches);
-  const finalization = testCertificate("finalize", at, block.hash);
-  await store.persist([
-    { kind: "block", block },
-    { kind: "final", height: height(at), hash: block.hash, finalization },
-    { kind: "outcome", height: height(at), bytes: testOutcome(at, decided) },
-  ]);
-}
-
-async function prune(store: Store, at: number): Promise<void> {
-  await store.saveCheckpoint({ height: height(at), root: zeroDigest, proof: undefined, parts: [] });
-  await store.prune(height(at - 5));
-}
-
-const sizeOf = ({ disk }: Awaited<ReturnType<typeof begin>>, folder: string) =>
+const sizeOf = ({ disk }: Awaited<ReturnType<typeof openVolume>>, folder: string) =>
   [...disk.files()].reduce((sum, [path, size]) => sum + (path.startsWith(`/v/${folder}/`) ? size : 0), 0);
 
 test("a private payload stays with the block that decided its message, whichever batches have that, too", async () => {
-  const { store } = await begin();
+  const { store } = await openVolume();
   for (const name of ["first", "second"]) await store.persist([{ kind: "private", message, content }, batch(name)]);
   await finalize(store, 1, [digestOf("first")], [message]);
   await finalize(store, 2, [digestOf("second")]);
@@ -54,7 +38,7 @@ test("a private payload stays with the block that decided its message, whichever
 });
 
 test("the private payload of a message is written once, however many batches have it", async () => {
-  const volume = await begin(1_000);
+  const volume = await openVolume(1_000);
   const { store } = volume;
   for (let at = 1; at <= 100; at++) {
     await store.persist([{ kind: "private", message, content }, batch(`${at}`)]);
@@ -67,7 +51,7 @@ test("the private payload of a message is written once, however many batches hav
 });
 
 test("batches that blocks order again and again hold up no pruning of what came after them", async () => {
-  const volume = await begin();
+  const volume = await openVolume();
   const { store } = volume;
   const early = { kind: "batch", digest: digestOf("early"), bytes: new Uint8Array(12_000) } as const;
   await store.persist([early]);

@@ -10,7 +10,7 @@ import { openStore } from "./store.ts";
 import { bytesFrom, digestOf, testBlock, testCertificate, unwrapStore } from "./testing.ts";
 import type { Entry, Store } from "./types.ts";
 
-const small = (seed: number) => ({
+const smallOptions = (seed: number) => ({
   segmentBytes: 4096,
   minFreeBytes: 0,
   batchGrace: 2,
@@ -28,7 +28,7 @@ function batch(name: string, length: number): Extract<Entry, { kind: "batch" }> 
 }
 
 async function reopen(disk: SimDisk, seed: number): Promise<Store> {
-  return unwrapStore(await openStore(disk, "/v", small(seed)));
+  return unwrapStore(await openStore(disk, "/v", smallOptions(seed)));
 }
 
 test("what was persisted is there after a power cut", async () => {
@@ -185,33 +185,27 @@ test("a removed or stale log is reported", async () => {
   await store.persist([ballot(2)]);
   expect(store.checkVolume()).toBeUndefined();
 
+  const expectFault = async (damaged: SimDisk, fault: object) =>
+    expect(await openStore(damaged, "/v", smallOptions(1))).toMatchObject({ kind: "fault", fault });
+
   const gone = disk.copy();
   for (const name of [...gone.files().keys()]) if (name.startsWith("/v/log/")) await gone.remove(name);
-  expect(await openStore(gone, "/v", small(1))).toMatchObject({ kind: "fault", fault: { kind: "missing" } });
+  await expectFault(gone, { kind: "missing" });
 
   const cut = disk.copy();
   await cut.remove("/v/log/0000000003.log");
-  expect(await openStore(cut, "/v", small(1))).toMatchObject({
-    kind: "fault",
-    fault: { kind: "older-than-boot-marker" },
-  });
+  await expectFault(cut, { kind: "older-than-boot-marker" });
 
   const middle = disk.copy();
   await middle.remove("/v/log/0000000002.log");
-  expect(await openStore(middle, "/v", small(1))).toMatchObject({
-    kind: "fault",
-    fault: { kind: "missing", path: "/v/log/0000000002.log" },
-  });
+  await expectFault(middle, { kind: "missing", path: "/v/log/0000000002.log" });
 
   // An old copy of the log is opened with today's boot marker.
   const marker = await disk.open("/v/boot", { create: false });
   const stale = await old.open("/v/boot", { create: false });
   await stale.truncate(0);
   await stale.append([await marker.read(0, 100)]);
-  expect(await openStore(old, "/v", small(1))).toMatchObject({
-    kind: "fault",
-    fault: { kind: "older-than-boot-marker" },
-  });
+  await expectFault(old, { kind: "older-than-boot-marker" });
 
   await disk.remove("/v/log/0000000003.log");
   expect(store.checkVolume()).toMatchObject({ kind: "missing" });
@@ -219,7 +213,7 @@ test("a removed or stale log is reported", async () => {
 });
 
 /** Returns everything that a reader can learn from a store, for comparison. */
-async function everything(store: Store, batches: readonly Digest[], heights: number): Promise<unknown> {
+async function dumpStore(store: Store, batches: readonly Digest[], heights: number): Promise<unknown> {
   const finals = [];
   for (let at = 1; at <= heights; at++)
     finals.push(await store.finalBlock(height(at)), await store.outcome(height(at)));
@@ -262,7 +256,7 @@ test("a flipped byte anywhere is reported, or changes nothing", async () => {
       });
   }
   const clean = disk.copy();
-  const expected = await everything(unwrapStore(await openStore(clean, "/v", small(11))), batches, 6);
+  const expected = await dumpStore(unwrapStore(await openStore(clean, "/v", smallOptions(11))), batches, 6);
   let faults = 0;
   let tries = 0;
   const draw = createRandom(12);
@@ -271,13 +265,13 @@ test("a flipped byte anywhere is reported, or changes nothing", async () => {
       const damaged = disk.copy();
       damaged.flip(path, offset, tries % 2 === 0 ? 1 << Math.floor(draw() * 8) : 1 + Math.floor(draw() * 255));
       tries++;
-      const opening = await openStore(damaged, "/v", small(13));
+      const opening = await openStore(damaged, "/v", smallOptions(13));
       if (opening.kind === "fault") {
         faults++;
         expect(opening.fault.kind, `${path} at ${offset}`).toBe("corrupt");
         continue;
       }
-      const found = await everything(opening.store, batches, 6);
+      const found = await dumpStore(opening.store, batches, 6);
       expect(found, `${path} at ${offset}`).toEqual(expected);
     }
   }
@@ -292,21 +286,19 @@ test("random work, cut at any operation: all that persist promised is there, in 
     const promised: number[] = [];
     const attempted = new Set<number>();
     const stored = new Map<Digest, Uint8Array>();
+    const expectRecovered = ({ recovered }: Store) => {
+      const views = recovered.ballots.map((b) => b.view as number);
+      const durable = views.filter((n) => promised.includes(n));
+      const neverWritten = views.filter((n) => !attempted.has(n));
+      expect({ durable, neverWritten }, `seed ${seed}`).toEqual({ durable: promised, neverWritten: [] });
+    };
     let at = 0;
     for (let life = 0; life < 3; life++) {
       // The power cut sometimes comes during the opening itself.
       disk.stopAt = disk.operations + 1 + Math.floor(draw() * (draw() < 0.3 ? 8 : 60));
-      const opening = await openStore(disk, "/v", small(seed * 7 + life));
+      const opening = await openStore(disk, "/v", smallOptions(seed * 7 + life));
       if (opening.kind === "ok") {
-        const views = opening.store.recovered.ballots.map((b) => b.view as number);
-        expect(
-          views.filter((n) => promised.includes(n)),
-          `seed ${seed}`,
-        ).toEqual(promised);
-        expect(
-          views.every((n) => attempted.has(n)),
-          `seed ${seed}`,
-        ).toBe(true);
+        expectRecovered(opening.store);
         for (const [digest, bytes] of stored)
           expect(Buffer.from((await opening.store.batch(digest).catch(() => bytes))!).equals(bytes)).toBe(true);
         const calls: Promise<unknown>[] = [];
@@ -331,15 +323,7 @@ test("random work, cut at any operation: all that persist promised is there, in 
       }
       disk.crash(draw);
     }
-    const views = (await reopen(disk, seed)).recovered.ballots.map((b) => b.view as number);
-    expect(
-      views.filter((n) => promised.includes(n)),
-      `seed ${seed}`,
-    ).toEqual(promised);
-    expect(
-      views.every((n) => attempted.has(n)),
-      `seed ${seed}`,
-    ).toBe(true);
+    expectRecovered(await reopen(disk, seed));
   }
 });
 

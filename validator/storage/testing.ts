@@ -69,3 +69,20 @@ export function unwrapStore(opening: StoreOpening): Store {
   if (opening.kind === "ok") return opening.store;
   throw new Error(`the store did not open: ${JSON.stringify(opening.fault)}`);
 }
+
+/** Persists a final block of these batches, whose outcome settles the `decided` messages. */
+export async function finalize(store: Store, at: number, batches: readonly Digest[], decided: readonly Digest[] = []) {
+  const block = testBlock(at, batches);
+  const finalization = testCertificate("finalize", at, block.hash);
+  await store.persist([
+    { kind: "block", block },
+    { kind: "final", height: height(at), hash: block.hash, finalization },
+    { kind: "outcome", height: height(at), bytes: testOutcome(at, decided) },
+  ]);
+}
+
+/** Saves a checkpoint and prunes, as a validator does. */
+export async function prune(store: Store, at: number): Promise<void> {
+  await store.saveCheckpoint({ height: height(at), root: zeroDigest, proof: undefined, parts: [] });
+  await store.prune(height(at - 5));
+}

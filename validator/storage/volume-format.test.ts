@@ -22,7 +22,7 @@ test("adjacent releases take each other's volumes, both ways; one further back l
 });
 
 test("a volume of format 1 is refused and left untouched", async () => {
-  const disk = createSimDisk(seeded(4));
+  const disk = createSimDisk(createRandom(4));
   await checkVolumeFormat(disk, "/v", earlier);
   const before = disk.operations;
   expect(await checkVolumeFormat(disk, "/v")).toMatch(

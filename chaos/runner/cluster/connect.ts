@@ -52,17 +52,12 @@ export async function openCluster(options: ClusterOptions): Promise<OpenTargetRe
     return opened;
   }
   const { subject } = opened;
-  return {
-    kind: "open",
-    subject: {
-      ...subject,
-      async close(failed) {
-        const kept = await subject.close(failed);
+  const close = async (failed: boolean) => {
+  const kept = await subject.close(failed);
         removeDirectory();
         return kept;
-      },
-    },
   };
+  return { kind: "open", subject: { ...subject, close } };
 }
 
 function rpcOf({ metadata: { name }, spec }: StoredObject): PodPort {

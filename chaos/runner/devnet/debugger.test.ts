@@ -22,33 +22,33 @@ test("injects and removes clock and disk faults in a running process", async () 
   const directory = mkdtempSync(join(tmpdir(), "debugger-"));
   const child = spawn(process.execPath, ["--input-type=module", "-e", program, join(directory, "file")]);
   const pid = child.pid ?? 0;
-  let wrong = "";
+  let stderr = "";
   child.stderr.on("data", (piece: Buffer) => {
-    wrong += piece;
+    stderr += piece;
   });
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
   /** Waits for the next line that matches. */
-  const until = async (holds: (said: string, offset: number) => boolean) => {
+  const waitForLine = async (holds: (outcome: string, offset: number) => boolean) => {
     for (;;) {
       const { value } = await lines.next();
-      if (value === undefined) throw new Error(`it ended: ${wrong}`);
-      const [said = "", years, now] = value.split(" ");
+      if (value === undefined) throw new Error(`it ended: ${stderr}`);
+      const [outcome = "", years, now] = value.split(" ");
       expect(years).toBe("0");
-      if (holds(said, Number(now) - Date.now())) return;
+      if (holds(outcome, Number(now) - Date.now())) return;
     }
   };
   try {
-    await until((said) => said === "written");
+    await waitForLine((outcome) => outcome === "written");
     const hour = 3_600_000;
     await runInProcess(pid, shiftDate, hour, 60_000);
-    await until((said, offset) => said === "written" && offset > hour / 2);
+    await waitForLine((outcome, offset) => outcome === "written" && offset > hour / 2);
     const broken = { directory, methods: ["write"], errno: 5, code: "EIO", chances: 1, ms: 60_000 };
     await runInProcess(pid, breakVolume, broken);
-    await until((said, offset) => said === "EIO" && offset > hour / 2);
+    await waitForLine((outcome, offset) => outcome === "EIO" && offset > hour / 2);
     await runInProcess(pid, shiftDate, 0, 0);
-    await until((said, offset) => said === "EIO" && offset < hour / 2);
+    await waitForLine((outcome, offset) => outcome === "EIO" && offset < hour / 2);
     await runInProcess(pid, breakVolume, { ...broken, directory: "" });
-    await until((said) => said === "written");
+    await waitForLine((outcome) => outcome === "written");
   } finally {
     child.kill("SIGKILL");
     await once(child, "exit");

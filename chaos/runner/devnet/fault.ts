@@ -27,6 +27,9 @@ export type ValidateFault = (fault: Fault) => readonly string[];
 
 export const namesOf = (pods: readonly StoredObject[]) => pods.map(({ metadata }) => metadata.name).join(", ");
 
+/** Fields that every kind of fault supports. */
+export const commonFields = ["mode", "value", "selector", "duration"];
+
 /** Fields of `spec` that would have no effect. */
 export const findUnsupportedFields = (spec: Fault["spec"], known: readonly string[], where = ""): readonly string[] =>
   Object.keys(spec)

@@ -3,19 +3,10 @@ import { configMaps } from "../../../operator/kube/kinds.ts";
 import { apiVersionOf, isRecord, pathOf, textAt } from "../../../operator/kube/objects.ts";
 import { parseDuration } from "../duration.ts";
 import type { Fault } from "../steps.ts";
-import { type Devnet, findUnsupportedFields, type Inject, namesOf, type ValidateFault } from "./fault.ts";
+import { type Devnet, findUnsupportedFields, type Inject, namesOf, type ValidateFault, commonFields } from "./fault.ts";
+import { createMutex } from "../../../lib/async/mutex.ts";
 
-const supportedFields = [
-  "action",
-  "mode",
-  "value",
-  "selector",
-  "direction",
-  "target",
-  "duration",
-  "delay",
-  "bandwidth",
-];
+const supportedFields = ["action", "direction", "target", "delay", "bandwidth", ...commonFields];
 const deadlineMs = 10_000;
 const { signal } = new AbortController();
 /** Bytes a second by Chaos Mesh's units. */
@@ -67,13 +58,14 @@ export function createNetworkInjector(devnet: Devnet): Inject {
   };
 }
 
-type Entries = readonly (readonly [lane: string, weather: string])[];
+type Entries = readonly (readonly [lane: string, impairment: string])[];
 
 /** Adds entries to the ConfigMap `<swarm>-links`, preserving those of concurrent faults and manual edits. */
 function createImpairmentWriter({ api, namespace, swarm }: Devnet) {
   const name = `${swarm}-links`;
   const active = new Set<Entries>();
-  let queueTail: Promise<unknown> = Promise.resolve();
+  // Writes are serialized, because each contains the entries of all current faults.
+  const mutex = createMutex();
 
   async function write(changed: Entries): Promise<void> {
     const now = (lane: string) =>
@@ -95,19 +87,12 @@ function createImpairmentWriter({ api, namespace, swarm }: Devnet) {
     if (made.kind === "failed") throw new Error(made.failure.message);
   }
 
-  /** Writes one after the other, because each write contains the entries of all current faults. */
-  const queue = (entries: Entries): Promise<void> => {
-    const next = queueTail.then(() => write(entries));
-    queueTail = next.catch(() => {});
-    return next;
-  };
-
   return async (entries: Entries): Promise<() => Promise<void>> => {
     active.add(entries);
-    await queue(entries);
+    await mutex(() => write(entries));
     return async () => {
       active.delete(entries);
-      await queue(entries);
+      await mutex(() => write(entries));
     };
   };
 }

@@ -16,14 +16,14 @@ function read(file: string): Experiment {
 
 /** Validation errors of a manifest after replacing `search` with `replacement`. */
 function refusalsWith(name: string, search: string, replacement: string): readonly string[] {
-  const place = mkdtempSync(join(tmpdir(), "refusals-"));
+  const scratch = mkdtempSync(join(tmpdir(), "refusals-"));
   const text = readFileSync(join(directory, `${name}.yaml`), "utf8");
   expect(text).toContain(search);
-  writeFileSync(join(place, "changed.yaml"), text.replaceAll(search, replacement));
+  writeFileSync(join(scratch, "changed.yaml"), text.replaceAll(search, replacement));
   try {
-    return validateForDevnet(read(join(place, "changed.yaml")));
+    return validateForDevnet(read(join(scratch, "changed.yaml")));
   } finally {
-    rmSync(place, { recursive: true });
+    rmSync(scratch, { recursive: true });
   }
 }
 

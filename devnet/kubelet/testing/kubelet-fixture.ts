@@ -1,6 +1,5 @@
 /** A kubelet with an API server and a directory of its own. */
 import { mkdtempSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemClock } from "../../../operator/kube/clock.ts";
@@ -22,6 +21,8 @@ import { openPortAllocator, type PortAllocator } from "../../port-allocator.ts";
 import { sourcesImage } from "../images.ts";
 import { type Kubelet, startKubelet } from "../kubelet.ts";
 import { kubeletLayout } from "../layout.ts";
+import { findFreePort } from "../../../lib/testing/free-port.ts";
+import { isReady } from "../pod-status.ts";
 
 export interface KubeletFixture {
   readonly fixture: Fixture;
@@ -42,6 +43,8 @@ export interface KubeletFixture {
   ) => Promise<StoredObject | undefined>;
   /** Creates a swarm of one region, and a pod with its claim and configuration. */
   readonly createMember: (name: string, options?: MemberOptions) => Promise<number>;
+  /** Starts a kubelet, creates the member, and waits until its pod is ready. */
+  startWithMember(name: string, options?: MemberOptions): Promise<Kubelet>;
   readonly [Symbol.asyncDispose]: () => Promise<void>;
 }
 
@@ -54,29 +57,29 @@ export interface MemberOptions {
 
 const program = join(import.meta.dirname, "fake-validator.ts");
 
+const pathOf = (kind: Kind, name: string): ObjectPath => ({
+    resource: `${kind.group}/${kind.version}/${kind.plural}`,
+    namespace: kind.namespaced ? "default" : undefined,
+    name,
+  });
+
 export async function createKubeletFixture(): Promise<KubeletFixture> {
   const fixture = await createFixture();
   const { objects } = fixture.server;
   const directory = mkdtempSync(join(tmpdir(), "kubelet-"));
-  const ports = openPortAllocator({ file: join(directory, "ports.json"), base: await pickPortBase() });
+  // A hundred ports from this base are probably free, although other test files run at the same time.
+  const base = 10_000 + ((await findFreePort()) % 200) * 100;
+  const ports = openPortAllocator({ file: join(directory, "ports.json"), base });
   const addresses = createAddresses(ports);
   const links = createLinks();
   const problems: string[] = [];
   const kubelets: Kubelet[] = [];
 
-  const pathOf = (kind: Kind, name: string): ObjectPath => ({
-    resource: `${kind.group}/${kind.version}/${kind.plural}`,
-    namespace: kind.namespaced ? "default" : undefined,
-    name,
-  });
   const get = (kind: Kind, name: string) => readObject(kind, objects.get(pathOf(kind, name)).body);
   const put = (kind: Kind, object: JsonObject) => {
     const metadata = object["metadata"] as JsonObject;
-    const { status, body } = objects.create(
-      pathOf(kind, String(metadata["name"])),
-      { apiVersion: apiVersionOf(kind), kind: kind.kind, ...object },
-      "test",
-    );
+    const complete = { apiVersion: apiVersionOf(kind), kind: kind.kind, ...object };
+    const { status, body } = objects.create(pathOf(kind, String(metadata["name"])), complete, "test");
     if (status !== 201) throw new Error(JSON.stringify(body));
   };
 
@@ -125,16 +128,19 @@ export async function createKubeletFixture(): Promise<KubeletFixture> {
         put(validatorSwarms, { metadata: { name: "quick" }, spec: { regions: [{ name: "eu-west" }] } });
       if (!get(persistentVolumeClaims, name))
         put(persistentVolumeClaims, { metadata: { name, labels: labelsOf(name) }, ...newClaim });
-      if (!get(configMaps, name))
-        put(configMaps, {
-          metadata: { name },
-          data: { "config.json": JSON.stringify({ dataDir: "var/lib/validator", port, ...config }) },
-        });
+      const data = { "config.json": JSON.stringify({ dataDir: "var/lib/validator", port, ...config }) };
+      if (!get(configMaps, name)) put(configMaps, { metadata: { name }, data });
       put(pods, {
         metadata: { name, labels: labelsOf(name), ...metadata },
         spec: { ...podSpec(name, port, container, ports), ...spec },
       });
       return port;
+    },
+    async startWithMember(this: KubeletFixture, name, options) {
+    const kubelet = await this.start();
+    await this.createMember(name, options);
+    await waitFor(pods, name, ready);
+    return kubelet;
     },
     async [Symbol.asyncDispose]() {
       for (const kubelet of kubelets) await kubelet.close(2_000);
@@ -186,17 +192,6 @@ function podSpec(name: string, port: number, container: JsonObject, ports: PortA
   };
 }
 
-/** Returns a base after which a hundred ports are probably free, since other test files run at the same time. */
-async function pickPortBase(): Promise<number> {
-  const server = createServer();
-  const { promise, resolve } = Promise.withResolvers<number>();
-  server.listen(0, "127.0.0.1", () => {
-    const address = server.address();
-    resolve(typeof address === "object" && address ? address.port : 0);
-  });
-  const port = await promise;
-  server.close();
-  return 10_000 + (port % 200) * 100;
-}
+export const ready = (pod: StoredObject | undefined) => isReady(pod?.["status"]);
 
 export const statusOf = (object: StoredObject | undefined): JsonRecord => (object?.["status"] ?? {}) as JsonRecord;

@@ -1,10 +1,10 @@
 /** Real validator processes with the operator's report collector, for tests. */
+import { quickstart, startSwarm } from "../../rollouts/harness.ts";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Devnet, startDevnet } from "../../../devnet/devnet.ts";
+import { type Devnet } from "../../../devnet/devnet.ts";
 import { createProcessRuntime } from "../../../devnet/process-runtime.ts";
-import { parseValidatorSwarm } from "../../../operator/api/validator-swarm.ts";
 import { createGovernanceClient, type GovernanceClient } from "../../../operator/observe/governance-client.ts";
 import type { ReportTarget } from "../../../operator/observe/reports/connection.ts";
 import { createReportCollector, type ReportCollector } from "../../../operator/observe/reports/report-collector.ts";
@@ -41,14 +41,7 @@ const timeoutMs = 100_000;
 /** Starts the quickstart's four validators without a gateway, on ports from `portBase`. */
 export async function startReportedFleet(portBase: number): Promise<ReportedFleet> {
   const directory = mkdtempSync(join(tmpdir(), "reports-"));
-  const parsed = parseValidatorSwarm(readFileSync(join(root, "manifests/quickstart.yaml"), "utf8"));
-  if (parsed.kind === "invalid") throw new Error("the quickstart is not valid");
-  const { spec, ...rest } = parsed.swarm;
-  const swarm = { ...rest, spec: { ...spec, gateway: { ...spec.gateway, replicas: 0 } } };
-  const never = new AbortController();
-  const result = await startDevnet(swarm, { portBase, directory, direct: true, signal: never.signal });
-  if (result.kind === "failed") throw new Error(result.reason);
-  const { devnet } = result;
+  const devnet = await startSwarm({ portBase, directory }, { gateway: { ...quickstart.spec.gateway, replicas: 0 } });
   const { layout, endpoints } = devnet.view;
   // From here on the test replaces the operator.
   await devnet.patchSpec({ paused: true });

@@ -35,14 +35,14 @@ const version = "v1alpha1";
 /** Never `all`, because `kubectl delete all --all` would then delete the ledger. */
 const category = "swarms";
 
+function column(name: string, type: Column["type"], jsonPath: string, description: string): Column {
+  return { name, type, jsonPath, description };
+}
+
+const wide = (base: Column): Column => ({ ...base, priority: 1 });
 const condition = (type: string, field: "status" | "reason" | "message") =>
   `.status.conditions[?(@.type=="${type}")].${field}`;
-const age: Column = {
-  name: "Age",
-  type: "date",
-  jsonPath: ".metadata.creationTimestamp",
-  description: "When the object was created.",
-};
+const age = column("Age", "date", ".metadata.creationTimestamp", "When the object was created.");
 
 const swarm: Kind = {
   kind: "ValidatorSwarm",
@@ -59,68 +59,19 @@ const swarm: Kind = {
     "x-kubernetes-validations": [...objectRules.map(toValidation), ...objectChangeRules.map(toChangeValidation)],
   },
   columns: [
-    {
-      name: "Ready",
-      type: "string",
-      jsonPath: condition("Ready", "status"),
-      description: "Whether the swarm is ready.",
-    },
-    {
-      name: "Status",
-      type: "string",
-      jsonPath: condition("Progressing", "reason"),
-      description: "What the operator is doing.",
-    },
-    {
-      name: "Seats",
-      type: "integer",
-      jsonPath: ".status.replicas",
-      description: "Seats in the current validator set.",
-    },
-    { name: "Desired", type: "integer", jsonPath: ".spec.replicas", description: "Seats that the spec asks for." },
-    {
-      name: "Power",
-      type: "integer",
-      jsonPath: ".status.power.available",
-      description: "Voting power that is seen voting.",
-    },
-    { name: "Total", type: "integer", jsonPath: ".status.power.total", description: "Total voting power." },
-    {
-      name: "May-Fail",
-      type: "integer",
-      jsonPath: ".status.power.faultBudgetLeft",
-      description: "Voting power that may still fail without stopping the swarm.",
-    },
-    { name: "Epoch", type: "integer", jsonPath: ".status.epoch", description: "Current epoch." },
+    column("Ready", "string", condition("Ready", "status"), "Whether the swarm is ready."),
+    column("Status", "string", condition("Progressing", "reason"), "What the operator is doing."),
+    column("Seats", "integer", ".status.replicas", "Seats in the current validator set."),
+    column("Desired", "integer", ".spec.replicas", "Seats that the spec asks for."),
+    column("Power", "integer", ".status.power.available", "Voting power that is seen voting."),
+    column("Total", "integer", ".status.power.total", "Total voting power."),
+    column("May-Fail", "integer", ".status.power.faultBudgetLeft", "Voting power that may still fail without stopping the swarm."),
+    column("Epoch", "integer", ".status.epoch", "Current epoch."),
     age,
-    {
-      name: "Quorum",
-      type: "string",
-      jsonPath: condition("QuorumAvailable", "status"),
-      description: "Whether enough power votes to form a quorum.",
-      priority: 1,
-    },
-    {
-      name: "Placement",
-      type: "string",
-      jsonPath: condition("PlacementSatisfied", "status"),
-      description: "Whether the current validator set satisfies `placement`.",
-      priority: 1,
-    },
-    {
-      name: "Checkpoint",
-      type: "date",
-      jsonPath: ".status.lastCheckpoint.completedAt",
-      description: "When the newest checkpoint outside the volumes was written.",
-      priority: 1,
-    },
-    {
-      name: "Message",
-      type: "string",
-      jsonPath: condition("Ready", "message"),
-      description: "Why the swarm is ready or not.",
-      priority: 1,
-    },
+    wide(column("Quorum", "string", condition("QuorumAvailable", "status"), "Whether enough power votes to form a quorum.")),
+    wide(column("Placement", "string", condition("PlacementSatisfied", "status"), "Whether the current validator set satisfies `placement`.")),
+    wide(column("Checkpoint", "date", ".status.lastCheckpoint.completedAt", "When the newest checkpoint outside the volumes was written.")),
+    wide(column("Message", "string", condition("Ready", "message"), "Why the swarm is ready or not.")),
   ],
   subresources: {
     status: {},
@@ -146,29 +97,13 @@ const checkpoint: Kind = {
     },
   },
   columns: [
-    { name: "Swarm", type: "string", jsonPath: ".spec.swarm", description: "Swarm whose checkpoint this is." },
-    { name: "Height", type: "integer", jsonPath: ".status.height", description: "Height of the checkpoint, blocks." },
-    {
-      name: "Complete",
-      type: "string",
-      jsonPath: condition("Complete", "status"),
-      description: "Whether the checkpoint is written.",
-    },
-    {
-      name: "Verified",
-      type: "string",
-      jsonPath: condition("Verified", "status"),
-      description: "Whether the checkpoint was restored successfully.",
-    },
-    { name: "Bytes", type: "integer", jsonPath: ".status.bytes", description: "Size of the checkpoint, bytes." },
+    column("Swarm", "string", ".spec.swarm", "Swarm whose checkpoint this is."),
+    column("Height", "integer", ".status.height", "Height of the checkpoint, blocks."),
+    column("Complete", "string", condition("Complete", "status"), "Whether the checkpoint is written."),
+    column("Verified", "string", condition("Verified", "status"), "Whether the checkpoint was restored successfully."),
+    column("Bytes", "integer", ".status.bytes", "Size of the checkpoint, bytes."),
     age,
-    {
-      name: "Message",
-      type: "string",
-      jsonPath: condition("Complete", "message"),
-      description: "Why the checkpoint is complete or not.",
-      priority: 1,
-    },
+    wide(column("Message", "string", condition("Complete", "message"), "Why the checkpoint is complete or not.")),
   ],
   subresources: { status: {} },
 };

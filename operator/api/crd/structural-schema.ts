@@ -3,6 +3,7 @@
  * unknown fields are pruned or refused anyway, and a format that a CEL rule checks with a sentence needs no pattern.
  */
 import { z } from "zod";
+import { isObject } from "../common.ts";
 
 /** A validation rule of a CRD. */
 export interface Validation {
@@ -127,6 +128,3 @@ export function withDefaults(schema: StructuralSchema, value: unknown): unknown 
   }
   return filled;
 }
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);

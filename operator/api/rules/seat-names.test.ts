@@ -6,7 +6,7 @@ const word = fc.constantFrom("a", "bank", "eu", "west", "x1");
 const name = fc.array(word, { minLength: 1, maxLength: 3 }).map((words) => words.join("-"));
 const seat = fc.record({ swarm: name, region: name, n: fc.nat(3) });
 const nameOf = ({ swarm, region, n }: { swarm: string; region: string; n: number }) =>
-  `${seatPrefix(swarm, [])}${region}-${n}`;
+  `${seatPrefix(swarm)}${region}-${n}`;
 
 test("seat names of different swarms never collide", () => {
   fc.assert(
@@ -18,8 +18,7 @@ test("seat names of different swarms never collide", () => {
   );
 });
 
-test("a swarm keeps the names it has", () => {
-  expect(seatPrefix("bank-eu", ["bank-eu-west-0"])).toBe("bank-eu-");
-  expect(seatPrefix("bank-eu", ["bank-eu--west-0"])).toBe("bank-eu--");
-  expect(seatPrefix("bank", [])).toBe("bank-");
+test("only a name with a dash is followed by two", () => {
+  expect(seatPrefix("bank-eu")).toBe("bank-eu--");
+  expect(seatPrefix("bank")).toBe("bank-");
 });

@@ -7,12 +7,7 @@ import { placementRules } from "./placement-rules.ts";
 import { compareQuantities } from "./quantities.ts";
 import type { ChangeRule, Rule } from "./rule.ts";
 import { isSeatName, seatPrefix } from "./seat-names.ts";
-import {
-  findOrphanedAccounts,
-  isCheckedAtAdmission,
-  settingRules,
-  unknownInstitutionMessage,
-} from "./setting-rules.ts";
+import { findOrphanedAccounts, isCheckedAtAdmission, settingRules, unknownInstitutionMessage } from "./setting-rules.ts";
 
 type Spec = ValidatorSwarmSpec;
 
@@ -195,75 +190,42 @@ export const changeRules: readonly ChangeRule<Spec>[] = [
 const maxZones = 32;
 
 /** A rule that the API server cannot evaluate at admission; the planner reports it as a condition. */
-export interface PlannerRule {
-  readonly check: (swarm: NamedSwarm) => readonly Problem[];
-}
+type PlannerRule = (swarm: NamedSwarm) => readonly Problem[];
 
 /**
  * Rules that only the planner checks, because they cost too much at admission or concern names that the operator makes.
  */
 export const plannerRules: readonly PlannerRule[] = [
-  {
-    check: ({ spec: { genesis } }) =>
-      isCheckedAtAdmission(genesis)
-        ? []
-        : findOrphanedAccounts(genesis).map((i) => ({
-            field: `spec.genesis.accounts.${i}.institution`,
-            message: unknownInstitutionMessage(genesis.accounts[i]?.institution),
-          })),
+  function accountsHaveInstitutions({ spec: { genesis } }) {
+    if (isCheckedAtAdmission(genesis)) return [];
+    return findOrphanedAccounts(genesis).map((i) => ({
+      field: `spec.genesis.accounts.${i}.institution`,
+      message: unknownInstitutionMessage(genesis.accounts[i]?.institution),
+    }));
   },
-  {
-    check: ({ spec: { genesis } }) =>
-      Object.entries(Object.groupBy(genesis.accounts, ({ currency }) => currency))
-        .filter(
-          ([currency, accounts = []]) =>
-            !isSumRepresentable(
-              currency,
-              accounts.map(({ balance }) => balance),
-            ),
-        )
-        .map(([currency]) => ({
-          field: "spec.genesis.accounts",
-          message: `The balances in ${currency} add up to more than a chain can count: 9007199254740991 of the smallest unit. Lower them.`,
-        })),
+  function balancesAreRepresentable({ spec: { genesis } }) {
+    return [...Map.groupBy(genesis.accounts, ({ currency }) => currency)].flatMap(([currency, accounts]) => {
+      const balances = accounts.map(({ balance }) => balance);
+      const message = `The balances in ${currency} add up to more than a chain can count: 9007199254740991 of the smallest unit. Lower them.`;
+      return isSumRepresentable(currency, balances) ? [] : [{ field: "spec.genesis.accounts", message }];
+    });
   },
-  {
-    check: ({ spec: { regions, members } }) => {
-      const zones = new Set([...regions, ...members].flatMap((each) => each.zones));
-      return zones.size <= maxZones
-        ? []
-        : [
-            {
-              field: "spec.regions",
-              message: `Regions and members name ${zones.size} residency zones, but a chain can have at most ${maxZones}. Remove some.`,
-            },
-          ];
-    },
+  function zonesAreWithinLimit({ spec: { regions, members } }) {
+    const zones = new Set([...regions, ...members].flatMap((each) => each.zones));
+    const message = `Regions and members name ${zones.size} residency zones, but a chain can have at most ${maxZones}. Remove some.`;
+    return zones.size <= maxZones ? [] : [{ field: "spec.regions", message }];
   },
-  {
-    check: ({ metadata, spec }) =>
-      spec.members.flatMap(({ id }, i) =>
-        isSeatName(metadata.name, spec.regions, id)
-          ? [
-              {
-                field: `spec.members.${i}.id`,
-                message: `${id} is the name of one of the swarm's own seats. Give the member another name.`,
-              },
-            ]
-          : [],
-      ),
+  function membersAvoidSeatNames({ metadata, spec }) {
+    return spec.members.flatMap(({ id }, i) => {
+      const message = `${id} is the name of one of the swarm's own seats. Give the member another name.`;
+      return isSeatName(metadata.name, spec.regions, id) ? [{ field: `spec.members.${i}.id`, message }] : [];
+    });
   },
-  {
-    check: ({ metadata, spec }) =>
-      spec.exposure.announce.flatMap(({ seat }, i) =>
-        isSeatName(metadata.name, spec.regions, seat)
-          ? []
-          : [
-              {
-                field: `spec.exposure.announce.${i}.seat`,
-                message: `No seat can be named ${seat}. Seats are ${seatPrefix(metadata.name, [])}<region>-<n>, such as ${seatPrefix(metadata.name, [])}${spec.regions[0]?.name}-0.`,
-              },
-            ],
-      ),
+  function announcementsNameSeats({ metadata, spec }) {
+    return spec.exposure.announce.flatMap(({ seat }, i) => {
+      if (isSeatName(metadata.name, spec.regions, seat)) return [];
+      const message = `No seat can be named ${seat}. Seats are ${seatPrefix(metadata.name)}<region>-<n>, such as ${seatPrefix(metadata.name)}${spec.regions[0]?.name}-0.`;
+      return [{ field: `spec.exposure.announce.${i}.seat`, message }];
+    });
   },
 ];

@@ -1,18 +1,6 @@
 /** Access to the swarm: seats' addresses, gateways, monitoring, certificates. */
 import { z } from "zod";
-import {
-  annotations,
-  anyText,
-  bic,
-  listMap,
-  multiaddress,
-  objectName,
-  residencyZone,
-  seconds,
-  setOf,
-  text,
-  volumeSize,
-} from "./fields.ts";
+import { integer, annotations, anyText, bic, listMap, multiaddress, objectName, residencyZone, setOf, text, volumeSize } from "./fields.ts";
 import { resources } from "./pods.ts";
 import { scheduling, topologySpreadConstraints } from "./scheduling.ts";
 
@@ -35,10 +23,7 @@ export const exposure = z
       description:
         "Type of the Service that each seat gets for `members` outside the cluster. ClusterIP: no such Service, because members in the cluster need none.",
     }),
-    port: z
-      .int()
-      .min(1_024)
-      .max(65_535)
+    port: integer(1_024, 65_535)
       .default(7_100)
       .meta({ description: "Port on which members connect to each other." }),
     annotations: serviceAnnotations(),
@@ -59,10 +44,10 @@ const gatewayInstitution = z.strictObject({
 /** `spec.gateway`. */
 export const gateway = z
   .strictObject({
-    replicas: z.int().min(0).max(50).default(2).meta({
+    replicas: integer(0, 50).default(2).meta({
       description: "Number of gateways. With a single one banks cannot submit while it is upgraded or moved.",
     }),
-    port: z.int().min(1_024).max(65_535).optional().meta({
+    port: integer(1_024, 65_535).optional().meta({
       description:
         "Port on which a gateway listens. Default: 8443; on the devnet, the first port of the swarm's range.",
     }),
@@ -79,7 +64,7 @@ export const gateway = z
           description:
             "Size of each gateway's volume. It can grow, but not shrink. A third of it holds the feeds of the institutions.",
         }),
-        earlierChainDays: z.int().min(1).max(36_500).optional().meta({
+        earlierChainDays: integer(1, 36_500).optional().meta({
           description:
             "How long a gateway keeps its records of a chain that another one has replaced, days. Records of a chain that the current one continues are kept. Default: forever.",
         }),
@@ -132,7 +117,7 @@ export const monitoring = z
           description:
             "URL of the server, such as http://prometheus.monitoring.svc:9090. Its series must have the labels `namespace` and `pod`.",
         }),
-        scrapeIntervalSeconds: seconds(5, 600)
+        scrapeIntervalSeconds: integer(5, 600)
           .default(30)
           .meta({ description: "How often Prometheus scrapes the validators, seconds." }),
       })
@@ -150,10 +135,7 @@ export const monitoring = z
           description:
             "Secret whose `headers` are sent to the endpoint with each request, such as `authorization=Bearer …`.",
         }),
-        samplePercent: z
-          .int()
-          .min(0)
-          .max(100)
+        samplePercent: integer(0, 100)
           .default(1)
           .meta({ description: "Share of payments that are traced, percent." }),
       })
@@ -174,7 +156,7 @@ export const audit = z.strictObject({
       description:
         "The auditor's public RSA key. The seals of audit trails can only be checked with its private half. Changing the key starts new trails. If unset, the seals prove nothing.",
     }),
-  gigabytes: z.int().min(0).max(100_000).default(2).meta({
+  gigabytes: integer(0, 100_000).default(2).meta({
     description:
       "Maximum size of the audit trail on each volume, GB. The oldest records are deleted first. 0: no trail is kept.",
   }),
@@ -193,10 +175,7 @@ export const tls = z
       .meta({ description: "Issuer of cert-manager that issues the certificates." }),
     selfManaged: z
       .strictObject({
-        validityDays: z
-          .int()
-          .min(1)
-          .max(825)
+        validityDays: integer(1, 825)
           .default(90)
           .meta({ description: "How long a certificate is valid, days. It is renewed after two thirds." }),
       })

@@ -1,17 +1,17 @@
 /** Limits on what the operator may do by itself, and when. */
 import { z } from "zod";
-import { listMap, seconds } from "./fields.ts";
+import { integer, listMap } from "./fields.ts";
 import { cronSchedule } from "./storage.ts";
 
 /** `spec.autoscaling`. */
 export const autoscaling = z.strictObject({
-  minSeats: z.int().min(1).max(100).meta({ description: "Minimum that `replicas` may be set to." }),
-  maxSeats: z.int().min(1).max(100).meta({ description: "Maximum that `replicas` may be set to." }),
+  minSeats: integer(1, 100).meta({ description: "Minimum that `replicas` may be set to." }),
+  maxSeats: integer(1, 100).meta({ description: "Maximum that `replicas` may be set to." }),
 });
 
 const maintenanceWindow = z.strictObject({
   schedule: cronSchedule().meta({ description: "When the window opens, as five cron fields in UTC." }),
-  durationSeconds: seconds(600, 604_800).meta({ description: "How long the window is open, seconds." }),
+  durationSeconds: integer(600, 604_800).meta({ description: "How long the window is open, seconds." }),
 });
 
 /** `spec.disruption`. */
@@ -21,7 +21,7 @@ export const disruption = z
       description:
         "Whether the operator may leave a required region without a vote for a time. Settlement then waits until the region is back, or degraded on chain.",
     }),
-    identityTimeoutSeconds: seconds(30, 86_400).default(300).meta({
+    identityTimeoutSeconds: integer(30, 86_400).default(300).meta({
       description: "How long an identity may be unreachable before the operator replaces it permanently, seconds.",
     }),
     maintenanceWindows: listMap(maintenanceWindow, ["schedule"], 7).default([]).meta({

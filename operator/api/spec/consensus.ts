@@ -4,7 +4,7 @@
 import { z } from "zod";
 import { defaultParameters, parameterTable } from "../../../protocol/consensus/parameters.ts";
 import type { Parameters } from "../../../protocol/consensus/types.ts";
-import { anyText, mapOf } from "./fields.ts";
+import { integer, anyText, mapOf } from "./fields.ts";
 
 type NumericName = { [Name in keyof Parameters]: Parameters[Name] extends number ? Name : never }[keyof Parameters];
 
@@ -19,10 +19,7 @@ function numericField(name: NumericName) {
   const { range, unit, help } = findParameter(name);
   const [min, max] = range;
   if (typeof min !== "number" || typeof max !== "number") throw new Error(`${name} is no number`);
-  return z
-    .int()
-    .min(min)
-    .max(max)
+  return integer(min, max)
     .default(defaultParameters[name])
     .meta({ description: unit === "ms" ? `${help.slice(0, -1)}, ms.` : help });
 }
@@ -59,7 +56,7 @@ export const consensus = z
     }),
     coverage: z
       .strictObject({
-        requiredRegions: mapOf(anyText(40), z.int().min(1).max(64_000_000), 96).optional().meta({
+        requiredRegions: mapOf(anyText(40), integer(1, 64_000_000), 96).optional().meta({
           description:
             "Minimum voting power that must sign from each region before a block is settled. Default: 1 from every region.",
         }),

@@ -173,8 +173,8 @@ export function volumeSize() {
     .meta({ ...meta });
 }
 
-/** A number of seconds within bounds. */
-export const seconds = (min: number, max: number) => z.int().min(min).max(max);
+/** A whole number within bounds. */
+export const integer = (min: number, max: number) => z.int().min(min).max(max);
 
 /** Lower-case name of a swarm or a region. */
 export const shortName = () =>

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { currencies } from "../../../protocol/ledger/currencies.ts";
 import { amount, amountValidations, findInvalidAmounts } from "./amounts.ts";
-import { anyText, bic, type CrdMeta, hex, listMap, residencyZone, seconds, setOf, text } from "./fields.ts";
+import { integer, anyText, bic, type CrdMeta, hex, listMap, residencyZone, setOf, text } from "./fields.ts";
 
 /** Order in which lists are sorted when they are read, because an API server compares them without their order. */
 const by =
@@ -99,10 +99,7 @@ const delegate = z
 
 const governance = z
   .strictObject({
-    threshold: z
-      .int()
-      .min(1)
-      .max(32)
+    threshold: integer(1, 32)
       .default(1)
       .meta({ description: "Number of signatures that a governance transaction needs." }),
     keys: setOf(publicKey(), 32).default([]).meta({
@@ -127,7 +124,7 @@ export const genesis = z.strictObject({
     .meta({ description: "Settlement accounts with their opening balances. Governance can open more later." }),
   delegate,
   governance,
-  expiryWindowSeconds: seconds(60, 604_800)
+  expiryWindowSeconds: integer(60, 604_800)
     .default(86_400)
     .meta({ description: "Longest validity of a payment message, seconds of block time." }),
 });

@@ -1,6 +1,6 @@
 /** Seats that other institutions run; the operator counts them but never manages them. */
 import { z } from "zod";
-import { hex, listMap, multiaddress, residencyZone, setOf, shortName, text } from "./fields.ts";
+import { integer, hex, listMap, multiaddress, residencyZone, setOf, shortName, text } from "./fields.ts";
 
 /** An entry of `spec.members`. */
 export const member = z.strictObject({
@@ -9,7 +9,7 @@ export const member = z.strictObject({
     63,
     "must be lower-case letters, digits and dashes, at most 63 characters",
   ).meta({ description: "Name of the seat on chain." }),
-  power: z.int().min(1).max(1_000_000).meta({ description: "Voting power of the seat." }),
+  power: integer(1, 1_000_000).meta({ description: "Voting power of the seat." }),
   region: shortName().meta({
     description: "Region of the seat. `regions` need not list it; the operator then runs no seat there.",
   }),

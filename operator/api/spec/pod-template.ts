@@ -1,16 +1,6 @@
 /** Additions to validators' pods. None of them gives a person who edits a swarm access to a key (docs/operations/trust.md). */
 import { z } from "zod";
-import {
-  annotations,
-  anyText,
-  labels,
-  listMap,
-  objectName,
-  quantityOrNumber,
-  seconds,
-  type TextRule,
-  text,
-} from "./fields.ts";
+import { integer, annotations, anyText, labels, listMap, objectName, quantityOrNumber, type TextRule, text } from "./fields.ts";
 import { image, resources } from "./pods.ts";
 import { topologySpreadConstraints } from "./scheduling.ts";
 
@@ -114,7 +104,7 @@ export const podTemplate = z
         "ServiceAccount of the pods, which must exist. Its token is never mounted. Default, and always for validators with `sidecars`: `default`.",
     }),
     priorityClassName: objectName().optional().meta({ description: "PriorityClass of the pods. Default: none." }),
-    terminationGracePeriodSeconds: seconds(5, 600)
+    terminationGracePeriodSeconds: integer(5, 600)
       .default(30)
       .meta({ description: "How long a validator may take to stop, seconds." }),
     imagePullPolicy: z

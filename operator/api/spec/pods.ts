@@ -1,6 +1,6 @@
 /** Settings of pods: images, resources, labels, security. */
 import { z } from "zod";
-import { listMap, objectName, quantityOrNumber, text } from "./fields.ts";
+import { integer, listMap, objectName, quantityOrNumber, text } from "./fields.ts";
 
 /** Reference to a container image; on the devnet, the digest of a program bundle. */
 export const image = () =>
@@ -40,10 +40,10 @@ export const imagePullSecrets = listMap(
  */
 export const security = z
   .strictObject({
-    runAsUser: z.int().min(1).max(2_147_483_647).optional().meta({
+    runAsUser: integer(1, 2_147_483_647).optional().meta({
       description: "User ID of the pods, never root. Default: the cluster's choice, otherwise the image's (65532).",
     }),
-    fsGroup: z.int().min(1).max(2_147_483_647).nullable().default(65_532).meta({
+    fsGroup: integer(1, 2_147_483_647).nullable().default(65_532).meta({
       description: "Group ID that owns the volumes. null: the cluster chooses it, as OpenShift requires.",
     }),
     networkPolicy: z

@@ -1,6 +1,6 @@
 /** Regions of the seats, and the failures that the layout must survive. */
 import { z } from "zod";
-import { embedded, labelKey, labels, labelValue, listMap, residencyZone, setOf, shortName } from "./fields.ts";
+import { integer, embedded, labelKey, labels, labelValue, listMap, residencyZone, setOf, shortName } from "./fields.ts";
 
 const toleration = z.strictObject({
   key: labelKey().optional().meta({ description: "Taint key. Default: every key." }),
@@ -10,10 +10,7 @@ const toleration = z.strictObject({
     .enum(["NoSchedule", "PreferNoSchedule", "NoExecute"])
     .optional()
     .meta({ description: "Taint effect. Default: every effect." }),
-  tolerationSeconds: z
-    .int()
-    .min(0)
-    .max(86_400)
+  tolerationSeconds: integer(0, 86_400)
     .optional()
     .meta({ description: "How long a pod may stay on a node tainted NoExecute, seconds. Default: forever." }),
 });
@@ -27,10 +24,7 @@ export const nodeSelector = () => labels(16);
 /** An entry of `spec.regions`. */
 export const region = z.strictObject({
   name: shortName().meta({ description: "Name of the region, such as eu-west. It is part of its seats' names." }),
-  weight: z
-    .int()
-    .min(1)
-    .max(1_000_000)
+  weight: integer(1, 1_000_000)
     .default(1)
     .meta({ description: "Voting power of the region. Its seats share this power, so scaling does not change it." }),
   zones: setOf(residencyZone(), 8).default([]).meta({

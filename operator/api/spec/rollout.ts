@@ -1,7 +1,7 @@
 /** How a new image or configuration reaches the seats, and what stops it. */
 import { z } from "zod";
 import { timeoutPolicy } from "./consensus.ts";
-import { anyText, listMap, seconds } from "./fields.ts";
+import { integer, anyText, listMap } from "./fields.ts";
 import { image } from "./pods.ts";
 
 /** Metrics that can be compared. */
@@ -12,14 +12,11 @@ const analysisSchema = z.strictObject({
     description:
       "Metric that is compared between the changed seats and the others, over the same views. FinalityLatency: time from proposal to finality. ViewTimeouts: views that timed out. MissedVotes: blocks without a vote. ExecutionLag: blocks not executed yet. Rejections: messages not accepted.",
   }),
-  maxIncreasePercent: z.int().min(0).max(1_000).default(10).meta({
+  maxIncreasePercent: integer(0, 1_000).default(10).meta({
     description:
       "How much worse than the others the changed seats may be, percent, with 95 % confidence. A proportion may always be one percentage point higher, and a lag one block.",
   }),
-  minSamples: z
-    .int()
-    .min(30)
-    .max(1_000_000)
+  minSamples: integer(30, 1_000_000)
     .default(300)
     .meta({
       description: "Minimum number of views for a comparison. With fewer the result is inconclusive, never a success.",
@@ -38,14 +35,11 @@ export const rollout = z
     }),
     shadow: z
       .strictObject({
-        minBlocks: z.int().min(1).max(100_000_000).default(1_000).meta({
+        minBlocks: integer(1, 100_000_000).default(1_000).meta({
           description:
             "Final blocks that the green fleet must execute with matching state roots before it is promoted.",
         }),
-        minPayments: z
-          .int()
-          .min(0)
-          .max(1_000_000_000)
+        minPayments: integer(0, 1_000_000_000)
           .default(10_000)
           .meta({ description: "Payments that those blocks must contain. Promotion needs both." }),
       })
@@ -56,10 +50,7 @@ export const rollout = z
         auto: z.boolean().default(true).meta({
           description: "Promote the green fleet automatically. If false, promotion waits for `swarm promote`.",
         }),
-        stepPower: z
-          .int()
-          .min(1)
-          .max(64_000_000)
+        stepPower: integer(1, 64_000_000)
           .optional()
           .meta({
             description: "Maximum voting power that moves to the green fleet in one step, at most F. Default: F.",
@@ -70,11 +61,11 @@ export const rollout = z
       })
       .prefault({})
       .meta({ description: "How seats move to the green fleet." }),
-    rollbackWindowSeconds: seconds(0, 2_592_000).default(86_400).meta({
+    rollbackWindowSeconds: integer(0, 2_592_000).default(86_400).meta({
       description:
         "How long the blue fleet keeps running after promotion, so that going back is quick, seconds. 0: it is removed at once.",
     }),
-    deadlineSeconds: seconds(60, 2_592_000).default(21_600).meta({
+    deadlineSeconds: integer(60, 2_592_000).default(21_600).meta({
       description: "How long a green fleet may take to be ready for promotion, seconds. After that it is removed.",
     }),
   })
@@ -82,35 +73,26 @@ export const rollout = z
 
 /** `spec.canary`. */
 export const canary = z.strictObject({
-  seats: z
-    .int()
-    .min(1)
-    .max(33)
+  seats: integer(1, 33)
     .meta({ description: "Number of seats that run with the overrides. Together they may hold at most F power." }),
   overrides: z
     .strictObject({
       image: image().optional().meta({ description: "Image override for these seats." }),
       timeoutPolicy: timeoutPolicy().optional().meta({ description: "Timeout policy override for these seats." }),
-      minTimeout: z
-        .int()
-        .min(10)
-        .max(60_000)
+      minTimeout: integer(10, 60_000)
         .optional()
         .meta({ description: "Minimum view timeout override for these seats, ms." }),
       logLevel: z
         .enum(["trace", "debug", "info", "warn", "error"])
         .default("debug")
         .meta({ description: "Lowest level that these seats log during the trial." }),
-      tracingPercent: z
-        .int()
-        .min(0)
-        .max(100)
+      tracingPercent: integer(0, 100)
         .default(100)
         .meta({ description: "Share of payments that these seats trace during the trial, percent." }),
     })
     .prefault({})
     .meta({ description: "Settings that differ on these seats." }),
-  durationSeconds: seconds(60, 2_592_000)
+  durationSeconds: integer(60, 2_592_000)
     .default(3_600)
     .meta({ description: "How long the trial runs before the verdict, seconds." }),
   analysis: analyses()

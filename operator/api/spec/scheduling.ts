@@ -1,6 +1,6 @@
 /** Placement of pods other than the validators': fields of a Kubernetes pod, under their Kubernetes names. */
 import { z } from "zod";
-import { embedded, labelKey, listMap } from "./fields.ts";
+import { integer, embedded, labelKey, listMap } from "./fields.ts";
 import { nodeSelector, tolerations } from "./regions.ts";
 
 /** Fields that select the nodes on which pods may run. */
@@ -14,10 +14,7 @@ export const scheduling = () => ({
 
 const spread = z.strictObject({
   topologyKey: labelKey().meta({ description: "Node label by which the pods are spread." }),
-  maxSkew: z
-    .int()
-    .min(1)
-    .max(100)
+  maxSkew: integer(1, 100)
     .default(1)
     .meta({ description: "By how many pods one value of the label may exceed another." }),
   whenUnsatisfiable: z

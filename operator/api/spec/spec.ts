@@ -11,6 +11,7 @@ import { image, imagePullSecrets, resources, security } from "./pods.ts";
 import { placement, regions } from "./regions.ts";
 import { canary, rollout } from "./rollout.ts";
 import { checkpoints, restoreFrom, storage } from "./storage.ts";
+import { integer } from "./fields.ts";
 
 /** The schema of the spec; rules about several fields are in `rules/`. */
 export const spec = z.strictObject({
@@ -18,7 +19,7 @@ export const spec = z.strictObject({
     description:
       "Container image of validators and gateways; on the devnet, the digest of a program bundle. If unset, new pods run the operator's own image; an upgrade of the operator replaces no running validator.",
   }),
-  protocolVersion: z.int().min(1).max(1_000).default(1).meta({
+  protocolVersion: integer(1, 1_000).default(1).meta({
     description:
       "Version of the rules by which payments are executed. The chain starts with it; later, governance can only raise it, at a chosen height.",
   }),
@@ -26,10 +27,7 @@ export const spec = z.strictObject({
     description:
       "How members may fail. Byzantine: in any way, even by sending false data; F = ⌊(W−1)/3⌋ of the total power W. Crash: only by stopping; F = ⌊(W−1)/2⌋.",
   }),
-  replicas: z
-    .int()
-    .min(1)
-    .max(100)
+  replicas: integer(1, 100)
     .meta({ description: "Number of seats that the operator runs, spread over the regions." }),
   regions: regions.meta({
     description: "Regions of the seats. Seats are assigned to them round robin, in this order.",

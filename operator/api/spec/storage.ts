@@ -1,6 +1,6 @@
 /** Volumes of identities, and checkpoints kept outside them. */
 import { z } from "zod";
-import { anyText, objectName, seconds, type TextRule, text, volumeSize } from "./fields.ts";
+import { integer, anyText, objectName, type TextRule, text, volumeSize } from "./fields.ts";
 import { scheduling } from "./scheduling.ts";
 
 /** `spec.storage`. */
@@ -48,10 +48,7 @@ const bucketDestination = z.strictObject({
   objectLock: z
     .strictObject({
       mode: z.enum(["Governance", "Compliance"]).default("Compliance").meta({ description: "Object Lock mode." }),
-      days: z
-        .int()
-        .min(1)
-        .max(36_500)
+      days: integer(1, 36_500)
         .meta({ description: "How long a written object is protected from deletion, days." }),
     })
     .optional()
@@ -98,17 +95,14 @@ export const checkpoints = z.strictObject({
   schedule: cronSchedule()
     .optional()
     .meta({ description: "When checkpoints are made, as five cron fields in UTC. Default: at no fixed times." }),
-  everyBlocks: z
-    .int()
-    .min(100)
-    .max(1_000_000_000)
+  everyBlocks: integer(100, 1_000_000_000)
     .optional()
     .meta({ description: "Number of blocks after which a checkpoint is made. Default: not by number of blocks." }),
   destination: destination().meta({ description: "Where checkpoints are written: exactly one of pvc and s3." }),
-  retention: z.int().min(1).max(10_000).default(14).meta({
+  retention: integer(1, 10_000).default(14).meta({
     description: "How many checkpoints made by `schedule` or `everyBlocks` are kept. Older ones are deleted.",
   }),
-  maxAgeSeconds: seconds(300, 31_536_000).default(90_000).meta({
+  maxAgeSeconds: integer(300, 31_536_000).default(90_000).meta({
     description:
       "Maximum age of the newest verified checkpoint, seconds. Beyond it the condition CheckpointFresh is False.",
   }),

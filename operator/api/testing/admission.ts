@@ -6,6 +6,7 @@ import { Environment } from "@marcbachmann/cel-js";
 import type { StructuralSchema, Validation } from "../crd/structural-schema.ts";
 import { compareQuantities, toMillionths } from "../rules/quantities.ts";
 import type { Problem } from "../validation-errors.ts";
+import { isObject } from "../common.ts";
 
 /** The type `Quantity` of the Kubernetes CEL library. */
 class Quantity {
@@ -129,6 +130,3 @@ function celValue(value: unknown): unknown {
       .map(([name, each]) => [name, celValue(each)]),
   );
 }
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);

@@ -17,13 +17,14 @@ const unknownField = "Unknown field. Remove it or correct its spelling.";
 const unknownCurrency = "Must be a currency of ISO 4217 such as EUR.";
 const noSeatInZone = (zone: string, bic: string) =>
   `No seat may hold private data of ${zone}, the residency zone of ${bic}. Add the zone to a region or a member, or correct it.`;
+const invalidSchedule = "Must be a schedule of five fields in UTC: minute, hour, day of month, month, day of week, such as 0 */6 * * *.";
+const secretEnv = [{ name: "A", valueFrom: { secretKeyRef: { name: "production-operator", key: "key" } } }];
 const noCoverage = { "spec.consensus.coverage": undefined };
 
 export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "no number of seats",
     set: { "spec.replicas": undefined },
-    layer: "schema",
     field: "spec.replicas",
     message: "Missing. Add a number.",
     server: "Required value",
@@ -31,7 +32,6 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "a number in words",
     set: { "spec.replicas": "four" },
-    layer: "schema",
     field: "spec.replicas",
     message: "Must be a number.",
     server: "must be of type integer",
@@ -39,7 +39,6 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "no seats",
     set: { "spec.replicas": 0 },
-    layer: "schema",
     field: "spec.replicas",
     message: "Too small: at least 1.",
     server: "should be greater than or equal to 1",
@@ -47,7 +46,6 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "too many seats",
     set: { "spec.replicas": 101 },
-    layer: "schema",
     field: "spec.replicas",
     message: "Too large: at most 100.",
     server: "should be less than or equal to 100",
@@ -55,7 +53,6 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "half a seat",
     set: { "spec.replicas": 4.5 },
-    layer: "schema",
     field: "spec.replicas",
     message: "Must be a whole number.",
     server: "must be of type integer",
@@ -63,7 +60,6 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "an unknown fault model",
     set: { "spec.faultModel": "Paxos" },
-    layer: "schema",
     field: "spec.faultModel",
     message: "Must be Byzantine or Crash.",
     server: 'Unsupported value: "Paxos"',
@@ -71,7 +67,6 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "an unknown field",
     set: { "spec.colour": "blue" },
-    layer: "schema",
     field: "spec.colour",
     message: unknownField,
     server: 'unknown field "spec.colour"',
@@ -79,7 +74,6 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "no region",
     set: { "spec.regions": [], ...noCoverage },
-    layer: "schema",
     field: "spec.regions",
     message: "Too small: at least 1 entry.",
     server: "should have at least 1 items",
@@ -87,7 +81,6 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "a region twice",
     set: { "spec.regions.1.name": "eu-west", ...noCoverage },
-    layer: "schema",
     field: "spec.regions",
     message: '"eu-west" is listed twice. Remove one of the two.',
     server: "Duplicate value",
@@ -95,14 +88,12 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "a region in capitals",
     set: { "spec.regions.0.name": "EU-West", ...noCoverage },
-    layer: "schema",
     field: "spec.regions.0.name",
     message: "Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.",
   },
   {
     name: "a region without power",
     set: { "spec.regions.0.weight": 0 },
-    layer: "schema",
     field: "spec.regions.0.weight",
     message: "Too small: at least 1.",
     server: "should be greater than or equal to 1",
@@ -110,35 +101,30 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "a residency zone in lower case",
     set: { "spec.regions.0.zones": ["eu"] },
-    layer: "schema",
     field: "spec.regions.0.zones.0",
     message: "Must be upper-case, such as EU.",
   },
   {
     name: "private data that no seat may hold",
     set: { "spec.genesis.institutions.0.zone": "CH" },
-    layer: "schema",
     field: "spec.genesis.institutions",
     message: noSeatInZone("CH", "QSWADEFFXXX"),
   },
   {
     name: "a later bank's misspelled residency zone",
     set: { "spec.gateway.institutions": [{ bic: "KLNBDE33XXX", zone: "EUU" }] },
-    layer: "schema",
     field: "spec.gateway.institutions",
     message: noSeatInZone("EUU", "KLNBDE33XXX"),
   },
   {
     name: "no BIC",
     set: { "spec.genesis.institutions": [{ bic: "BANK" }], "spec.genesis.accounts": [] },
-    layer: "schema",
     field: "spec.genesis.institutions.0.bic",
     message: "Must be a BIC of 11 characters, such as QSWADEFFXXX.",
   },
   {
     name: "an amount as a number",
     set: { "spec.genesis.accounts.0.balance": 1.5 },
-    layer: "schema",
     field: "spec.genesis.accounts.0.balance",
     message: "Must be text. Put it in quotes.",
     server: "must be of type string",
@@ -146,21 +132,18 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "an amount of five decimals",
     set: { "spec.genesis.accounts.0.balance": "1.23456" },
-    layer: "schema",
     field: "spec.genesis.accounts.0.balance",
     message: 'Must be a quoted amount in the currency\'s major unit, such as "25000000.00".',
   },
   {
     name: "a currency in lower case",
     set: { "spec.genesis.accounts.0.currency": "eur" },
-    layer: "schema",
     field: "spec.genesis.accounts.0.currency",
     message: unknownCurrency,
   },
   {
     name: "a currency of four letters",
     set: { "spec.genesis.accounts.0.currency": "EURO" },
-    layer: "schema",
     field: "spec.genesis.accounts.0.currency",
     message: unknownCurrency,
     server: "Too long: may not be more than 3 bytes",
@@ -168,7 +151,6 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "an account twice",
     set: { "spec.genesis.accounts.1.currency": "EUR" },
-    layer: "schema",
     field: "spec.genesis.accounts",
     message: '"QSWADEFFXXX EUR" is listed twice. Remove one of the two.',
     server: "Duplicate value",
@@ -176,7 +158,6 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "an unknown timeout policy",
     set: { "spec.consensus.timeoutPolicy": "never" },
-    layer: "schema",
     field: "spec.consensus.timeoutPolicy",
     message: "Must be ema or jacobson or learned.",
     server: 'Unsupported value: "never"',
@@ -184,7 +165,6 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "a checkpoint in every block",
     set: { "spec.consensus.checkpointInterval": 1 },
-    layer: "schema",
     field: "spec.consensus.checkpointInterval",
     message: "Too small: at least 2.",
     server: "should be greater than or equal to 2",
@@ -192,7 +172,6 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "a privileged port",
     set: { "spec.gateway.port": 80 },
-    layer: "schema",
     field: "spec.gateway.port",
     message: "Too small: at least 1024.",
     server: "should be greater than or equal to 1024",
@@ -200,7 +179,6 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "an image with a space",
     set: { "spec.image": "validator latest" },
-    layer: "schema",
     field: "spec.image",
     message:
       "Must be an image reference such as registry.example.org/validator@sha256:… with a digest of 64 hexadecimal digits.",
@@ -208,73 +186,63 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "a size in words",
     set: { "spec.storage.size": "20 GB" },
-    layer: "schema",
     field: "spec.storage.size",
     message: "Must be a quantity of at least 1Gi, such as 20Gi.",
   },
   {
     name: "a request in words",
     set: { "spec.resources.requests.cpu": "lots" },
-    layer: "schema",
     field: "spec.resources.requests.cpu",
     message: "Must be a quantity such as 500m, 2 or 4Gi.",
   },
   {
     name: "a schedule in words",
     set: { "spec.checkpoints": { schedule: "hourly", destination: { pvc: {} } } },
-    layer: "schema",
     field: "spec.checkpoints.schedule",
     message:
-      "Must be a schedule of five fields in UTC: minute, hour, day of month, month, day of week, such as 0 */6 * * *.",
+      invalidSchedule,
   },
   {
     name: "a schedule at no hour",
     set: { "spec.checkpoints": { schedule: "0 24 * * *", destination: { pvc: {} } } },
-    layer: "schema",
     field: "spec.checkpoints.schedule",
     message:
-      "Must be a schedule of five fields in UTC: minute, hour, day of month, month, day of week, such as 0 */6 * * *.",
+      invalidSchedule,
   },
   {
     name: "a schedule from late to early",
     set: { "spec.checkpoints": { schedule: "0 22-3 * * *", destination: { pvc: {} } } },
-    layer: "schema",
     field: "spec.checkpoints.schedule",
     message:
-      "Must be a schedule of five fields in UTC: minute, hour, day of month, month, day of week, such as 0 */6 * * *.",
+      invalidSchedule,
   },
   {
     name: "a volume of size zero",
     set: { "spec.storage.size": "0" },
-    layer: "schema",
     field: "spec.storage.size",
     message: "Must be a quantity of at least 1Gi, such as 20Gi.",
   },
   {
     name: "a negative request",
     set: { "spec.resources.requests.memory": -1 },
-    layer: "schema",
     field: "spec.resources.requests.memory",
     message: "Must be a quantity such as 500m, 2 or 4Gi.",
   },
   {
     name: "a label's value with a space",
     set: { "spec.podTemplate.labels": { team: "a b" } },
-    layer: "schema",
     field: "spec.podTemplate.labels.team",
     message: "Must be the value of a label: at most 63 letters, digits, dots, dashes and underscores.",
   },
   {
     name: "a key that is too short",
     set: { "spec.members": [{ ...member, blsKey: "a1" }], ...reachable },
-    layer: "schema",
     field: "spec.members.0.blsKey",
     message: "Must be a BLS12-381 public key, 96 lower-case hexadecimal digits.",
   },
   {
     name: "a key without its proof",
     set: { "spec.members": [unproven], ...reachable },
-    layer: "schema",
     field: "spec.members.0.proofOfPossession",
     message: "Missing. Add text.",
     server: "Required value",
@@ -282,14 +250,12 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "an address without a protocol",
     set: { "spec.members": [{ ...member, addresses: ["10.0.0.1:7100"] }], ...reachable },
-    layer: "schema",
     field: "spec.members.0.addresses.0",
     message: "Must be a TCP multiaddress such as /dns4/seat.example.org/tcp/7100.",
   },
   {
     name: "an unknown rollout strategy",
     set: { "spec.rollout.strategy": "Recreate" },
-    layer: "schema",
     field: "spec.rollout.strategy",
     message: "Must be BlueGreen or Rolling.",
     server: 'Unsupported value: "Recreate"',
@@ -297,7 +263,6 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "validators as root",
     set: { "spec.security.runAsUser": 0 },
-    layer: "schema",
     field: "spec.security.runAsUser",
     message: "Too small: at least 1.",
     server: "should be greater than or equal to 1",
@@ -305,32 +270,26 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "a malformed auditor key",
     set: { "spec.audit": { auditorKey: "ab".repeat(32) } },
-    layer: "schema",
     field: "spec.audit.auditorKey",
     message: "Must be a public RSA key in PEM: swarm audit keys makes one, trail.pub.",
   },
   {
     name: "a variable from a Secret",
-    set: {
-      "spec.podTemplate.env": [{ name: "A", valueFrom: { secretKeyRef: { name: "production-operator", key: "key" } } }],
+    set: { "spec.podTemplate.env": secretEnv,
     },
-    layer: "schema",
     field: "spec.podTemplate.env.0.valueFrom.secretKeyRef",
     message: unknownField,
     server: 'unknown field "spec.podTemplate.env[0].valueFrom.secretKeyRef"',
   },
   {
     name: "a sidecar's variable from a Secret",
-    set: {
-      "spec.podTemplate.sidecars": [
-        {
-          name: "agent",
+    set: { "spec.podTemplate.sidecars": [
+        { name: "agent",
           image: "agent:1",
-          env: [{ name: "A", valueFrom: { secretKeyRef: { name: "production-operator", key: "key" } } }],
+          env: secretEnv,
         },
       ],
     },
-    layer: "schema",
     field: "spec.podTemplate.sidecars.0.env.0.valueFrom.secretKeyRef",
     message: unknownField,
     server: 'unknown field "spec.podTemplate.sidecars[0].env[0].valueFrom.secretKeyRef"',
@@ -345,7 +304,6 @@ export const invalidFields: readonly InvalidSpec[] = [
     ([type, source]): InvalidSpec => ({
       name: `a volume of the type ${type}`,
       set: { "spec.podTemplate.volumes": [{ name: "mine", [type]: source }] },
-      layer: "schema",
       field: `spec.podTemplate.volumes.0.${type}`,
       message: unknownField,
       server: `unknown field "spec.podTemplate.volumes[0].${type}"`,
@@ -354,7 +312,6 @@ export const invalidFields: readonly InvalidSpec[] = [
   {
     name: "a variable that no shell could set",
     set: { "spec.podTemplate.env": [{ name: "1ST", value: "x" }] },
-    layer: "schema",
     field: "spec.podTemplate.env.0.name",
     message: "Must be the name of an environment variable: letters, digits and underscores.",
   },

@@ -5,6 +5,7 @@ import type { InvalidSpec } from "./types.ts";
 
 const reachable = { "spec.exposure.type": "LoadBalancer" };
 const bucket = { bucket: "checkpoints", credentialsSecret: "bucket" };
+const checkpoints = { everyBlocks: 1_000, destination: { pvc: {} } };
 const everyHour = "0 * * * *";
 const invalidAmountMessage =
   "The amount has more decimals than its currency (ISO 4217), or is above 9000000000000000 of the currency's smallest unit. Round or lower it.";
@@ -30,7 +31,6 @@ export const invalidRules: readonly InvalidSpec[] = [
   {
     name: "a name that leaves no room for seats",
     set: { "metadata.name": "a".repeat(41) },
-    layer: "schema",
     field: "",
     message:
       "metadata.name must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.",
@@ -42,28 +42,24 @@ export const invalidRules: readonly InvalidSpec[] = [
       "spec.regions.0.name": "europe-west",
       "spec.consensus.coverage": undefined,
     },
-    layer: "schema",
     field: "spec.regions",
     message: `The names ${"a".repeat(40)} and europe-west have more than 50 characters together. Shorten one of them.`,
   },
   {
     name: "fewer seats than regions",
     set: { "spec.replicas": 3 },
-    layer: "schema",
     field: "spec.replicas",
     message: "3 seats cannot fill 4 regions. Set replicas to at least 4, or remove regions.",
   },
   {
     name: "a weight that cannot be split",
     set: { "spec.replicas": 5, "spec.regions.0.weight": 1, "spec.placement.surviveRegionLoss": false },
-    layer: "schema",
     field: "spec.regions",
     message: "Weight 1 cannot be split among the 2 seats of eu-west. Set it to at least 2.",
   },
   {
     name: "a region that must not be lost",
     set: { "spec.regions.0.weight": 36 },
-    layer: "schema",
     field: "spec.placement.surviveRegionLoss",
     message:
       "eu-west holds 36 power, more than F = 23: losing it would stop the swarm. Use at least 4 regions of equal weight, lower its weight, or set surviveRegionLoss to false.",
@@ -71,7 +67,6 @@ export const invalidRules: readonly InvalidSpec[] = [
   {
     name: "a member run elsewhere that makes its region too heavy",
     set: { "spec.members": [{ ...member, region: "us-east", power: 6 }], ...reachable },
-    layer: "schema",
     field: "spec.placement.surviveRegionLoss",
     message:
       "us-east holds 18 power, more than F = 17: losing it would stop the swarm. Use at least 4 regions of equal weight, lower its weight, or set surviveRegionLoss to false.",
@@ -79,28 +74,24 @@ export const invalidRules: readonly InvalidSpec[] = [
   {
     name: "an unknown required region",
     set: { "spec.consensus.coverage.requiredRegions": { moon: 1 } },
-    layer: "schema",
     field: "spec.consensus.coverage.requiredRegions",
     message: 'No region is named moon. Use one of ["eu-west", "us-east", "ap-south", "eu-north"].',
   },
   {
     name: "more required of a region than it holds",
     set: { "spec.consensus.coverage.requiredRegions": { "eu-west": 13 } },
-    layer: "schema",
     field: "spec.consensus.coverage.requiredRegions",
     message: "eu-west holds 12 power, less than the 13 that are required. Lower the requirement.",
   },
   {
     name: "two members with one key",
     set: { "spec.members": [member, { ...member, id: "bank-of-elsewhere-1", region: "ch" }], ...reachable },
-    layer: "schema",
     field: "spec.members",
     message: "Two members share a key. Give each seat the keys of its own volume.",
   },
   {
     name: "members that cannot dial",
     set: { "spec.members": [member] },
-    layer: "schema",
     field: "spec.exposure.type",
     message:
       "Members outside the cluster cannot connect to a ClusterIP. Set it to NodePort or LoadBalancer, or list every seat in exposure.announce.",
@@ -108,35 +99,30 @@ export const invalidRules: readonly InvalidSpec[] = [
   {
     name: "a promotion in steps above F",
     set: { "spec.rollout.promotion.stepPower": 16 },
-    layer: "schema",
     field: "spec.rollout.promotion.stepPower",
     message: "A step of 16 power is more than F = 15. Lower it, or remove it to use F.",
   },
   {
     name: "too many canaries",
     set: { "spec.canary": { seats: 2 } },
-    layer: "schema",
     field: "spec.canary.seats",
     message: "2 canary seats hold at least 24 power, more than F = 15. Use fewer, or add seats.",
   },
   {
     name: "maxSeats below minSeats",
     set: { "spec.autoscaling": { minSeats: 8, maxSeats: 6 } },
-    layer: "schema",
     field: "spec.autoscaling.maxSeats",
     message: "6 is below minSeats = 8. Raise it.",
   },
   {
     name: "an autoscaler that would empty regions",
     set: { "spec.autoscaling": { minSeats: 2, maxSeats: 8 } },
-    layer: "schema",
     field: "spec.autoscaling.minSeats",
     message: "2 seats cannot fill 4 regions. Set it to at least 4.",
   },
   {
     name: "seats outside the autoscaler's bounds",
     set: { "spec.autoscaling": { minSeats: 5, maxSeats: 8 } },
-    layer: "schema",
     field: "spec.replicas",
     message: "4 is outside autoscaling.minSeats = 5 and maxSeats = 8. Change one of them.",
   },
@@ -147,7 +133,6 @@ export const invalidRules: readonly InvalidSpec[] = [
       "spec.placement.surviveRegionLoss": false,
       "spec.autoscaling": { minSeats: 4, maxSeats: 9 },
     },
-    layer: "schema",
     field: "spec.autoscaling.maxSeats",
     message:
       "9 seats put 3 in eu-west, and its weight of 2 cannot be split among them. Raise the weight, or lower maxSeats.",
@@ -155,75 +140,60 @@ export const invalidRules: readonly InvalidSpec[] = [
   {
     name: "a canary minTimeout above maxTimeout",
     set: { "spec.canary": { seats: 1, overrides: { minTimeout: 10_001 } } },
-    layer: "schema",
     field: "spec.canary.overrides.minTimeout",
     message: "10001 ms is above consensus.maxTimeout = 10000 ms. Lower it.",
   },
   {
     name: "members on the port of requests",
     set: { "spec.exposure.port": 7_101 },
-    layer: "schema",
     field: "spec.exposure.port",
     message: "Validators use the ports 7101 and 7102 for requests and metrics. Use another port.",
   },
   {
     name: "a toleration of every key with a value",
     set: { "spec.regions.0.tolerations": [{ operator: "Exists", value: "x" }] },
-    layer: "schema",
     field: "spec.regions",
     message: "A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.",
   },
   {
     name: "tolerationSeconds without NoExecute",
     set: { "spec.regions.0.tolerations": [{ key: "a", effect: "NoSchedule", tolerationSeconds: 5 }] },
-    layer: "schema",
     field: "spec.regions",
     message: "tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.",
   },
   {
     name: "a gateway's toleration of a value without a key",
     set: { "spec.gateway.tolerations": [{ value: "x" }] },
-    layer: "schema",
     field: "spec.gateway.tolerations",
     message: "A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.",
   },
   {
     name: "a gateway's tolerationSeconds without NoExecute",
     set: { "spec.gateway.tolerations": [{ key: "a", tolerationSeconds: 5 }] },
-    layer: "schema",
     field: "spec.gateway.tolerations",
     message: "tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.",
   },
   {
     name: "a checkpoint pod's toleration of every key with a value",
-    set: {
-      "spec.checkpoints": {
-        everyBlocks: 1_000,
-        destination: { pvc: {} },
+    set: { "spec.checkpoints": { ...checkpoints,
         tolerations: [{ operator: "Exists", value: "x" }],
       },
     },
-    layer: "schema",
     field: "spec.checkpoints.tolerations",
     message: "A toleration with Exists takes no value, and one with Equal needs a key. Remove the value or add a key.",
   },
   {
     name: "a checkpoint pod's tolerationSeconds without NoExecute",
-    set: {
-      "spec.checkpoints": {
-        everyBlocks: 1_000,
-        destination: { pvc: {} },
+    set: { "spec.checkpoints": { ...checkpoints,
         tolerations: [{ key: "a", tolerationSeconds: 5 }],
       },
     },
-    layer: "schema",
     field: "spec.checkpoints.tolerations",
     message: "tolerationSeconds needs the effect NoExecute. Set this effect, or remove tolerationSeconds.",
   },
   {
     name: "a volume with two sources",
     set: { "spec.podTemplate.volumes": [{ name: "rules", configMap: { name: "rules" }, emptyDir: {} }] },
-    layer: "schema",
     field: "spec.podTemplate.volumes",
     message: "Each volume needs exactly one of configMap and emptyDir. Remove or add one.",
   },
@@ -234,7 +204,6 @@ export const invalidRules: readonly InvalidSpec[] = [
         { name: "agent", image: "agent:1", volumeMounts: [{ name: "keys", mountPath: "/keys" }] },
       ],
     },
-    layer: "schema",
     field: "spec.podTemplate.sidecars",
     message:
       "A sidecar can only mount volumes that podTemplate.volumes lists. Add the volume there, or remove the mount.",
@@ -242,28 +211,24 @@ export const invalidRules: readonly InvalidSpec[] = [
   {
     name: "more signatures than keys",
     set: { "spec.genesis.governance.threshold": 2 },
-    layer: "schema",
     field: "spec.genesis.governance.threshold",
     message: "The threshold of 2 is higher than the number of keys (0). Lower it or add keys.",
   },
   {
     name: "maxTimeout below minTimeout",
     set: { "spec.consensus.minTimeout": 2_000, "spec.consensus.maxTimeout": 1_000 },
-    layer: "schema",
     field: "spec.consensus.maxTimeout",
     message: "1000 ms is below minTimeout = 2000 ms. Raise it.",
   },
   {
     name: "checkpoints without a trigger",
     set: { "spec.checkpoints": { destination: { pvc: {} } } },
-    layer: "schema",
     field: "spec.checkpoints",
     message: "Nothing starts a checkpoint. Set schedule, everyBlocks or both.",
   },
   {
     name: "checkpoints more often than the chain certifies them",
     set: { "spec.checkpoints": { everyBlocks: 100, destination: { pvc: {} } } },
-    layer: "schema",
     field: "spec.checkpoints.everyBlocks",
     message:
       "The chain certifies a checkpoint every 200 blocks. Set it to at least that, or lower consensus.checkpointInterval.",
@@ -273,63 +238,54 @@ export const invalidRules: readonly InvalidSpec[] = [
     set: {
       "spec.checkpoints": { schedule: everyHour, destination: { pvc: {}, s3: { ...bucket, region: "eu-central-1" } } },
     },
-    layer: "schema",
     field: "spec.checkpoints.destination",
     message: "Set exactly one of pvc and s3.",
   },
   {
     name: "a store without an address",
     set: { "spec.checkpoints": { schedule: everyHour, destination: { s3: bucket } } },
-    layer: "schema",
     field: "spec.checkpoints.destination.s3",
     message: "The store has no address. Set region for AWS, or endpoint for another store.",
   },
   {
     name: "a restore from nowhere",
     set: { "spec.restoreFrom": { recoverySecret: "recovery" } },
-    layer: "schema",
     field: "spec.restoreFrom",
     message: "Set exactly one of checkpoint and s3.",
   },
   {
     name: "a restore from a store without an address",
     set: { "spec.restoreFrom": { s3: { ...bucket, manifest: "m.json" }, recoverySecret: "recovery" } },
-    layer: "schema",
     field: "spec.restoreFrom.s3",
     message: "The store has no address. Set region for AWS, or endpoint for another store.",
   },
   {
     name: "more memory asked for than allowed",
     set: { "spec.resources": { requests: { memory: "4Gi" }, limits: { memory: "4G" } } },
-    layer: "schema",
     field: "spec.resources.requests.memory",
     message: "A request of 4Gi is above the limit of 4G. Lower it, or raise resources.limits.memory.",
   },
   {
     name: "a gateway with more cores than allowed",
     set: { "spec.gateway.resources": { requests: { cpu: "1.5" }, limits: { cpu: 1 } } },
-    layer: "schema",
     field: "spec.gateway.resources.requests.cpu",
     message: "A request of 1.5 is above the limit of 1. Lower it, or raise gateway.resources.limits.cpu.",
   },
   {
     name: "a request above its limit",
     set: { "spec.resources": { requests: { cpu: 2 }, limits: { cpu: "500m" } } },
-    layer: "schema",
     field: "spec.resources.requests.cpu",
     message: "A request of 2 is above the limit of 500m. Lower it, or raise resources.limits.cpu.",
   },
   {
     name: "a gateway's request above its limit",
     set: { "spec.gateway.resources": { requests: { memory: "1Gi" }, limits: { memory: "1G" } } },
-    layer: "schema",
     field: "spec.gateway.resources.requests.memory",
     message: "A request of 1Gi is above the limit of 1G. Lower it, or raise gateway.resources.limits.memory.",
   },
   {
     name: "a variable that is the operator's",
     set: { "spec.podTemplate.env": [{ name: "NODE_OPTIONS", value: "--import=./mine.mjs" }] },
-    layer: "schema",
     field: "spec.podTemplate.env",
     message:
       "Names that begin with SWARM_, NODE_, LD_ and OTEL_ are reserved for the operator. Use another name, or monitoring.tracing.",
@@ -339,7 +295,6 @@ export const invalidRules: readonly InvalidSpec[] = [
     set: {
       "spec.podTemplate.env": [{ name: "A", value: "x", valueFrom: { fieldRef: { fieldPath: "metadata.name" } } }],
     },
-    layer: "schema",
     field: "spec.podTemplate.env",
     message:
       "Each variable needs exactly one of value, valueFrom.fieldRef and valueFrom.configMapKeyRef. Remove or add one.",
@@ -347,14 +302,12 @@ export const invalidRules: readonly InvalidSpec[] = [
   {
     name: "certificates from two places",
     set: { "spec.tls": { issuerRef: { name: "bank-ca" }, selfManaged: {} } },
-    layer: "schema",
     field: "spec.tls",
     message: "issuerRef and selfManaged exclude each other. Remove one of them.",
   },
   {
     name: "an account of an unknown institution",
     set: { "spec.genesis.accounts.0.institution": "NOSUDEFFXXX" },
-    layer: "schema",
     field: "spec.genesis.accounts",
     message: "No institution has the BIC NOSUDEFFXXX. Add it under spec.genesis.institutions, or correct it.",
   },
@@ -371,21 +324,18 @@ export const invalidRules: readonly InvalidSpec[] = [
   {
     name: "half a yen",
     set: { "spec.genesis.accounts.0.currency": "JPY", "spec.genesis.accounts.0.balance": "10.50" },
-    layer: "schema",
     field: "spec.genesis.accounts.0.balance",
     message: invalidAmountMessage,
   },
   {
     name: "a limit in thousandths of a cent",
     set: { "spec.genesis.accounts.0.dayLimit": "10.001" },
-    layer: "schema",
     field: "spec.genesis.accounts.0.dayLimit",
     message: invalidAmountMessage,
   },
   {
     name: "more money on an account than a chain can count",
     set: { "spec.genesis.accounts.0.balance": "95000000000000" },
-    layer: "schema",
     field: "spec.genesis.accounts.0.balance",
     message: invalidAmountMessage,
   },

@@ -15,3 +15,10 @@ export function readQuickstart(): ValidatorSwarm {
   if (parsed.kind !== "ok") throw new Error(JSON.stringify(parsed.problems));
   return parsed.swarm;
 }
+
+/** A swarm's stored object without its spec, as the owner of other objects. */
+export const storedSwarm = (name: string, namespace: string) => ({
+  apiVersion: "validatorswarm.io/v1alpha1",
+  kind: "ValidatorSwarm",
+  metadata: { name, namespace, uid: "u", resourceVersion: "1" },
+});

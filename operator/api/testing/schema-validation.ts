@@ -3,6 +3,7 @@
  * in lists.
  */
 import type { StructuralSchema } from "../crd/structural-schema.ts";
+import { isObject } from "../common.ts";
 
 /** Paths at which a value does not match the schema. Its defaults must be filled in. */
 export function findSchemaViolations(schema: StructuralSchema, value: unknown, path: string): readonly string[] {
@@ -60,6 +61,3 @@ function findNestedViolations(schema: StructuralSchema, value: unknown, path: st
   });
   return [...missing, ...present];
 }
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);

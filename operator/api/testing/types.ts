@@ -9,8 +9,8 @@ export interface InvalidSpec {
   readonly set: Edits;
   /** When present, the object itself is valid, but not as a change of one with these edits. */
   readonly before?: Edits;
-  /** `schema`: refused at admission. `planner`: admitted, and reported as a condition. */
-  readonly layer: "schema" | "planner";
+  /** `schema`, the default: refused at admission. `planner`: admitted, and reported as a condition. */
+  readonly layer?: "schema" | "planner";
   /** Dotted path, such as `spec.regions.0.name`; an API server writes `spec.regions[0].name`. */
   readonly field: string;
   readonly message: string;

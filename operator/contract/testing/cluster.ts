@@ -17,13 +17,7 @@ const definitions: Kind = {
   namespaced: false,
 };
 const namespaces: Kind = { group: "", version: "v1", plural: "namespaces", kind: "Namespace", namespaced: false };
-const accounts: Kind = {
-  group: "",
-  version: "v1",
-  plural: "serviceaccounts",
-  kind: "ServiceAccount",
-  namespaced: true,
-};
+const accounts: Kind = { ...namespaces, plural: "serviceaccounts", kind: "ServiceAccount", namespaced: true };
 
 export async function openCluster(config: KubeConfig): Promise<ContractServer> {
   const api = createApiClient({ config, clock: systemClock, userAgent: "contract" });

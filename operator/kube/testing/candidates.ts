@@ -41,7 +41,7 @@ export interface Election {
 
 const stepMs = 250;
 
-export function createElection(world: Fixture): Election {
+export function createElection(fixture: Fixture): Election {
   const time = createManualTime();
   const candidates: Candidate[] = [];
   let open = 0;
@@ -62,7 +62,7 @@ export function createElection(world: Fixture): Election {
   }
 
   async function settle(): Promise<void> {
-    for (let quiet = 0; quiet < 4; quiet = open === world.server.held() ? quiet + 1 : 0) await setImmediate();
+    for (let quiet = 0; quiet < 4; quiet = open === fixture.server.held() ? quiet + 1 : 0) await setImmediate();
   }
 
   function add({ name, skew = {}, endsAfterMs = 0, times }: CandidateOptions): Candidate {
@@ -71,7 +71,7 @@ export function createElection(world: Fixture): Election {
     const events: ElectionEvent[] = [];
     let leadership: Leadership | undefined;
     const end = runElection({
-      api: counted(world.client(name, clock)),
+      api: counted(fixture.client(name, clock)),
       namespace: "system",
       name: "operator",
       identity: name,
@@ -80,9 +80,9 @@ export function createElection(world: Fixture): Election {
       signal: stop.signal,
       onEvent: (event) => events.push(event),
       ...(times ? { times } : {}),
-      lead: async (right) => {
-        leadership = right;
-        await waitForAbort(right.signal);
+      lead: async (term) => {
+        leadership = term;
+        await waitForAbort(term.signal);
         await sleep(clock, endsAfterMs, new AbortController().signal);
         leadership = undefined;
       },

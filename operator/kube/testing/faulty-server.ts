@@ -3,6 +3,8 @@
  * bookmarks and compaction, server-side apply with field managers, status, finalizers and preconditions. Its contract
  * is that of the real server; test suites that run against both keep it correct.
  */
+import { readBounded } from "../response-reader.ts";
+import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { KubeConfig } from "../kube-config.ts";
@@ -92,7 +94,7 @@ export async function startFaultyServer(): Promise<FaultyServer> {
   const partitioned = new Set<string>();
   const watches = new Set<WatchState>();
   let waiting: { readonly agent: string; readonly go: () => void }[] = [];
-  const pages = new Map<string, { readonly items: readonly JsonObject[]; readonly version: number }>();
+  const pages: Pages = new Map();
   let check: (path: ObjectPath, body: JsonObject) => Reply | undefined = () => undefined;
 
   let below: SubresourceHandler = () => undefined;
@@ -107,14 +109,10 @@ export async function startFaultyServer(): Promise<FaultyServer> {
     const target = targetOf(url.pathname);
     const verb = verbOf(request, target, url.searchParams);
     const { "user-agent": agent = "", authorization = "" } = request.headers;
-    const chunks: Buffer[] = [];
     // The client may hang up while it is still sending; the request is then ignored.
-    try {
-      for await (const chunk of request) chunks.push(chunk as Buffer);
-    } catch {
-      return;
-    }
-    const body = Buffer.concat(chunks).toString("utf8");
+    const read = await readBounded(request, Infinity);
+    if (read.kind !== "whole") return;
+    const body = read.text;
     requests.push({ verb, path: url.pathname, query: url.searchParams, agent, body, authorization });
     if (partitioned.has(agent)) return hang(agent, response, () => void request.socket.destroy());
     const at = faults.findIndex((one) => one.verb === verb && (one.agent === undefined || one.agent === agent));
@@ -133,7 +131,7 @@ export async function startFaultyServer(): Promise<FaultyServer> {
       if (fault?.kind === "stall") return hang(agent, response, () => void request.socket.destroy());
       const type = request.headers["content-type"] ?? "";
       const act = () => perform(verb, target, url.searchParams, parseBody(body), type);
-      const reply = url.searchParams.get("dryRun") === "All" ? objects.rehearse(act) : act();
+      const reply = url.searchParams.get("dryRun") === "All" ? objects.dryRun(act) : act();
       if (fault?.kind === "lost-answer") return void request.socket.destroy();
       send(response, reply, fault);
     }
@@ -157,7 +155,7 @@ export async function startFaultyServer(): Promise<FaultyServer> {
     if (refused) return refused;
     switch (verb) {
       case "list":
-        return list(target, query);
+        return listPage(objects, pages, target, query);
       case "get":
         return objects.get(path);
       case "create":
@@ -173,23 +171,6 @@ export async function startFaultyServer(): Promise<FaultyServer> {
       case "watch":
         throw new Error("watches are streams");
     }
-  }
-
-  function list({ resource, namespace }: Target, query: URLSearchParams): Reply {
-    const token = query.get("continue");
-    const held = token === null ? undefined : pages.get(token);
-    if (token !== null && (!held || held.version < objects.oldest()))
-      return statusReply(410, "Expired", "The provided continue parameter is too old");
-    const items = held?.items ?? objects.list(resource, namespace);
-    const version = held?.version ?? objects.version();
-    const limit = Number(query.get("limit") ?? "0") || items.length;
-    const rest = items.slice(limit);
-    const next = rest.length > 0 ? `page-${pages.size + 1}` : "";
-    if (next !== "") pages.set(next, { items: rest, version });
-    const metadata = { resourceVersion: String(version), ...(next === "" ? {} : { continue: next }) };
-    // As with the real server, items of a list do not carry their type.
-    const bare = items.slice(0, limit).map(({ apiVersion: _, kind: __, ...item }) => item);
-    return { status: 200, body: { kind: "List", apiVersion: "v1", metadata, items: bare } };
   }
 
   function watch(state: WatchState, query: URLSearchParams): void {
@@ -230,36 +211,11 @@ export async function startFaultyServer(): Promise<FaultyServer> {
     injectStreamFault(state);
   }
 
-  /** Applies a fault that does not break a line, once enough lines were sent. */
-  function injectStreamFault({ response, fault, lines }: WatchState): void {
-    if (!fault || lines !== linesBefore(fault)) return;
-    switch (fault.kind) {
-      case "end":
-        response.end();
-        return;
-      case "error-event": {
-        const { body } = statusReply(fault.status, fault.reason, "an error in the stream");
-        response.end(`${JSON.stringify({ type: "ERROR", object: body })}\n`);
-        return;
-      }
-      case "long-line":
-        response.write(Buffer.alloc(fault.bytes, 0x20));
-        return;
-      // A stalled watch needs no action: `sendLine` just writes nothing more.
-      default:
-        return;
-    }
-  }
-
-  const { promise: listening, resolve } = Promise.withResolvers<void>();
-  server.listen(0, "127.0.0.1", resolve);
-  await listening;
+  await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
   const config = new KubeConfig();
-  config.loadFromClusterAndUser(
-    { name: "test", server: `http://127.0.0.1:${port}`, skipTLSVerify: true },
-    { name: "tester" },
-  );
+  const cluster = { name: "test", server: `http://127.0.0.1:${port}`, skipTLSVerify: true };
+  config.loadFromClusterAndUser(cluster, { name: "tester" });
 
   return {
     objects,
@@ -303,6 +259,47 @@ export async function startFaultyServer(): Promise<FaultyServer> {
       return closed.promise;
     },
   };
+}
+
+/** Remaining items of paged lists, by continue token. */
+type Pages = Map<string, { readonly items: readonly JsonObject[]; readonly version: number }>;
+
+function listPage(objects: ObjectStorage, pages: Pages, target: Target, query: URLSearchParams): Reply {
+  const token = query.get("continue");
+  const held = token === null ? undefined : pages.get(token);
+  if (token !== null && (!held || held.version < objects.oldest()))
+    return statusReply(410, "Expired", "The provided continue parameter is too old");
+  const items = held?.items ?? objects.list(target.resource, target.namespace);
+  const version = held?.version ?? objects.version();
+  const limit = Number(query.get("limit") ?? "0") || items.length;
+  const rest = items.slice(limit);
+  const next = rest.length > 0 ? `page-${pages.size + 1}` : "";
+  if (next !== "") pages.set(next, { items: rest, version });
+  const metadata = { resourceVersion: String(version), ...(next === "" ? {} : { continue: next }) };
+  // As with the real server, items of a list do not carry their type.
+  const bare = items.slice(0, limit).map(({ apiVersion: _, kind: __, ...item }) => item);
+  return { status: 200, body: { kind: "List", apiVersion: "v1", metadata, items: bare } };
+}
+
+/** Applies a fault that does not break a line, once enough lines were sent. */
+function injectStreamFault({ response, fault, lines }: WatchState): void {
+  if (!fault || lines !== linesBefore(fault)) return;
+  switch (fault.kind) {
+    case "end":
+      response.end();
+      return;
+    case "error-event": {
+      const { body } = statusReply(fault.status, fault.reason, "an error in the stream");
+      response.end(`${JSON.stringify({ type: "ERROR", object: body })}\n`);
+      return;
+    }
+    case "long-line":
+      response.write(Buffer.alloc(fault.bytes, 0x20));
+      return;
+    // A stalled watch needs no action: `sendLine` just writes nothing more.
+    default:
+      return;
+  }
 }
 
 /** Parses paths of the forms `/api/v1/…` and `/apis/GROUP/VERSION/…`. */

@@ -6,7 +6,6 @@ import { type FaultyServer, startFaultyServer } from "./faulty-server.ts";
 import type { JsonObject } from "./field-ownership.ts";
 import type { ObjectPath } from "./object-storage.ts";
 
-/** Server and client of a test. */
 export { configMaps } from "../kinds.ts";
 
 export interface Fixture {

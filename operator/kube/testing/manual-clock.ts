@@ -18,8 +18,6 @@ export interface ManualTime {
   readonly now: () => number;
   /** Advances the time; timers fire in order, each at its own time. */
   readonly advance: (milliseconds: number) => void;
-  /** Advances to the next timer, if there is one. */
-  readonly advanceToNext: () => void;
   /** Returns when the first timer of a clock is due; Infinity when none waits. */
   readonly nextDue: (clock: TestClock) => number;
   /**
@@ -52,10 +50,6 @@ export function createManualTime(): ManualTime {
   return {
     now: () => now,
     advance,
-    advanceToNext() {
-      const timer = next(Number.POSITIVE_INFINITY);
-      if (timer) advance(timer.due - now);
-    },
     nextDue: (clock) => Math.min(...[...timers].filter(([, owner]) => owner === clock).map(([timer]) => timer.due)),
     clock({ rate = 1, offsetMs = 0 } = {}) {
       const clock: TestClock = {

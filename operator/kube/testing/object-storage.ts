@@ -48,7 +48,7 @@ export interface ObjectStorage {
   readonly apply: (path: ObjectPath, value: JsonObject, manager: string, how: ApplyOptions) => Reply;
   readonly remove: (path: ObjectPath, preconditions: JsonObject) => Reply;
   /** Returns the answer to an operation without storing its changes, as in a dry run. */
-  readonly rehearse: (act: () => Reply) => Reply;
+  readonly dryRun: (act: () => Reply) => Reply;
   readonly since: (version: number) => readonly HistoryEntry[];
   /** Forgets the whole history. */
   readonly compact: () => void;
@@ -70,10 +70,8 @@ interface Entry {
 
 /** Builds a refusal with a `Status` body. */
 export function statusReply(code: number, reason: string, message: string, details: JsonObject = {}): Reply {
-  return {
-    status: code,
-    body: { kind: "Status", apiVersion: "v1", status: "Failure", code, reason, message, details },
-  };
+  const body = { kind: "Status", apiVersion: "v1", status: "Failure", code, reason, message, details };
+  return { status: code, body };
 }
 
 const firstVersion = 100;
@@ -85,6 +83,17 @@ const idOf = ({ resource, namespace = "", name }: ObjectPath) => `${resource}|${
 const metaOf = (value: JsonObject): JsonObject => (isObject(value["metadata"]) ? value["metadata"] : {});
 const specOf = ({ metadata: _, status: __, ...rest }: JsonObject): JsonObject => rest;
 
+function checkPreconditions(path: ObjectPath, entry: Entry, metadata: JsonObject): Reply | undefined {
+  for (const field of ["uid", "resourceVersion"]) {
+    const asked = metadata[field];
+    if (asked !== undefined && asked !== metaOf(entry.value)[field])
+      return statusReply(409, "Conflict", `Precondition failed: ${field} of ${path.name} is another`);
+  }
+  return undefined;
+}
+
+const missing = ({ name }: ObjectPath) => statusReply(404, "NotFound", `"${name}" not found`);
+
 export function createObjectStorage(): ObjectStorage {
   const objects = new Map<string, Entry>();
   const listeners = new Set<(entry: HistoryEntry) => void>();
@@ -92,11 +101,11 @@ export function createObjectStorage(): ObjectStorage {
   let version = firstVersion;
   let oldest = version;
   let uids = 0;
-  let rehearsing = false;
+  let isDryRun = false;
 
   function record(type: HistoryEntry["type"], path: ObjectPath, value: JsonObject, owners: Owners): JsonObject {
     // Like the real server, a dry run does not advance the version.
-    if (rehearsing) return value;
+    if (isDryRun) return value;
     version++;
     const object = { ...value, metadata: { ...metaOf(value), resourceVersion: String(version) } };
     if (type === "DELETED") objects.delete(idOf(path));
@@ -128,28 +137,24 @@ export function createObjectStorage(): ObjectStorage {
       return { status: 200, body: record("DELETED", path, next, owners) };
     const fresh = { ...next, metadata: { ...metadata, resourceVersion: metaOf(old)["resourceVersion"] ?? null } };
     if (sameJson(old, fresh)) {
-      if (!rehearsing) objects.set(idOf(path), { path, value: old, owners });
+      if (!isDryRun) objects.set(idOf(path), { path, value: old, owners });
       return { status: 200, body: old };
     }
     const generation = Number(metaOf(old)["generation"]) + (sameJson(specOf(old), specOf(next)) ? 0 : 1);
     return { status: 200, body: record("MODIFIED", path, { ...next, metadata: { ...metadata, generation } }, owners) };
   }
 
-  function checkPreconditions(path: ObjectPath, entry: Entry, metadata: JsonObject): Reply | undefined {
-    for (const field of ["uid", "resourceVersion"]) {
-      const asked = metadata[field];
-      if (asked !== undefined && asked !== metaOf(entry.value)[field])
-        return statusReply(409, "Conflict", `Precondition failed: ${field} of ${path.name} is another`);
-    }
-    return undefined;
-  }
-
-  const missing = ({ name }: ObjectPath) => statusReply(404, "NotFound", `"${name}" not found`);
-
-  /** Makes a manager the owner of the fields that it changed by other means than an apply. */
-  function takeOver(owners: Owners, before: Fields, after: Fields, manager: string): Owners {
-    const touched = [...after].filter(([path, value]) => !sameJson(before.get(path), value)).map(([path]) => path);
-    return assign(owners, manager, [...(owners.get(manager) ?? []), ...touched], touched, after);
+  /** Changes an object by other means than an apply; the manager becomes the owner of the fields that it changed. */
+  function update(path: ObjectPath, body: JsonObject, manager: string, change: (old: JsonObject) => JsonObject): Reply {
+    const entry = objects.get(idOf(path));
+    if (!entry) return missing(path);
+    const refused = checkPreconditions(path, entry, metaOf(body));
+    if (refused) return refused;
+    const next = change(entry.value);
+    const [before, after] = [fieldsOf(entry.value), fieldsOf(next)];
+    const touched = [...after].filter(([at, value]) => !sameJson(before.get(at), value)).map(([at]) => at);
+    const owned = [...(entry.owners.get(updateOf(manager)) ?? []), ...touched];
+    return storeUpdate(entry, next, assign(entry.owners, updateOf(manager), owned, touched, after));
   }
 
   return {
@@ -169,23 +174,9 @@ export function createObjectStorage(): ObjectStorage {
         ? statusReply(409, "AlreadyExists", `"${path.name}" already exists`)
         : storeNew(path, value, updateOf(manager)),
 
-    replace(path, value, manager) {
-      const entry = objects.get(idOf(path));
-      if (!entry) return missing(path);
-      const refused = checkPreconditions(path, entry, metaOf(value));
-      if (refused) return refused;
-      const next = { ...value, metadata: { ...metaOf(entry.value), ...metaOf(value) } };
-      return storeUpdate(entry, next, takeOver(entry.owners, fieldsOf(entry.value), fieldsOf(next), updateOf(manager)));
-    },
-
-    merge(path, patch, manager) {
-      const entry = objects.get(idOf(path));
-      if (!entry) return missing(path);
-      const refused = checkPreconditions(path, entry, metaOf(patch));
-      if (refused) return refused;
-      const next = mergePatch(entry.value, patch);
-      return storeUpdate(entry, next, takeOver(entry.owners, fieldsOf(entry.value), fieldsOf(next), updateOf(manager)));
-    },
+    replace: (path, value, manager) =>
+      update(path, value, manager, (old) => ({ ...value, metadata: { ...metaOf(old), ...metaOf(value) } })),
+    merge: (path, patch, manager) => update(path, patch, manager, (old) => mergePatch(old, patch)),
 
     apply(path, value, manager, { force, status }) {
       const entry = objects.get(idOf(path));
@@ -215,7 +206,7 @@ export function createObjectStorage(): ObjectStorage {
         ? [...wanted].filter(([at, field]) => !sameJson(current.get(at), field)).map(([at]) => at)
         : [];
       const kept = [...wanted.keys(), ...before.filter((at) => !mine(at))];
-      const owners = assign(entry.owners, manager, kept, taken, undefined);
+      const owners = assign(entry.owners, manager, kept, taken);
       let next = entry.value;
       for (const [at, field] of wanted) next = withField(next, at, field);
       for (const at of before)
@@ -235,12 +226,12 @@ export function createObjectStorage(): ObjectStorage {
       return storeUpdate(entry, { ...entry.value, metadata }, entry.owners);
     },
 
-    rehearse(act) {
-      rehearsing = true;
+    dryRun(act) {
+      isDryRun = true;
       try {
         return act();
       } finally {
-        rehearsing = false;
+        isDryRun = false;
       }
     },
     since: (from) => history.filter((entry) => entry.version > from),
@@ -270,7 +261,7 @@ function assign(
   manager: string,
   paths: readonly Path[],
   taken: readonly Path[],
-  alive: Fields | undefined,
+  alive?: Fields,
 ): Owners {
   const next = new Map<string, ReadonlySet<Path>>();
   for (const [other, theirs] of owners)

@@ -1,5 +1,6 @@
+import { once } from "node:events";
 import { createServer } from "node:http2";
-import { createServer as createTcpServer, type Server } from "node:net";
+import { createServer as createTcpServer, type Socket, type AddressInfo } from "node:net";
 import { afterEach, beforeAll, expect, test } from "vitest";
 import {
   type Behaviour,
@@ -12,7 +13,7 @@ import {
   waitForAbort,
 } from "../../../e2e/operator/testing/simulated-validators.ts";
 import type { Report } from "../../plan/snapshot.ts";
-import { createReportCollector, type ReportCollector } from "./report-collector.ts";
+import { createReportCollector } from "./report-collector.ts";
 
 let chain: SimulatedChain;
 const open: { close: () => Promise<void> }[] = [];
@@ -25,28 +26,17 @@ afterEach(async () => {
   for (const each of open.splice(0).reverse()) await each.close();
 });
 
-interface Watched extends ReportCollector {
-  readonly changes: string[];
-  readonly until: <T>(find: () => T | undefined) => Promise<T>;
-}
-
 /** Watches these pods with a known genesis. */
-function watch(urls: Readonly<Record<string, string>>, timing: { roundEveryMs?: number } = {}): Watched {
+function watch(urls: Readonly<Record<string, string>>, { roundEveryMs = 100 } = {}) {
   const changes: string[] = [];
   const waiting = new Set<() => void>();
   const onChange = (identity: string) => {
     changes.push(identity);
     for (const recheck of [...waiting]) recheck();
   };
-  const reporters = createReportCollector({
-    operatorKey: "00",
-    onChange,
-    statusEveryMs: 50,
-    roundEveryMs: 100,
-    ...timing,
-  });
-  reporters.setTargets(Object.entries(urls).map(([identity, url]) => ({ identity, podUid: `uid ${identity}`, url })));
-  expect(reporters.setGenesis(chain.genesis)).toBe("");
+  const collector = createReportCollector({ operatorKey: "00", onChange, statusEveryMs: 50, roundEveryMs });
+  collector.setTargets(Object.entries(urls).map(([identity, url]) => ({ identity, podUid: `uid ${identity}`, url })));
+  expect(collector.setGenesis(chain.genesis)).toBe("");
   const until = <T>(find: () => T | undefined): Promise<T> =>
     new Promise((resolve) => {
       const recheck = () => {
@@ -58,7 +48,7 @@ function watch(urls: Readonly<Record<string, string>>, timing: { roundEveryMs?: 
       waiting.add(recheck);
       recheck();
     });
-  const watched = { ...reporters, changes, until };
+  const watched = { ...collector, changes, until };
   open.push(watched);
   return watched;
 }
@@ -72,19 +62,15 @@ async function serve(behaviour: Behaviour): Promise<string> {
 const isProven = (report: Report | undefined) => (report?.sets.kind === "verified" ? report : undefined);
 
 /** A TCP server that treats every connection this way. */
-async function tcp(greet: (write: (bytes: Uint8Array) => void, close: () => void) => void): Promise<Served> {
-  const server: Server = createTcpServer((socket) => {
+async function serveTcp(onConnection: (socket: Socket) => void): Promise<Served> {
+  const sockets = new Set<Socket>();
+  const server = createTcpServer((socket) => {
+    sockets.add(socket);
     socket.on("error", () => {});
-    greet(
-      (bytes) => socket.write(bytes),
-      () => socket.destroy(),
-    );
+    onConnection(socket);
   });
-  const sockets = new Set<{ destroy: () => void }>();
-  server.on("connection", (socket) => sockets.add(socket));
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const address = server.address();
-  const port = typeof address === "object" ? address?.port : 0;
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
   const served = {
     url: `http://127.0.0.1:${port}`,
     close: () =>
@@ -99,9 +85,9 @@ async function tcp(greet: (write: (bytes: Uint8Array) => void, close: () => void
 
 test("an honest validator is reported at once, whatever nine others do", async () => {
   const good = honestBehaviour(chain, 0);
-  const silence = await tcp(() => {});
-  const garbage = await tcp((write) => write(Buffer.from("HTTP/1.1 200 OK\r\n\r\n")));
-  const refusal = await tcp((_, close) => close());
+  const silence = await serveTcp(() => {});
+  const garbage = await serveTcp((socket) => socket.write(Buffer.from("HTTP/1.1 200 OK\r\n\r\n")));
+  const refusal = await serveTcp((socket) => socket.destroy());
   const never = () => new Promise<never>(() => {});
   const broken = await listen(
     createServer((_, response) => {
@@ -111,7 +97,7 @@ test("an honest validator is reported at once, whatever nine others do", async (
   );
   open.push(broken);
   const enormous = Buffer.alloc(12 << 20, 1);
-  const reporters = watch({
+  const collector = watch({
     honest: await serve(good),
     silence: silence.url,
     garbage: garbage.url,
@@ -126,7 +112,7 @@ test("an honest validator is reported at once, whatever nine others do", async (
         yield { role: "validator", heard: Array.from({ length: 1 << 20 }, (_, i) => `seat-${i}`) };
       },
     }),
-    tale: await serve({
+    forged: await serve({
       ...good,
       getChainReport: async (request, context) => ({
         ...(await good.getChainReport!(request, context)),
@@ -134,7 +120,7 @@ test("an honest validator is reported at once, whatever nine others do", async (
       }),
     }),
   });
-  const report = await reporters.until(() => isProven(reporters.report("honest")));
+  const report = await collector.until(() => isProven(collector.report("honest")));
   expect(report).toMatchObject({
     identity: "honest",
     podUid: "uid honest",
@@ -146,20 +132,20 @@ test("an honest validator is reported at once, whatever nine others do", async (
     sets: { value: { current: { epoch: 2 } } },
   });
   for (const identity of ["silence", "garbage", "refusal", "broken", "nothing", "wide"])
-    expect(isProven(reporters.report(identity))).toBeUndefined();
+    expect(isProven(collector.report(identity))).toBeUndefined();
   // The statement is reported, but nothing in it is proven.
-  await reporters.until(() => reporters.report("tale")?.sets.kind === "unverified" || undefined);
-  expect(reporters.report("tale")).toMatchObject({ keys: { kind: "verified" }, height: { kind: "unverified" } });
-  expect(reporters.lastError("tale")).toBe("too many handovers");
-  expect(reporters.report("hanging")).toMatchObject({ sets: { kind: "absent" } });
+  await collector.until(() => collector.report("forged")?.sets.kind === "unverified" || undefined);
+  expect(collector.report("forged")).toMatchObject({ keys: { kind: "verified" }, height: { kind: "unverified" } });
+  expect(collector.lastError("forged")).toBe("too many handovers");
+  expect(collector.report("hanging")).toMatchObject({ sets: { kind: "absent" } });
 });
 
 test("keys are unverified without a signed challenge, because a proof of possession can be copied", async () => {
-  const stranger = honestBehaviour(chain, 0);
-  const signature = (length: number) => ({ ...stranger, getIdentity: identityWith(stranger, length) });
-  const reporters = watch({ copied: await serve(signature(64)), unsigned: await serve(signature(0)) });
+  const good = honestBehaviour(chain, 0);
+  const signature = (length: number) => ({ ...good, getIdentity: identityWith(good, length) });
+  const collector = watch({ copied: await serve(signature(64)), unsigned: await serve(signature(0)) });
   for (const identity of ["copied", "unsigned"]) {
-    const keys = await reporters.until(() => reporters.report(identity)?.keys);
+    const keys = await collector.until(() => collector.report(identity)?.keys);
     expect(keys).toMatchObject({ kind: "unverified", value: { blsKey: expect.stringMatching(/^[0-9a-f]{96}$/) } });
   }
 });
@@ -180,7 +166,7 @@ test("oversized status fields are truncated", async () => {
     stateRoot: new Uint8Array(4_096),
     heard: ["seat-1", "seat-1", "../../etc", "x".repeat(64), ""],
   };
-  const reporters = watch({
+  const collector = watch({
     odd: await serve({
       ...honestBehaviour(chain, 0),
       async *watchStatus(_, { signal }) {
@@ -189,7 +175,7 @@ test("oversized status fields are truncated", async () => {
       },
     }),
   });
-  const report = await reporters.until(() => reporters.report("odd"));
+  const report = await collector.until(() => collector.report("odd"));
   expect(report).toMatchObject({ role: "unknown", epoch: -1, heard: ["seat-1"] });
   expect(JSON.stringify(report).length).toBeLessThan(2_000);
 });
@@ -211,33 +197,33 @@ test("a status flood is throttled, and a Byzantine validator is polled with grow
       return { ...answer, finalization: new Uint8Array(200) };
     },
   };
-  const reporters = watch(
+  const collector = watch(
     { flood: await serve(flood), honest: await serve(honestBehaviour(chain, 1)) },
     { roundEveryMs: 20 },
   );
-  await reporters.until(() => isProven(reporters.report("honest")));
-  await reporters.until(() => (reporters.changes.filter((each) => each === "flood").length > 20 ? true : undefined));
+  await collector.until(() => isProven(collector.report("honest")));
+  await collector.until(() => (collector.changes.filter((each) => each === "flood").length > 20 ? true : undefined));
   // Only as much was sent as the connection buffers and what was read; a status has about 4 KiB.
   expect(sent).toBeLessThan(2_000);
   expect(asked).toBe(1);
-  expect(reporters.report("flood")).toMatchObject({ sets: { kind: "unverified" } });
+  expect(collector.report("flood")).toMatchObject({ sets: { kind: "unverified" } });
 });
 
 test("a disconnected validator's report expires, and its identity is checked again on reconnect", async () => {
   const good = honestBehaviour(chain, 0);
   const first = await serveBehaviour(good);
-  const reporters = watch({ one: first.url });
-  await reporters.until(() => isProven(reporters.report("one")));
+  const collector = watch({ one: first.url });
+  await collector.until(() => isProven(collector.report("one")));
   await first.close();
-  await reporters.until(() => (reporters.report("one") === undefined ? true : undefined));
-  expect(reporters.lastError("one")).not.toBe("");
+  await collector.until(() => (collector.report("one") === undefined ? true : undefined));
+  expect(collector.lastError("one")).not.toBe("");
   // A restarted pod may have another port, and has another uid.
   const again = await serve(honestBehaviour(chain, 1));
-  reporters.setTargets([{ identity: "one", podUid: "another", url: again }]);
-  const report = await reporters.until(() => isProven(reporters.report("one")));
+  collector.setTargets([{ identity: "one", podUid: "another", url: again }]);
+  const report = await collector.until(() => isProven(collector.report("one")));
   expect(report.podUid).toBe("another");
-  reporters.setTargets([]);
-  expect(reporters.reports()).toEqual([]);
+  collector.setTargets([]);
+  expect(collector.reports()).toEqual([]);
 });
 
 test("verified keys are kept when the first status arrives much later", async () => {
@@ -255,18 +241,18 @@ test("verified keys are kept when the first status arrives much later", async ()
       }
     },
   };
-  const reporters = watch({ one: await serve(slow) });
-  await reporters.until(() => reporters.report("one"));
+  const collector = watch({ one: await serve(slow) });
+  await collector.until(() => collector.report("one"));
   // The former statement expires after a while; meanwhile the validator has proven its keys again.
-  await reporters.until(() => (reporters.report("one") === undefined ? true : undefined));
+  await collector.until(() => (collector.report("one") === undefined ? true : undefined));
   forgotten.resolve();
-  const report = await reporters.until(() => reporters.report("one"));
+  const report = await collector.until(() => collector.report("one"));
   expect(report.keys.kind).toBe("verified");
   expect(streams).toBe(2);
 });
 
 test("governance is submitted through a learner when no validator responds", async () => {
-  const taken: string[] = [];
+  const submittedTo: string[] = [];
   const answering = (role: string): Promise<string> =>
     serve({
       ...honestBehaviour(chain, 0),
@@ -275,15 +261,15 @@ test("governance is submitted through a learner when no validator responds", asy
         await waitForAbort(signal);
       },
       submitGovernance() {
-        taken.push(role);
+        submittedTo.push(role);
         return {};
       },
     });
   const learner = await answering("learner");
-  const reporters = watch({ learner, validator: await answering("validator") });
-  await reporters.until(() => reporters.report("learner") && reporters.report("validator"));
-  expect(await reporters.submitGovernance(new Uint8Array(1))).toEqual({ kind: "done" });
-  reporters.setTargets([{ identity: "learner", podUid: "uid learner", url: learner }]);
-  expect(await reporters.submitGovernance(new Uint8Array(1))).toEqual({ kind: "done" });
-  expect(taken).toEqual(["validator", "learner"]);
+  const collector = watch({ learner, validator: await answering("validator") });
+  await collector.until(() => collector.report("learner") && collector.report("validator"));
+  expect(await collector.submitGovernance(new Uint8Array(1))).toEqual({ kind: "done" });
+  collector.setTargets([{ identity: "learner", podUid: "uid learner", url: learner }]);
+  expect(await collector.submitGovernance(new Uint8Array(1))).toEqual({ kind: "done" });
+  expect(submittedTo).toEqual(["validator", "learner"]);
 });

@@ -25,16 +25,15 @@ export function certifiedSets(
   return sets;
 }
 
+interface CachedSets {
+  readonly coverage: CoverageState;
+  readonly protocol: Governance["protocol"] | undefined;
+  readonly operatorKey: string;
+  readonly sets: CertifiedSets;
+}
+
 /** Caches the result, because a set is proven once per epoch but read with every report. */
-const cache = new WeakMap<
-  TrustedSet,
-  {
-    readonly coverage: CoverageState;
-    readonly protocol: Governance["protocol"] | undefined;
-    readonly operatorKey: string;
-    readonly sets: CertifiedSets;
-  }
->();
+const cache = new WeakMap<TrustedSet, CachedSets>();
 
 function buildSets(
   { set }: TrustedSet,

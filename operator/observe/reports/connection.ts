@@ -175,18 +175,8 @@ interface Link {
 function openLink({ url, servername }: ReportTarget, { clock, credentials }: ConnectionOptions): Link {
   const tls = { ...credentials?.(), ...(servername === undefined ? {} : { servername }) };
   const session = openSession(url, tls, clock);
+  const transportOptions = { httpVersion: "2" as const, baseUrl: url, sessionManager: session, acceptCompression: [] };
   const client = (readMaxBytes: number) =>
-    createClient(
-      AdminService,
-      withReadDeadline(
-        createConnectTransport({
-          httpVersion: "2",
-          baseUrl: url,
-          sessionManager: session,
-          readMaxBytes,
-          acceptCompression: [],
-        }),
-      ),
-    );
+    createClient(AdminService, withReadDeadline(createConnectTransport({ ...transportOptions, readMaxBytes })));
   return { small: client(maxStatusBytes), large: client(maxReportBytes), end: session.end };
 }

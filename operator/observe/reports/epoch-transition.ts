@@ -47,7 +47,7 @@ export function createEpochTransition({ clock, pods, provenEpoch, reportsNow, on
    * Whether the transition need not wait for the pod: it is not a member, cannot be asked now, or has proven that it is
    * in the new epoch.
    */
-  const hasTurned = ({ expiry, state: { status, examined } }: Pod) =>
+  const hasTransitioned = ({ expiry, state: { status, examined } }: Pod) =>
     status?.role !== "validator" ||
     expiry !== undefined ||
     (status.epoch === transition?.epoch && examined.kind === "proven" && examined.header.epoch === transition.epoch);
@@ -73,9 +73,9 @@ export function createEpochTransition({ clock, pods, provenEpoch, reportsNow, on
       });
       transition = { epoch, before, cancel: end };
     },
-    hasTurned,
+    hasTransitioned,
     reports(): readonly Report[] {
-      if (transition && ![...pods.values()].every(hasTurned)) return transition.before;
+      if (transition && ![...pods.values()].every(hasTransitioned)) return transition.before;
       cancel();
       return reportsNow();
     },

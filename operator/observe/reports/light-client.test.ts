@@ -50,9 +50,7 @@ describe("what a report proves", () => {
 
   test("is followed as far as it leads, and from there the next time", () => {
     const known = fresh();
-    const part = changed((copy) => {
-      copy.handovers = early.handovers;
-    });
+    const part = { ...answer, handovers: early.handovers };
     expect(known.verifyReport(part, [])).toEqual({ kind: "nothing" });
     expect(known.newest.config.epoch).toBe(1);
     expect(known.verifyReport(answer, [])).toMatchObject({ kind: "proven" });
@@ -70,9 +68,7 @@ describe("what a report proves", () => {
       kind: "refused",
       reason: "its header is of another chain",
     });
-    const lost = changed((copy) => {
-      copy.handovers = [];
-    });
+    const lost = { ...answer, handovers: [] };
     expect(fresh().verifyReport(lost, [])).toEqual({ kind: "nothing" });
     expect(fresh().verifyReport(create(GetChainReportResponseSchema), [])).toEqual({ kind: "nothing" });
   });

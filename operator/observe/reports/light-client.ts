@@ -3,6 +3,7 @@
  * genesis. Data from any validator is accepted only with a proof, so its source does not matter.
  */
 
+import { tryParseJson } from "../../kube/objects.ts";
 import { createCache } from "../../../lib/cache.ts";
 import { blockHash } from "../../../protocol/codec/block.ts";
 import type { CoverageState, Digest, EpochConfig, Header } from "../../../protocol/consensus/types.ts";
@@ -76,7 +77,7 @@ const maxHandovers = 64;
 
 /** Starts from the genesis document, which is trusted. */
 export function openLightClient(document: string): OpenLightClientResult {
-  const parsed = parseGenesis(parseJson(document));
+  const parsed = parseGenesis(tryParseJson(document));
   if (parsed.kind === "refused") return { kind: "invalid", reason: parsed.reasons.slice(0, 8).join("; ") };
   const impostor = parsed.genesis.members.find((member) => !verifyPossession(...keysOf(member)));
   if (impostor) return { kind: "invalid", reason: `${impostor.id} does not prove that it holds its key` };
@@ -181,15 +182,6 @@ export function openLightClient(document: string): OpenLightClientResult {
       checked: () => checked,
     },
   };
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    // The schema refuses undefined.
-    return undefined;
-  }
 }
 
 type Keys = { readonly blsKey: string; readonly peerKey: string; readonly proofOfPossession: string };

@@ -4,7 +4,7 @@ import type { ClaimedStatus } from "./claimed-status.ts";
 import type { ReportVerification } from "./light-client.ts";
 import { afterReport, backoffUntil, dueAt, initialPollState, type PollState } from "./poll-schedule.ts";
 
-const words = (height: number, epoch = 0): ClaimedStatus => {
+const statusAt = (height: number, epoch = 0): ClaimedStatus => {
   return { role: "validator", voting: true, epoch, view: height, height, root: "", heard: [], protocolVersions: [] };
 };
 const proven = (height: number, epoch = 0): ReportVerification => {
@@ -15,36 +15,36 @@ const resting = { learning: false, awaited: false, followings: 0 };
 
 /** Poll state after chain reports at these times, with these results. */
 function afterPolls(
-  ...answers: readonly (readonly [at: number, words: ClaimedStatus, examined: ReportVerification | undefined])[]
+  ...answers: readonly (readonly [at: number, status: ClaimedStatus, examined: ReportVerification | undefined])[]
 ): PollState {
-  let interest: PollState = initialPollState;
+  let state: PollState = initialPollState;
   for (const [polledAt, claimed, examined] of answers)
-    interest = afterReport({ ...interest, polledAt }, claimed, examined, 0);
-  return interest;
+    state = afterReport({ ...state, polledAt }, claimed, examined, 0);
+  return state;
 }
 
 describe("a pod is asked for a chain report", () => {
-  const known = afterPolls([1_000, words(100), proven(100)]);
+  const known = afterPolls([1_000, statusAt(100), proven(100)]);
   const cases = [
-    { name: "at once when it never was", interest: initialPollState, claimed: words(1), due: Number.NEGATIVE_INFINITY },
-    { name: "never before its first block", interest: initialPollState, claimed: words(0), due: undefined },
-    { name: "not while it stands still", interest: known, claimed: words(100), due: undefined },
-    { name: "after a minute when it only moved", interest: known, claimed: words(101), due: 61_000 },
-    { name: "at once after many blocks", interest: known, claimed: words(356), due: 1_000 },
-    { name: "at once in another epoch", interest: known, claimed: words(101, 1), due: 1_000 },
+    { name: "at once when it never was", state: initialPollState, claimed: statusAt(1), due: Number.NEGATIVE_INFINITY },
+    { name: "never before its first block", state: initialPollState, claimed: statusAt(0), due: undefined },
+    { name: "not while it stands still", state: known, claimed: statusAt(100), due: undefined },
+    { name: "after a minute when it only moved", state: known, claimed: statusAt(101), due: 61_000 },
+    { name: "at once after many blocks", state: known, claimed: statusAt(356), due: 1_000 },
+    { name: "at once in another epoch", state: known, claimed: statusAt(101, 1), due: 1_000 },
   ];
-  test.each(cases)("$name", ({ interest, claimed, due }) => expect(dueAt(interest, claimed, resting)).toBe(due));
+  test.each(cases)("$name", ({ state, claimed, due }) => expect(dueAt(state, claimed, resting)).toBe(due));
 
   test("sooner while a learner catches up, an outcome is awaited, or other transactions are followed", () => {
-    expect(dueAt(known, words(116), { ...resting, learning: true })).toBe(1_000);
-    expect(dueAt(known, words(115), { ...resting, learning: true })).toBe(61_000);
-    expect(dueAt(known, words(101), { ...resting, awaited: true })).toBe(1_000);
-    expect(dueAt(known, words(100), { ...resting, awaited: true })).toBeUndefined();
-    expect(dueAt(known, words(100), { ...resting, followings: 1 })).toBe(1_000);
+    expect(dueAt(known, statusAt(116), { ...resting, learning: true })).toBe(1_000);
+    expect(dueAt(known, statusAt(115), { ...resting, learning: true })).toBe(61_000);
+    expect(dueAt(known, statusAt(101), { ...resting, awaited: true })).toBe(1_000);
+    expect(dueAt(known, statusAt(100), { ...resting, awaited: true })).toBeUndefined();
+    expect(dueAt(known, statusAt(100), { ...resting, followings: 1 })).toBe(1_000);
   });
 
   test("again until it shows the mismatch it says it has", () => {
-    const diverged = { ...words(101), role: "quarantined" } as const;
+    const diverged = { ...statusAt(101), role: "quarantined" } as const;
     expect(dueAt(known, diverged, resting)).toBe(1_000);
     const without = afterPolls([1_000, diverged, proven(101)]);
     expect(dueAt(without, diverged, resting)).toBe(1_000);
@@ -55,19 +55,19 @@ describe("a pod is asked for a chain report", () => {
   });
 
   test("again at once between epochs, and with growing backoff while its status is unconfirmed", () => {
-    const between = afterPolls([1_000, words(100, 1), proven(99)]);
+    const between = afterPolls([1_000, statusAt(100, 1), proven(99)]);
     expect(backoffUntil(between)).toBe(1_000);
-    const long = afterPolls([1_000, words(100, 1), proven(99)], [41_000, words(100, 1), proven(99)]);
+    const long = afterPolls([1_000, statusAt(100, 1), proven(99)], [41_000, statusAt(100, 1), proven(99)]);
     expect(backoffUntil(long)).toBe(51_000);
-    expect(dueAt(long, words(100, 1), resting)).toBe(51_000);
+    expect(dueAt(long, statusAt(100, 1), resting)).toBe(51_000);
   });
 
   test("rarely after an invalid report, and a valid one halves the penalty", () => {
-    const once = afterPolls([0, words(5), refused]);
+    const once = afterPolls([0, statusAt(5), refused]);
     expect(backoffUntil(once)).toBe(10_000);
-    const thrice = afterPolls([0, words(5), refused], [10_000, words(5), refused], [30_000, words(5), refused]);
+    const thrice = afterPolls([0, statusAt(5), refused], [10_000, statusAt(5), refused], [30_000, statusAt(5), refused]);
     expect(backoffUntil(thrice)).toBe(70_000);
-    const forgiven = afterReport({ ...thrice, polledAt: 70_000 }, words(5), proven(5), 0);
+    const forgiven = afterReport({ ...thrice, polledAt: 70_000 }, statusAt(5), proven(5), 0);
     expect(backoffUntil(forgiven)).toBe(80_000);
   });
 });
@@ -84,18 +84,18 @@ test("any pod costs at most one report every three seconds, and a Byzantine one 
   const hour = 3_600_000;
   const roundMs = 3_000;
   fc.assert(
-    fc.property(fc.infiniteStream(answer), fc.infiniteStream(claimed), fc.boolean(), (answers, words_, lies) => {
-      let interest = initialPollState;
+    fc.property(fc.infiniteStream(answer), fc.infiniteStream(claimed), fc.boolean(), (answers, claims, byzantine) => {
+      let state = initialPollState;
       let count = 0;
       for (let now = 0; now < hour; now += roundMs) {
-        const { height, epoch } = words_.next().value;
-        const due = dueAt(interest, words(height, epoch), { learning: true, awaited: true, followings: count });
+        const { height, epoch } = claims.next().value;
+        const due = dueAt(state, statusAt(height, epoch), { learning: true, awaited: true, followings: count });
         if (due === undefined || due > now) continue;
-        const examined = lies ? refused : answers.next().value;
-        interest = afterReport({ ...interest, polledAt: now }, words(height, epoch), examined, count);
+        const examined = byzantine ? refused : answers.next().value;
+        state = afterReport({ ...state, polledAt: now }, statusAt(height, epoch), examined, count);
         count += 1;
       }
-      expect(count).toBeLessThanOrEqual(lies ? 18 : hour / roundMs);
+      expect(count).toBeLessThanOrEqual(byzantine ? 18 : hour / roundMs);
     }),
     { numRuns: 30 },
   );

@@ -28,7 +28,7 @@ export interface PollerOptions {
   readonly roundEveryMs: number;
   readonly pods: ReadonlyMap<string, Pod>;
   readonly lightClient: () => LightClient | undefined;
-  readonly turn: EpochTransition;
+  readonly transition: EpochTransition;
   /** Called when a pod's report may have changed. */
   readonly onReport: (pod: Pod) => void;
   /** Called when a pod has shown a change of governance. */
@@ -36,7 +36,7 @@ export interface PollerOptions {
 }
 
 export function createPoller(options: PollerOptions) {
-  const { clock, roundEveryMs, pods, lightClient, turn } = options;
+  const { clock, roundEveryMs, pods, lightClient, transition } = options;
   let followed: readonly TrackedTransaction[] = [];
   /** Number of changes to the followed transactions. */
   let followings = 0;
@@ -51,12 +51,9 @@ export function createPoller(options: PollerOptions) {
     if (closed || !known) return;
     const resolved = new Set(known.outcomes().map(({ id }) => id));
     const awaited = followed.some(({ id }) => !resolved.has(id));
-    const learning = [...pods.values()].some(({ state }) => state.status?.role === "learner");
-    const due = [...pods.values()].flatMap(({ polling, pollState, state: { status } }) =>
-      polling || !status ? [] : (dueAt(pollState, status, { learning, awaited, followings }) ?? []),
-    );
+    const due = listDueTimes([...pods.values()], awaited, followings);
     // Rounds are more frequent while an epoch changes, because the planner sees no changes until it is over.
-    const intervalMs = turn.isUnderWay ? roundEveryMs / 4 : roundEveryMs;
+    const intervalMs = transition.isUnderWay ? roundEveryMs / 4 : roundEveryMs;
     const at = Math.max(Math.min(...due), lastRound + intervalMs);
     if (due.length === 0 || (planned && planned.at <= at)) return;
     planned?.cancel();
@@ -71,12 +68,9 @@ export function createPoller(options: PollerOptions) {
   async function round(): Promise<void> {
     lastRound = clock.monotonic();
     // All pods are polled together for comparable heights, except those backing off after invalid reports.
-    const eligible = [...pods.values()].filter((pod) => {
-      const { state, polling, pollState } = pod;
-      return (
-        state.status && !polling && backoffUntil(pollState) <= lastRound && !(turn.isUnderWay && turn.hasTurned(pod))
-      );
-    });
+    const eligible = [...pods.values()]
+      .filter(({ state, polling, pollState }) => state.status && !polling && backoffUntil(pollState) <= lastRound)
+      .filter((pod) => !(transition.isUnderWay && transition.hasTransitioned(pod)));
     await Promise.all(eligible.map(pollPod));
     plan();
   }
@@ -95,9 +89,8 @@ export function createPoller(options: PollerOptions) {
       result = known.verifyReport(await pod.connection.chainReport(known.newest.config.epoch, hashes), wanted);
     } catch (error) {
       pod.lastError = `it gave no chain report: ${sanitizeText(error instanceof Error ? error.message : String(error))}`;
-    } finally {
-      pod.polling = false;
     }
+    pod.polling = false;
     if (known.governance()?.governance !== governed) options.onGovernance(pod);
     if (pods.get(pod.state.target.identity) !== pod || !pod.state.status) return;
     pod.pollState = afterReport(pod.pollState, status, result, then);
@@ -106,9 +99,7 @@ export function createPoller(options: PollerOptions) {
 
   return {
     follow(transactions: readonly TrackedTransaction[]) {
-      const same = (a: TrackedTransaction, b: TrackedTransaction | undefined) =>
-        a.id === b?.id && Buffer.compare(a.hash, b.hash) === 0;
-      if (transactions.length === followed.length && transactions.every((each, i) => same(each, followed[i]))) return;
+      if (transactions.length === followed.length && transactions.every((each, i) => isSame(each, followed[i]))) return;
       followed = transactions;
       followings += 1;
       plan();
@@ -122,6 +113,14 @@ export function createPoller(options: PollerOptions) {
   };
 }
 
+/** Returns the times at which idle pods are due for a report, monotonic ms. */
+function listDueTimes(pods: readonly Pod[], awaited: boolean, followings: number): number[] {
+  const learning = pods.some(({ state }) => state.status?.role === "learner");
+  return pods.flatMap(({ polling, pollState, state: { status } }) =>
+    polling || !status ? [] : (dueAt(pollState, status, { learning, awaited, followings }) ?? []),
+  );
+}
+
 /** Stores a report. Returns false when it proves nothing new; what the pod has proven before stays valid. */
 function storeReport(pod: Pod, result: ReportVerification): boolean {
   if (result.kind === "nothing" && pod.state.examined.kind === "proven") return false;
@@ -131,3 +130,5 @@ function storeReport(pod: Pod, result: ReportVerification): boolean {
   pod.state = { ...pod.state, examined };
   return true;
 }
+
+const isSame = (a: TrackedTransaction, b?: TrackedTransaction) => a.id === b?.id && Buffer.compare(a.hash, b.hash) === 0;

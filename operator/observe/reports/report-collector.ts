@@ -85,7 +85,7 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
   let closed = false;
   const reportsNow = () => [...pods.values()].flatMap(({ state }) => reportOf(state, lightClient, operatorKey) ?? []);
 
-  const turn = createEpochTransition({
+  const transition = createEpochTransition({
     clock,
     pods,
     provenEpoch: () => lightClient?.newest.config.epoch ?? 0,
@@ -95,12 +95,12 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
       if (!closed && identity !== undefined) options.onChange(identity);
     },
   });
-  const rounds = createPoller({
+  const poller = createPoller({
     clock,
     roundEveryMs,
     pods,
     lightClient: () => lightClient,
-    turn,
+    transition,
     onReport: notifyIfChanged,
     onGovernance: notify,
   });
@@ -130,10 +130,10 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
       onStatus(status) {
         pod.expiry?.cancel();
         pod.expiry = undefined;
-        if (status.role === "validator") turn.onEpochClaimed(status.epoch);
+        if (status.role === "validator") transition.onEpochClaimed(status.epoch);
         pod.state = { ...pod.state, keys: proven, status, receivedAt: clock.wall() };
         notifyIfChanged(pod);
-        rounds.plan();
+        poller.plan();
       },
       onDisconnected(reason) {
         pod.lastError = reason;
@@ -182,25 +182,25 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
       document = text;
       ({ lightClient } = opened);
       for (const pod of pods.values()) pod.pollState = initialPollState;
-      rounds.plan();
+      poller.plan();
       return "";
     },
     report: (identity) => {
       const pod = pods.get(identity);
       return pod && reportOf(pod.state, lightClient, operatorKey);
     },
-    follow: rounds.follow,
-    reports: turn.reports,
+    follow: poller.follow,
+    reports: transition.reports,
     lastError: (identity) => pods.get(identity)?.lastError ?? "it has no pod",
     lightClient: () => lightClient,
-    refresh: rounds.round,
+    refresh: poller.round,
     provideGenesis: (identity, genesis) => provide(identity, pods.get(identity), genesis),
     submitGovernance: (transaction) => callAll(pods.values(), (each) => each.submitGovernance(transaction)),
     noteOrder: (order) => callAll(pods.values(), (each) => each.noteOrder(order)),
     async close() {
       closed = true;
-      rounds.close();
-      turn.cancel();
+      poller.close();
+      transition.cancel();
       for (const [identity, pod] of [...pods]) disconnect(identity, pod);
       await Promise.all(closings);
     },

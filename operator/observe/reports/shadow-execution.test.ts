@@ -11,15 +11,15 @@ const other = "cd".repeat(32);
 const header = { rootHeight: height(20), root: digest(root) } as Header;
 const bytes = (hex: string) => Buffer.from(hex, "hex");
 
-interface Said {
+interface ClaimedShadow {
   readonly height: bigint;
   readonly root: Uint8Array;
   readonly blocks?: bigint;
   readonly mismatch?: { readonly height: bigint; readonly expected: Uint8Array; readonly computed: Uint8Array };
 }
-const read = (said: Said | undefined) =>
+const read = (claim: ClaimedShadow | undefined) =>
   readShadow(
-    create(GetChainReportResponseSchema, said ? { shadow: { payments: 70n, blocks: 9n, ...said } } : {}),
+    create(GetChainReportResponseSchema, claim ? { shadow: { payments: 70n, blocks: 9n, ...claim } } : {}),
     header,
   );
 const mismatch = { height: 20n, expected: bytes(root), computed: bytes(other) };

@@ -7,7 +7,7 @@ import {
   startTestServer,
   type TestServer,
 } from "../../../validator/rpc/testing/servers.ts";
-import { createReportCollector, type ReportCollector } from "./report-collector.ts";
+import { createReportCollector } from "./report-collector.ts";
 
 const open: { close: () => Promise<void> }[] = [];
 afterEach(async () => {
@@ -29,25 +29,20 @@ async function servePod(authority: Authority, name?: string): Promise<TestServer
 }
 
 /** Asks one pod over TLS; resolves at the first change, or when the connection has failed. */
-async function queryPod(
-  server: TestServer,
-  ca: string,
-  own: Partial<Issued>,
-  servername?: string,
-): Promise<ReportCollector> {
+async function queryPod(server: TestServer, ca: string, own: Partial<Issued>, servername?: string) {
   const { promise, resolve } = Promise.withResolvers<void>();
-  const reporters = createReportCollector({
+  const collector = createReportCollector({
     operatorKey: "00",
     onChange: () => resolve(),
     credentials: () => ({ ca, ...own }),
     statusEveryMs: 50,
   });
-  open.push(reporters);
+  open.push(collector);
   const target = { identity: "one", podUid: "uid", url: `https://127.0.0.1:${server.rpc.port}` };
-  reporters.setTargets([servername === undefined ? target : { ...target, servername }]);
-  const refused = expect.poll(() => reporters.lastError("one")).not.toBe("it has not answered yet");
+  collector.setTargets([servername === undefined ? target : { ...target, servername }]);
+  const refused = expect.poll(() => collector.lastError("one")).not.toBe("it has not answered yet");
   await Promise.race([promise, refused]);
-  return reporters;
+  return collector;
 }
 
 test("malformed credentials affect only one swarm, until they are fixed", async () => {
@@ -56,17 +51,17 @@ test("malformed credentials affect only one swarm, until they are fixed", async 
   const server = await servePod(authority);
   let own: Issued = { cert: "x", key: operator.key };
   const credentials = () => ({ ca: authority.cert, ...own });
-  const reporters = createReportCollector({ operatorKey: "00", onChange: () => {}, credentials, retryMs: 50 });
-  open.push(reporters);
-  reporters.setTargets([{ identity: "one", podUid: "uid", url: `https://127.0.0.1:${server.rpc.port}` }]);
-  await expect.poll(() => reporters.lastError("one")).toContain("no start line");
+  const collector = createReportCollector({ operatorKey: "00", onChange: () => {}, credentials, retryMs: 50 });
+  open.push(collector);
+  collector.setTargets([{ identity: "one", podUid: "uid", url: `https://127.0.0.1:${server.rpc.port}` }]);
+  await expect.poll(() => collector.lastError("one")).toContain("no start line");
   own = operator;
-  await expect.poll(() => reporters.lastError("one")).not.toContain("no start line");
-  await expect.poll(() => reporters.report("one")).toBeDefined();
+  await expect.poll(() => collector.lastError("one")).not.toContain("no start line");
+  await expect.poll(() => collector.report("one")).toBeDefined();
 });
 
 test("a pod is asked over mutual TLS, under the name in its certificate", async () => {
-  const [authority, stranger] = await Promise.all([makeAuthority("CN=authority"), makeAuthority("CN=stranger")]);
+  const [authority, untrusted] = await Promise.all([makeAuthority("CN=authority"), makeAuthority("CN=untrusted")]);
   const operator = await issueCertificate(authority, "CN=operator");
   const server = await servePod(authority, dns);
 
@@ -77,7 +72,7 @@ test("a pod is asked over mutual TLS, under the name in its certificate", async 
     await queryPod(server, authority.cert, operator),
     await queryPod(server, authority.cert, operator, "another.pod"),
     await queryPod(server, authority.cert, {}, dns),
-    await queryPod(server, stranger.cert, operator, dns),
+    await queryPod(server, untrusted.cert, operator, dns),
   ]) {
     expect(bad.report("one")).toBeUndefined();
     expect(bad.lastError("one")).not.toBe("");

@@ -8,7 +8,7 @@ import { evaluateAnalysis, type Tally, withWindow } from "../../analysis/verdict
 import type { Analysis, Metric } from "../../analysis/window.ts";
 import { status } from "../../api/status.ts";
 import type { Sample } from "./exposition.ts";
-import { type Reading, readingOf, scrapedMetrics } from "./metrics-reading.ts";
+import { readingOf, scrapedMetrics } from "./metrics-reading.ts";
 import { windowBetween } from "./windows.ts";
 
 const metrics: readonly Metric[] = ["FinalityLatency", "ViewTimeouts", "MissedVotes", "ExecutionLag", "Rejections"];
@@ -16,9 +16,7 @@ const analysis = metrics.map((metric): Analysis => ({ metric, maxIncreasePercent
 const seats = ["ann", "bob", "cyd"];
 
 const value = fc.oneof(fc.double(), fc.nat(), fc.constantFrom(0, 1, 1e11, 2 ** 53, 1e300, -1, 0.5, Number.NaN));
-const word = fc.oneof(
-  fc.constantFrom(...seats, "voted", "nullified", "missed", "accepted", "refused", "final", "executed"),
-);
+const word = fc.constantFrom(...seats, "voted", "nullified", "missed", "accepted", "refused", "final", "executed");
 const sample: fc.Arbitrary<Sample> = fc.record({
   name: fc.constantFrom(...scrapedMetrics),
   labels: fc.record({
@@ -44,10 +42,7 @@ test("tallies stay numbers that a status can hold", () => {
       let tallies: readonly Tally[] = [];
       const read = rounds.map((served, at) => ({
         at,
-        readings: served.flatMap((samples, i): Reading[] => {
-          const reading = readingOf(seats[i] ?? "", "uid", samples);
-          return reading ? [reading] : [];
-        }),
+        readings: served.flatMap((samples, i) => readingOf(seats[i] ?? "", "uid", samples) ?? []),
       }));
       for (const [i, after] of read.entries()) {
         const before = read[i - 1];

@@ -2,6 +2,7 @@
  * Reads samples from a Prometheus that scrapes the validators: one instant query returns the raw series of all of them,
  * which are then compared like those of their own endpoints. Series carry `namespace` and `pod`, as a PodMonitor's do.
  */
+import { tryParseJson } from "../../kube/objects.ts";
 import { z } from "zod";
 import { parseFiniteNumber, type Sample } from "./exposition.ts";
 import { readingOf, scrapedMetrics } from "./metrics-reading.ts";
@@ -31,41 +32,25 @@ export function prometheusSource(url: string, namespace: string): SampleSource {
     const body = new URLSearchParams({ query: buildQuery(namespace, targets) });
     const fetched = await fetchText(`${url.replace(/\/+$/, "")}/api/v1/query`, { method: "POST", body }, signal);
     if (fetched.kind === "failed") return { readings: [], problem: `Prometheus ${fetched.reason}.` };
-    const parsed = responseSchema.safeParse(jsonOf(fetched.text));
+    const parsed = responseSchema.safeParse(tryParseJson(fetched.text));
     if (!parsed.success) return { readings: [], problem: "Prometheus answered no vector of samples." };
     const samples = samplesByPod(parsed.data.data.result);
     const readings = targets.flatMap(
       ({ seat, podUid, identity }) => readingOf(seat, podUid, samples.get(identity) ?? []) ?? [],
     );
     const missing = targets.filter(({ seat }) => readings.every((each) => each.seat !== seat));
-    return {
-      readings,
-      problem:
-        missing.length === 0
-          ? ""
-          : `Prometheus has no samples of ${missing.map(({ identity }) => identity).join(", ")}.`,
-    };
+    const identities = missing.map(({ identity }) => identity).join(", ");
+    return { readings, problem: missing.length === 0 ? "" : `Prometheus has no samples of ${identities}.` };
   };
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 function samplesByPod(
   result: z.infer<typeof responseSchema>["data"]["result"],
 ): ReadonlyMap<string, readonly Sample[]> {
   const pods = new Map<string, Sample[]>();
-  for (const {
-    metric,
-    value: [, text],
-  } of result) {
-    const { __name__: name = "", pod = "", ...labels } = metric;
-    const value = parseFiniteNumber(text);
+  for (const series of result) {
+    const { __name__: name = "", pod = "", ...labels } = series.metric;
+    const value = parseFiniteNumber(series.value[1]);
     if (value === undefined) continue;
     const own = pods.get(pod) ?? [];
     pods.set(pod, own);

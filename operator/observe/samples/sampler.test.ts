@@ -145,13 +145,13 @@ describe("a Prometheus", () => {
 
 describe("the loop", () => {
   function sampling() {
-    let heard = Promise.withResolvers<void>();
+    let notified = Promise.withResolvers<void>();
     const sampler = createSampler(systemClock, () => {
-      heard.resolve();
-      heard = Promise.withResolvers();
+      notified.resolve();
+      notified = Promise.withResolvers();
     });
     samplers.push(sampler);
-    return { sampler, next: () => heard.promise };
+    return { sampler, next: () => notified.promise };
   }
   const measuring = (targets: readonly SampleTarget[]): SamplerConfig => ({
     every: 20,

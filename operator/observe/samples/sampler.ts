@@ -16,14 +16,14 @@ export interface SamplerConfig extends SamplingRequest {
 
 export interface Sampler {
   /** Sets what is measured from now on; undefined stops measuring and drops the windows. */
-  readonly measure: (measuring: SamplerConfig | undefined) => void;
+  readonly measure: (config: SamplerConfig | undefined) => void;
   readonly samples: () => Samples;
   /** Stops measuring; resolves when nothing is under way. */
   readonly close: () => Promise<void>;
 }
 
 interface Running {
-  readonly current: { measuring: SamplerConfig };
+  readonly current: { config: SamplerConfig };
   readonly stop: AbortController;
   readonly ended: Promise<void>;
 }
@@ -68,19 +68,19 @@ export function createSampler(clock: Clock, onWindow: () => void): Sampler {
   }
 
   return {
-    measure(measuring) {
+    measure(config) {
       const same =
-        running?.current.measuring.every === measuring?.every &&
-        running?.current.measuring.sourceName === measuring?.sourceName;
-      if (running && measuring && same) {
-        running.current.measuring = measuring;
+        running?.current.config.every === config?.every &&
+        running?.current.config.sourceName === config?.sourceName;
+      if (running && config && same) {
+        running.current.config = config;
         return;
       }
       void stop();
-      if (!measuring) return;
+      if (!config) return;
       const controller = new AbortController();
-      const current = { measuring };
-      const ended = run(() => current.measuring, controller.signal);
+      const current = { config };
+      const ended = run(() => current.config, controller.signal);
       running = { current, stop: controller, ended };
     },
     samples: () => ({ windows, problem }),

@@ -7,6 +7,7 @@ import type { RolloutStatus } from "./status.ts";
 
 type Written = NonNullable<ValidatorSwarmStatus["operatorState"]>;
 type WrittenRollout = NonNullable<Written["rollout"]>;
+type WrittenFailedRollout = NonNullable<Written["failedRollout"]>;
 type WrittenFailure = NonNullable<WrittenRollout["failure"]>;
 
 const deserializeFailure = (written: WrittenFailure): Failure => ({ ...written, at: parseTime(written.at) });
@@ -20,7 +21,7 @@ export const deserializeFailedRollout = ({
   revision,
   endedAt,
   ...failure
-}: NonNullable<Written["failedRollout"]>): FailedRollout => ({
+}: WrittenFailedRollout): FailedRollout => ({
   ...deserializeFailure(failure),
   revision,
   endedAt: parseTime(endedAt),
@@ -30,7 +31,7 @@ export const serializeFailedRollout = ({
   revision,
   endedAt,
   ...failure
-}: FailedRollout): NonNullable<Written["failedRollout"]> => ({
+}: FailedRollout): WrittenFailedRollout => ({
   ...serializeFailure(failure),
   revision,
   endedAt: formatTime(endedAt),

@@ -3,43 +3,29 @@ import { describe, expect, test } from "vitest";
 import { status as statusSchema } from "../../api/status.ts";
 import { memoryOf, toStatus } from "../api-conversion.ts";
 import type { Desired } from "../desired-state.ts";
-import { converge } from "../model-checker/converge.ts";
 import { observe } from "../model-checker/observe.ts";
 import { planFor } from "../model-checker/operator.ts";
-import { runningWorld, scenariosOf } from "../model-checker/scenarios.ts";
-import { copyWorld, editRegion, now, type Scenario, tick, type World } from "../model-checker/world.ts";
-import { createWorldCache } from "../model-checker/world-cache.ts";
+import { findScenario } from "../model-checker/scenarios.ts";
+import { copyWorld, editRegion, now, tick, type World } from "../model-checker/world.ts";
 import { type Plan, plan } from "../plan.ts";
 import type { Gateways } from "../snapshot.ts";
 import { excludedPerMillion } from "./green-health.ts";
 import type { GreenRollout } from "./rollout-state.ts";
-
-function scenarioOf(name: string): Scenario {
-  const scenario = scenariosOf(4).find((each) => each.name === name);
-  if (!scenario) throw new Error(`there is no scenario ${name}`);
-  return scenario;
-}
-
-/** Every world from the spec's change of revision until nothing is left to do. */
-function traceOf(scenario: Scenario): readonly World[] {
-  const outcome = converge({ ...runningWorld(scenario), spec: 1 }, createWorldCache(scenario), new Set());
-  if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
-  return outcome.worlds;
-}
+import { traceFrom, traceOf, withoutProcess, conditionIn } from "../testing/model.ts";
 
 const stageOf = ({ memory }: World) => memory?.rollout?.stage ?? memory?.failedRollout?.reason ?? "-";
 const stages = (worlds: readonly World[]) => worlds.map(stageOf).filter((stage, i, all) => stage !== all[i - 1]);
 const holders = ({ chain }: World) => chain?.current.members.map(({ blsKey }) => blsKey.slice(-2)) ?? [];
 const revisions = ({ regions }: World) => regions.flatMap(({ pods }) => pods.map(({ revision }) => revision));
-const healthOf = ({ status }: Plan) => status.conditions.find(({ type }) => type === "RolloutHealthy");
+const healthOf = (planned: Plan) => conditionIn(planned, "RolloutHealthy");
 const waitOf = ({ decisions }: Plan) => decisions.find(({ kind, topic }) => kind === "wait" && topic === "BlueGreen");
 const last = (worlds: readonly World[]): World => {
   const world = worlds.at(-1);
-  if (!world) throw new Error("a story has worlds");
+  if (!world) throw new Error("the trace is empty");
   return world;
 };
 
-const scenario = scenarioOf("blue-green");
+const scenario = findScenario("blue-green");
 const worlds = traceOf(scenario);
 const at = (stage: string, found = worlds) => {
   const world = found.findLast((each) => stageOf(each) === stage);
@@ -98,10 +84,7 @@ describe("a good release", () => {
   test("is retried after a drained node caused a rollback, and first waits for a green without a seat", () => {
     const identity = "s-r0-0-g2";
     const next = (stage: string, reason: "silent" | "unreported", ms: number, change: object) => {
-      const world = copyWorld(at(stage));
-      const region = editRegion(world, 0);
-      region.processes = region.processes.filter((each) => each.identity !== identity);
-      for (const pod of region.pods) if (pod.name === identity) Object.assign(pod, change);
+      const world = withoutProcess(at(stage), identity, change);
       const { memory } = world;
       if (!memory?.rollout) throw new Error("there is a rollout");
       world.memory = { ...memory, rollout: { ...memory.rollout, unhealthy: [{ identity, reason, since: now - ms }] } };
@@ -120,10 +103,9 @@ describe("a good release within its rollback window", () => {
   test("rolls back without a retired blue: a new identity takes its seat", () => {
     const world = { ...copyWorld(at("Promoted")), spec: 0 };
     for (const volume of editRegion(world, 0).volumes) if (volume.name.endsWith("-g1")) volume.verdict = "retired";
-    const outcome = converge(world, createWorldCache(scenario), new Set());
-    if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
-    expect(holders(last(outcome.worlds))).toEqual(["g3", "g1", "g1", "g1"]);
-    expect(revisions(last(outcome.worlds))).toEqual(["a", "a", "a", "a"]);
+    const end = last(traceFrom(world, scenario));
+    expect(holders(end)).toEqual(["g3", "g1", "g1", "g1"]);
+    expect(revisions(end)).toEqual(["a", "a", "a", "a"]);
   });
 
   test.each([
@@ -134,24 +116,17 @@ describe("a good release within its rollback window", () => {
     const [former, spec] = scenario.specs;
     const promoted = worlds.find((each) => stageOf(each) === "Promoted");
     if (!former || !spec || !promoted) throw new Error("it is never promoted");
-    const asking = createWorldCache({ ...scenario, specs: [former, spec, { ...spec, replaced: ["s-r0-0-g2"] }] });
-    const worldsWith = (from: World, wanted: number) => {
-      const outcome = converge({ ...copyWorld(from), spec: wanted }, asking, new Set());
-      if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
-      return outcome.worlds;
-    };
+    const replacing = { ...scenario, specs: [former, spec, { ...spec, replaced: ["s-r0-0-g2"] }] };
     const world = copyWorld(promoted);
     const region = editRegion(world, 0);
     const pod = region.pods.find((each) => each.name === "s-r0-0-g2");
     for (const node of region.nodes) if (node.name === pod?.node) node.state = state;
     // The successor runs the same release. The chain does not let its seat return to the blue.
-    const replaced = worldsWith(world, wanted);
+    const replaced = traceFrom(world, replacing, wanted);
     expect(stages(replaced)).toEqual(["Promoted", "-"]);
-    expect([holders(last(replaced)), revisions(last(replaced))]).toEqual([
-      ["g3", "g2", "g2", "g2"],
-      ["b", "b", "b", "b"],
-    ]);
-    expect(holders(last(worldsWith(at("Promoted", replaced), 0)))).toEqual(["g4", "g1", "g1", "g1"]);
+    expect(holders(last(replaced))).toEqual(["g3", "g2", "g2", "g2"]);
+    expect(revisions(last(replaced))).toEqual(["b", "b", "b", "b"]);
+    expect(holders(last(traceFrom(at("Promoted", replaced), replacing, 0)))).toEqual(["g4", "g1", "g1", "g1"]);
   });
 
   test("rolls back if a seat stays silent on a healthy node, but not if it has no node", () => {
@@ -162,10 +137,7 @@ describe("a good release within its rollback window", () => {
     if (!found || !memory || !rollout || !spec) throw new Error("it is never promoted");
     const identity = "s-r0-0-g2";
     const stageAfter = (silentMs: number, change: object) => {
-      const world = copyWorld(found);
-      const region = editRegion(world, 0);
-      region.processes = region.processes.filter((each) => each.identity !== identity);
-      for (const pod of region.pods) if (pod.name === identity) Object.assign(pod, change);
+      const world = withoutProcess(found, identity, change);
       const unhealthy = [{ identity, reason: "silent" as const, since: now - silentMs }];
       const snapshot = { ...observe(world, scenario), memory: { ...memory, rollout: { ...rollout, unhealthy } } };
       return plan(spec, snapshot, now).status.memory.rollout?.stage;
@@ -178,9 +150,7 @@ describe("a good release within its rollback window", () => {
 
 describe("the rollback of a good release", () => {
   test("is the same under an operator that has no reports yet, which records nothing", () => {
-    const outcome = converge({ ...copyWorld(at("Promoted")), spec: 0 }, createWorldCache(scenario), new Set());
-    const [world] =
-      outcome.kind === "converged" ? outcome.worlds.filter((each) => stageOf(each) === "RollingBack") : [];
+    const world = traceFrom(at("Promoted"), scenario, 0).find((each) => stageOf(each) === "RollingBack");
     const spec = scenario.specs[0];
     if (!world || !spec) throw new Error("it never goes back");
     const { memory } = plan(spec, { ...observe(world, scenario), reports: [] }, now).status;
@@ -188,8 +158,7 @@ describe("the rollback of a good release", () => {
   });
 
   test("begins with the other seats while one former identity is away", () => {
-    const outcome = converge({ ...copyWorld(at("Promoted")), spec: 0 }, createWorldCache(scenario), new Set());
-    const back = outcome.kind === "converged" && outcome.worlds.find((each) => stageOf(each) === "RollingBack");
+    const back = traceFrom(at("Promoted"), scenario, 0).find((each) => stageOf(each) === "RollingBack");
     if (!back) throw new Error("it never goes back");
     const world = copyWorld(back);
     for (const pod of editRegion(world, 0).pods) if (pod.name === "s-r0-0-g1") pod.healthy = false;
@@ -206,7 +175,7 @@ describe("a swarm that hibernates during a rollout", () => {
   // In the model's sleep more time passes than this deadline allows.
   const awake = { ...spec, rollout: { ...spec.rollout, deadline: tick } };
   const asleep = { ...awake, hibernate: true };
-  const view = createWorldCache({ ...scenario, specs: [former, awake, asleep] });
+  const specs: readonly Desired[] = [former, awake, asleep];
   const movedIn = (world: World) => holders(world).filter((key) => key === "g2").length;
   const found = (stage: string, moved: number) => {
     const world = worlds.find((each) => stageOf(each) === stage && movedIn(each) === moved);
@@ -214,11 +183,7 @@ describe("a swarm that hibernates during a rollout", () => {
     if (!world || !memory?.rollout) throw new Error(`it is never ${stage} with ${moved} seats moved`);
     return { world, memory, rollout: memory.rollout };
   };
-  const worldsWith = (from: World, wanted: Desired) => {
-    const outcome = converge({ ...copyWorld(from), spec: view.scenario.specs.indexOf(wanted) }, view, new Set());
-    if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
-    return outcome.worlds;
-  };
+  const worldsWith = (from: World, wanted: Desired) => traceFrom(from, { ...scenario, specs }, specs.indexOf(wanted));
 
   test.each([
     ["Starting", 0, ["Starting", "Shadowing", "AwaitingPromotion", "Promoting", "Promoted", "-"]],
@@ -232,11 +197,8 @@ describe("a swarm that hibernates during a rollout", () => {
 
   test("gives greens and gateways time to come back", () => {
     const { world: before, memory, rollout } = found("Promoting", 1);
-    const world = copyWorld(before);
-    const region = editRegion(world, 0);
     const identity = "s-r0-0-g2";
-    region.processes = region.processes.filter((each) => each.identity !== identity);
-    for (const pod of region.pods) if (pod.name === identity) Object.assign(pod, { state: "unscheduled", node: "" });
+    const world = withoutProcess(before, identity, { state: "unscheduled", node: "" });
     const gateways = { wanted: 2, ready: 0, revision: "b", replaced: true, message: "" };
     const next = (known: GreenRollout) => {
       const snapshot = { ...observe(world, scenario), memory: { ...memory, rollout: known }, gateways };
@@ -275,14 +237,12 @@ describe("a bad release", () => {
     ["stalls", "Shadowing", 0, "GreenStalled", "has stood still for 30 s, more than 8 blocks behind height 1000"],
     ["dies of a seat", "Promoting", 1, "GreenCrashed", "ended by itself with exit code 70"],
   ])("that %s is found while %s, with %i seats moved", (flaw, stage, moved, reason, words) => {
-    const scenario = scenarioOf(`blue-green that ${flaw}`);
+    const scenario = findScenario(`blue-green that ${flaw}`);
     const worlds = traceOf(scenario);
     expect(stages(worlds).slice(-3)).toEqual([stage, "RollingBack", reason]);
     const end = last(worlds);
-    expect([holders(end), revisions(end)]).toEqual([
-      ["g1", "g1", "g1", "g1"],
-      ["a", "a", "a", "a"],
-    ]);
+    expect(holders(end)).toEqual(["g1", "g1", "g1", "g1"]);
+    expect(revisions(end)).toEqual(["a", "a", "a", "a"]);
     expect(end.memory?.failedRollout?.moved).toBe(moved);
     expect(healthOf(planFor(end, scenario))).toMatchObject({
       status: "False",
@@ -292,7 +252,7 @@ describe("a bad release", () => {
   });
 
   test("that lags is waited for only while it makes progress", () => {
-    const scenario = scenarioOf("blue-green that stalls");
+    const scenario = findScenario("blue-green that stalls");
     const world = traceOf(scenario).find(({ memory }) =>
       memory?.rollout?.unhealthy.some(({ reason }) => reason === "behind"),
     );
@@ -309,13 +269,11 @@ describe("a bad release", () => {
   });
 
   test("that dies once it has every seat is replaced on the volumes that it has", () => {
-    const scenario = scenarioOf("blue-green that dies at last");
+    const scenario = findScenario("blue-green that dies at last");
     const worlds = traceOf(scenario);
     expect(stages(worlds).slice(-3)).toEqual(["Promoted", "Recovering", "GreenFleetCrashed"]);
-    expect([holders(last(worlds)), revisions(last(worlds))]).toEqual([
-      ["g2", "g2", "g2", "g2"],
-      ["a", "a", "a", "a"],
-    ]);
+    expect(holders(last(worlds))).toEqual(["g2", "g2", "g2", "g2"]);
+    expect(revisions(last(worlds))).toEqual(["a", "a", "a", "a"]);
     const halted = worlds.find((each) => stageOf(each) === "Recovering");
     expect(halted && healthOf(planFor(halted, scenario))?.message).toContain(
       "the chain has stopped, and no payment is lost",
@@ -324,8 +282,6 @@ describe("a bad release", () => {
 });
 
 describe("gateways", () => {
-  const scenario = scenarioOf("blue-green");
-  const worlds = traceOf(scenario);
   const spec = scenario.specs[1];
   const serving = { wanted: 2, ready: 2, revision: "a", replaced: true, message: "" };
   /** The plan for the last world of a long stage, which has waited for gateways for `late` ms. */
@@ -352,20 +308,16 @@ describe("gateways", () => {
       Promoting: { serving: "b", green: undefined },
       Promoted: { serving: "b", green: undefined },
     });
-    const back = traceOf(scenarioOf("blue-green that dies of a seat")).findLast(
+    const back = traceOf(findScenario("blue-green that dies of a seat")).findLast(
       (each) => stageOf(each) === "RollingBack",
     );
     expect(back && planFor(back, scenario).gateways).toEqual({ serving: "a", green: undefined });
   });
 
   test("follow pods that are replaced one by one once every seat votes with the new release", () => {
-    const rolling = scenarioOf("rollout");
+    const rolling = findScenario("rollout");
     const made = traceOf(rolling).map((world) => {
-      const gateways = plan(
-        rolling.specs[1] as Desired,
-        { ...observe(world, rolling), gateways: serving },
-        now,
-      ).gateways;
+      const { gateways } = plan(rolling.specs[1] as Desired, { ...observe(world, rolling), gateways: serving }, now);
       return `${new Set(revisions(world)).size === 1 ? revisions(world)[0] : "some"}: ${gateways.serving}`;
     });
     expect([...new Set(made)]).toEqual(["a: a", "some: a", "b: a", "b: b"]);
@@ -409,7 +361,7 @@ describe("gateways", () => {
 
 describe("steps that are analysed", () => {
   test("each waits for its evidence, and says so", () => {
-    const scenario = scenarioOf("blue-green in steps that are analysed");
+    const scenario = findScenario("blue-green in steps that are analysed");
     const worlds = traceOf(scenario);
     expect(holders(last(worlds))).toEqual(["g2", "g2", "g2", "g2"]);
     const steps = worlds.flatMap(({ memory }) => memory?.rollout?.step ?? []);
@@ -422,7 +374,7 @@ describe("steps that are analysed", () => {
   });
 
   test("an inconclusive one is no fault while a person has paused the rollout", () => {
-    const { measured: _, ...scenario } = scenarioOf("blue-green that is measured to be worse");
+    const { measured: _, ...scenario } = findScenario("blue-green that is measured to be worse");
     const world = traceOf(scenario).find(({ memory }) => memory?.rollout?.step);
     const spec = scenario.specs[1];
     const memory = world?.memory;
@@ -441,7 +393,7 @@ describe("steps that are analysed", () => {
     ["AnalysisFailed", "worse", "50.00 % against 0.50 %"],
     ["AnalysisInconclusive", undefined, "there are no samples of both sides yet"],
   ] as const)("%s: the first seat goes back, and no other has moved", (reason, measured, message) => {
-    const { measured: _, ...scenario } = scenarioOf("blue-green that is measured to be worse");
+    const { measured: _, ...scenario } = findScenario("blue-green that is measured to be worse");
     const worlds = traceOf(measured ? { ...scenario, measured } : scenario);
     const moved = worlds.map((each) => holders(each).filter((key) => key === "g2").length);
     expect(Math.max(...moved)).toBe(1);

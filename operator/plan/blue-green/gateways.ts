@@ -47,7 +47,7 @@ export function gatewayRevisions(facts: Facts): GatewayRevisions {
 }
 
 /** Whether every seat runs its intended revision and votes. */
-const areAllSeatsUpdated = (facts: Facts) =>
+export const areAllSeatsUpdated = (facts: Facts) =>
   facts.seats.every(({ member, holder }) => {
     if (!member) return true;
     const isCurrent = holder !== undefined && holder.pod?.revision === revisionFor(facts, holder);

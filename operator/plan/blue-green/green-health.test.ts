@@ -8,11 +8,7 @@ const ended = (exitCode: number, reason = "Error") => hasCrashed({ lastEnd: { ex
 test("a green that joins a chain by a later epoch's checkpoint ends once by design, and has not crashed", () => {
   expect(ended(exitCodes.moved.code)).toBe(false);
   expect(ended(exitCodes.stopped.code, "Completed")).toBe(false);
-  expect([exitCodes.crashed.code, exitCodes.usage.code, exitCodes.volume.code, 70].map((code) => ended(code))).toEqual([
-    true,
-    true,
-    true,
-    true,
-  ]);
+  for (const code of [exitCodes.crashed.code, exitCodes.usage.code, exitCodes.volume.code, 70])
+    expect(ended(code), `exit code ${code}`).toBe(true);
   expect(ended(137, "OOMKilled")).toBe(true);
 });

@@ -3,14 +3,7 @@ import type { Chain } from "../chain-state.ts";
 import { type Facts, type Identity, isGivenUp, type Seat } from "../derived-facts.ts";
 import { heightOf } from "../membership.ts";
 import type { LossReason, Pod, Shadow } from "../snapshot.ts";
-import {
-  type BlueGreenPair,
-  blueName,
-  type GreenRollout,
-  greenName,
-  type ShadowEvidence,
-  type UnhealthyGreen,
-} from "./rollout-state.ts";
+import { type BlueGreenPair, blueName, type GreenRollout, greenName, type ShadowEvidence, type UnhealthyGreen } from "./rollout-state.ts";
 
 /** A seat of the rollout with its two identities, as far as they exist. */
 export interface GreenSeat {
@@ -50,7 +43,7 @@ const isExcused = ({ desired }: Facts, green: Identity | undefined): boolean =>
 const stayingSeats = (facts: Facts, rollout: GreenRollout): readonly GreenSeat[] =>
   greenSeats(facts, rollout).filter(({ green }) => rollout.stage !== "Promoted" || !isExcused(facts, green));
 
-/** Why a rollout is rolled back. `again`: the release is not at fault, so it is retried. */
+/** Why a rollout is rolled back. `retryable`: the release is not at fault, so it is retried. */
 export interface Fault {
   readonly reason: string;
   readonly message: string;
@@ -185,10 +178,8 @@ function checkUnhealthyTimeout(
   const limit = reason === "unreported" || isAway ? desired.identityTimeout + restartGraceMs : timeoutsMs[reason];
   if (now - since < limit) return undefined;
   const seconds = `${limit / 1_000} s`;
-  const retryable = isExcused(
-    facts,
-    identities.find(({ name }) => name === identity),
-  );
+  const green = identities.find(({ name }) => name === identity);
+  const retryable = isExcused(facts, green);
   switch (reason) {
     case "silent":
       return fault(

@@ -1,23 +1,9 @@
 /** How a rollout handles nodes that are lost at an unlucky moment. */
 import { expect, test } from "vitest";
-import { converge } from "../model-checker/converge.ts";
 import { planFor } from "../model-checker/operator.ts";
-import { runningWorld, scenariosOf } from "../model-checker/scenarios.ts";
-import { copyWorld, editRegion, now, type Scenario, tick, type World } from "../model-checker/world.ts";
-import { createWorldCache } from "../model-checker/world-cache.ts";
-
-function scenarioOf(name: string): Scenario {
-  const scenario = scenariosOf(4).find((each) => each.name === name);
-  if (!scenario) throw new Error(`there is no scenario ${name}`);
-  return scenario;
-}
-
-/** Every world from this one, with another spec, until nothing is left to do. */
-function traceFrom(world: World, spec: number, scenario: Scenario): readonly World[] {
-  const outcome = converge({ ...copyWorld(world), spec }, createWorldCache(scenario), new Set());
-  if (outcome.kind !== "converged") throw new Error(`it ends ${outcome.kind}`);
-  return outcome.worlds;
-}
+import { findScenario } from "../model-checker/scenarios.ts";
+import { copyWorld, editRegion, now, tick, type World } from "../model-checker/world.ts";
+import { traceFrom, traceOf, withoutProcess } from "../testing/model.ts";
 
 function first(worlds: readonly World[], isWanted: (world: World) => boolean): World {
   const world = worlds.find(isWanted);
@@ -25,20 +11,16 @@ function first(worlds: readonly World[], isWanted: (world: World) => boolean): W
   return world;
 }
 
-const scenario = scenarioOf("blue-green");
+const scenario = findScenario("blue-green");
 const promoted = first(
-  traceFrom(runningWorld(scenario), 1, scenario),
+  traceOf(scenario),
   ({ memory }) => memory?.rollout?.stage === "Promoted",
 );
 
 test("in a rollback, a blue whose volume no node can mount gets the usual timeout", () => {
-  const world = copyWorld(
-    first(traceFrom(promoted, 0, scenario), ({ memory }) => memory?.rollout?.stage === "RollingBack"),
-  );
-  const region = editRegion(world, 0);
+  const back = first(traceFrom(promoted, scenario, 0), ({ memory }) => memory?.rollout?.stage === "RollingBack");
   const identity = "s-r0-0-g1";
-  region.processes = region.processes.filter((each) => each.identity !== identity);
-  for (const pod of region.pods) if (pod.name === identity) Object.assign(pod, { state: "unscheduled", node: "" });
+  const world = withoutProcess(back, identity, { state: "unscheduled", node: "" });
   const newestAfter = (ms: number) => {
     const { memory } = world;
     if (!memory) throw new Error("it is going back");
@@ -56,17 +38,17 @@ test("the successor of a lost green never runs the former release on what the ne
   const lost = region.pods.find(({ name }) => name === "s-r0-0-g2")?.node;
   for (const node of region.nodes) if (node.name === lost) node.state = "cut";
   const podsOf = ({ regions }: World) => regions.flatMap(({ pods }) => pods.filter(({ name }) => name === successor));
-  const begun = first(traceFrom(world, 1, scenario), (each) => podsOf(each).some(({ started }) => started));
+  const begun = first(traceFrom(world, scenario, 1), (each) => podsOf(each).some(({ started }) => started));
   expect(begun.memory?.rollout?.stage).toBe("Promoted");
-  const back = traceFrom(begun, 0, scenario);
+  const back = traceFrom(begun, scenario, 0);
   expect(new Set(back.flatMap(podsOf).map(({ revision }) => revision))).toEqual(new Set(["b"]));
   const holders = back.at(-1)?.chain?.current.members.map(({ blsKey }) => blsKey.slice(-2));
   expect(holders).toEqual(["g1", "g1", "g1", "g1"]);
 });
 
 test("a release is tried again once the cluster says that the green that fell silent was on a lost machine", () => {
-  const dying = scenarioOf("blue-green that dies of a seat");
-  const back = first(traceFrom(runningWorld(dying), 1, dying), ({ memory }) => memory?.failedRollout !== undefined);
+  const dying = findScenario("blue-green that dies of a seat");
+  const back = first(traceOf(dying), ({ memory }) => memory?.failedRollout !== undefined);
   const refusedFor = (reason: string, state: "up" | "dead") => {
     const world = copyWorld(back);
     const { memory } = world;

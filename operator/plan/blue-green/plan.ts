@@ -43,22 +43,14 @@ export function planBlueGreen(facts: Facts): readonly Decision[] {
 function admitGreens(facts: Facts, chain: Chain, rollout: GreenRollout): readonly Decision[] {
   const seats = greenSeats(facts, rollout);
   const keyless = seats.filter(({ green }) => !green?.keys);
-  if (keyless.length > 0)
-    return [
-      wait(
-        "BlueGreen",
-        "GreensStarting",
-        `The green fleet joins the chain once the green pods of ${keyless.map(({ pair }) => pair.seat).join(", ")} report their keys.`,
-      ),
-    ];
-  const admitted = claimAdmission(
-    facts,
-    chain,
-    seats.flatMap(({ green }) => green ?? []),
-    "BlueGreen",
-  );
+  if (keyless.length > 0) {
+    const message = `The green fleet joins the chain once the green pods of ${keyless.map(({ pair }) => pair.seat).join(", ")} report their keys.`;
+    return [wait( "BlueGreen", "GreensStarting", message)];
+  }
+  const greens = seats.flatMap(({ green }) => green ?? []);
+  const admitted = claimAdmission(facts, chain, greens, "BlueGreen");
   if (admitted) return [waitIfChainBusy(facts, chain) ?? admitted];
-  const behind = seats.flatMap(({ green }) => (green && !rollout.caughtUp.includes(green.name) ? [green] : []));
+  const behind = greens.filter(({ name }) => !rollout.caughtUp.includes(name));
   return behind.flatMap((green) => inTopic(waitForCatchUp(chain, green)));
 }
 
@@ -124,37 +116,25 @@ function promote(facts: Facts, chain: Chain, rollout: GreenRollout): readonly De
   const next = seats.find(({ moved }) => !moved);
   const moved = seats.filter((each) => each.moved);
   const silent = moved.filter(({ seat }) => chain.voting.get(seat.id) !== "yes");
-  if (silent.length > 0)
-    return [
-      wait(
-        "BlueGreen",
-        "StepObserved",
-        `${silent.map(({ green }) => green?.name).join(", ")} has taken over a seat, and must vote before the next seat moves.`,
-      ),
-    ];
+  if (silent.length > 0) {
+    const message = `${silent.map(({ green }) => green?.name).join(", ")} has taken over a seat, and must vote before the next seat moves.`;
+    return [wait( "BlueGreen", "StepObserved", message)];
+  }
   if (!next) {
     const gateways = describeGatewayWait(facts, rollout);
     return gateways === undefined ? [] : [wait("BlueGreen", "GatewaysUpdating", gateways)];
   }
-  if (isPaused(facts, rollout))
-    return [
-      wait(
-        "BlueGreen",
-        "Paused",
-        `${moved.length} of ${seats.length} seats have moved. The rollout is paused; continue it with swarm resume.`,
-      ),
-    ];
+  if (isPaused(facts, rollout)) {
+    const message = `${moved.length} of ${seats.length} seats have moved. The rollout is paused; continue it with swarm resume.`;
+    return [wait( "BlueGreen", "Paused", message)];
+  }
   const step = moved.length > 0 ? stepPassed(facts, rollout) : { passed: true, message: "" };
   if (!step.passed) return [wait("BlueGreen", "StepAnalysed", step.message)];
   const { stepPower = chain.fault } = facts.desired.rollout;
-  if (next.power > Math.min(stepPower, chain.fault))
-    return [
-      wait(
-        "BlueGreen",
-        "StepTooSmall",
-        `${next.pair.seat} holds ${next.power} power, but one step may only move ${Math.min(stepPower, chain.fault)}. Raise rollout.promotion.stepPower, at most to F = ${chain.fault}, or give its region more seats.`,
-      ),
-    ];
+  if (next.power > Math.min(stepPower, chain.fault)) {
+    const message = `${next.pair.seat} holds ${next.power} power, but one step may only move ${Math.min(stepPower, chain.fault)}. Raise rollout.promotion.stepPower, at most to F = ${chain.fault}, or give its region more seats.`;
+    return [wait( "BlueGreen", "StepTooSmall", message)];
+  }
   const { green, seat } = next;
   if (!green) return [];
   const description = `${green.name} takes over ${seat.id} from ${seat.holder?.name ?? "no holder"}, seat ${moved.length + 1} of ${seats.length}.`;
@@ -238,9 +218,9 @@ function claimRotation(
  * Restarts all failed greens at once, without the disruption lock: they have no power to lose, and without a quorum the
  * chain cannot vote on anything.
  */
-function recover({ snapshot, ...facts }: Facts, chain: Chain, rollout: GreenRollout): readonly Decision[] {
+function recover(facts: Facts, chain: Chain, rollout: GreenRollout): readonly Decision[] {
   const message = rollout.failure?.message ?? "";
-  const down = chain.available < chain.quorum ? greenSeats({ snapshot, ...facts }, rollout) : [];
+  const down = chain.available < chain.quorum ? greenSeats(facts, rollout) : [];
   const restarts = down.flatMap(({ green, moved }): readonly Decision[] => {
     const pod = green?.pod;
     if (!moved || !pod || pod.ready || pod.deleting || pod.state === "ended" || pod.revision === rollout.from)

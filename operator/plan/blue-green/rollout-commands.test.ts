@@ -1,13 +1,13 @@
 /** Users' rollout commands; each takes effect once. */
 import { expect, test } from "vitest";
 import type { Desired, DesiredRollout, RolloutCommand } from "../desired-state.ts";
-import { progressEvents } from "../model-checker/events.ts";
 import { observe } from "../model-checker/observe.ts";
-import { performPrefix, planFor } from "../model-checker/operator.ts";
+import { planFor } from "../model-checker/operator.ts";
 import { runningWorld, specOf } from "../model-checker/scenarios.ts";
-import { copyWorld, now, type Scenario, type World } from "../model-checker/world.ts";
+import { now, type World } from "../model-checker/world.ts";
 import { plan } from "../plan.ts";
 import type { PlannerState } from "../snapshot.ts";
+import { scenarioOf, runRounds } from "../testing/model.ts";
 
 const four = specOf([2, 2, 2, 2], 4);
 const blueGreen = (podRevision: string, more: Partial<DesiredRollout> = {}) => ({
@@ -17,9 +17,7 @@ const blueGreen = (podRevision: string, more: Partial<DesiredRollout> = {}) => (
 });
 const command = (verb: RolloutCommand["word"], at: string) =>
   blueGreen("b", { auto: false, order: { word: verb, revision: "b", at } });
-const scenario: Scenario = {
-  name: "words",
-  specs: [
+const scenario = scenarioOf(
     blueGreen("a"),
     blueGreen("b", { auto: false }),
     command("pause", "1"),
@@ -28,24 +26,11 @@ const scenario: Scenario = {
     command("promote", "4"),
     command("rollback", "5"),
     command("rollback", "6"),
-  ],
-  nodes: 2,
-  deletes: false,
-  namespaced: false,
-};
+  );
 const [former, green, pausedOnce, resumed, pausedAgain, promoted, rolledBack, rolledBackAgain] = scenario.specs.keys();
 
 /** The world after this many rounds of operator and model, with the given spec. */
-function after(rounds: number, before: World, spec = 0): World {
-  let world = copyWorld(before);
-  world.spec = spec;
-  for (let round = 0; round < rounds; round += 1) {
-    const planned = planFor(world, scenario);
-    world = performPrefix(world, planned, planned.actions.length, scenario, true).next;
-    world = progressEvents(world, scenario)[0]?.next ?? world;
-  }
-  return world;
-}
+const after = (rounds: number, before: World, spec = 0) => runRounds(rounds, { ...before, spec }, scenario);
 /** Enough rounds for everything that can happen without another command. */
 const settled = (before: World, spec?: number) => after(60, before, spec);
 const stageOf = ({ memory }: World) => memory?.rollout?.stage ?? memory?.failedRollout?.reason;

@@ -9,29 +9,10 @@ import type { RolloutCommand } from "../desired-state.ts";
 import { describeWindowWait } from "../maintenance-windows.ts";
 import { waitForCatchUp } from "../membership.ts";
 import type { PlannerState, SeatMemory } from "../snapshot.ts";
-import { describeGatewayWait, gatewayFault } from "./gateways.ts";
-import {
-  type Fault,
-  findQuorumLossFault,
-  findReleaseFault,
-  findUnhealthyGreens,
-  type GreenSeat,
-  greenSeats,
-  minShadowEvidence,
-} from "./green-health.ts";
-import {
-  type BlueGreenPair,
-  type FailedRollout,
-  type Failure,
-  type GreenRollout,
-  greenName,
-  isRollingBack,
-  isSuccessor,
-  prePromotionCheckpointName,
-  type RolloutStage,
-  type StepTrial,
-} from "./rollout-state.ts";
-import { revisionFor, revisionInForce } from "./target-revision.ts";
+import { areAllSeatsUpdated, describeGatewayWait, gatewayFault } from "./gateways.ts";
+import { type Fault, findQuorumLossFault, findReleaseFault, findUnhealthyGreens, type GreenSeat, greenSeats, minShadowEvidence } from "./green-health.ts";
+import { type BlueGreenPair, type FailedRollout, type Failure, type GreenRollout, greenName, isRollingBack, isSuccessor, prePromotionCheckpointName, type RolloutStage, type StepTrial } from "./rollout-state.ts";
+import { revisionInForce } from "./target-revision.ts";
 
 /** How long the analysis of a step may stay inconclusive before the rollout fails, ms. */
 const analysisTimeoutMs = 600_000;
@@ -57,12 +38,8 @@ export function nextRollout(facts: Facts): RolloutState {
   const recovering = { ...enterStage(rollout, "Recovering", now), failure: undefined };
   if (died) return { ...same, rollout: { ...recovering, failure: failureOf(facts, recovering, died) } };
   if (!chain.trusted) return same;
-  return advanceRollout(
-    facts,
-    chain,
-    withObservations(facts, chain, withoutPausedTime(facts, withoutIdleTime(rollout, now))),
-    same,
-  );
+  const resumed = withoutPausedTime(facts, withoutIdleTime(rollout, now));
+  return advanceRollout(facts, chain, withObservations(facts, chain, resumed), same);
 }
 
 /**
@@ -340,13 +317,8 @@ function isRollbackComplete(facts: Facts, chain: Chain, rollout: GreenRollout): 
   if (facts.snapshot.lock || chain.pending) return false;
   const seats = greenSeats(facts, rollout);
   if (rollout.stage === "RollingBack") return seats.every(({ moved }) => !moved);
-  return facts.seats.every(
-    ({ member, holder }) =>
-      !member ||
-      (holder?.pod?.revision === revisionFor(facts, holder ?? noIdentity) && chain.voting.get(member.id) === "yes"),
-  );
+  return areAllSeatsUpdated(facts);
 }
-const noIdentity = { seat: "", generation: 0 };
 
 function finishRollback({ now, desired }: Facts, { from, to, failure }: GreenRollout): RolloutState {
   const stands = failure !== undefined && !failure.retryable && desired.podRevision === to;

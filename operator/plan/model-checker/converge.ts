@@ -146,14 +146,8 @@ export function diffFromSpec(world: World, scenario: Scenario): string | undefin
   const untried = findUnfinishedCanary(world, scenario);
   if (untried !== undefined) return untried;
   if (pods.some(({ revision }) => revision !== revisionWanted(world, scenario))) return "a pod is outdated";
-  if (
-    world.regions.some(
-      ({ volumes }) =>
-        volumes.length !== pods.filter(({ name }) => volumes.some((volume) => volume.name === name)).length,
-    )
-  )
-    return "a volume is left over";
-  return undefined;
+  const volumes = world.regions.flatMap((region) => region.volumes);
+  return volumes.every(({ name }) => pods.some((pod) => pod.name === name)) ? undefined : "a volume is left over";
 }
 
 /** Whether the rollout waits for a person's approval, or a person has paused it. */

@@ -4,19 +4,7 @@ import type { CanaryTrial } from "../snapshot.ts";
 import { mayEvict } from "./disruption-budgets.ts";
 import { execute, isForbidden, keysAfter } from "./perform.ts";
 import { externalVoters, votingPower } from "./voting.ts";
-import {
-  copyWorld,
-  editRegion,
-  keysFor,
-  type ModelRegion,
-  type ModelVolume,
-  nodeOf,
-  now,
-  quorumOf,
-  type Scenario,
-  tick,
-  type World,
-} from "./world.ts";
+import { copyWorld, editRegion, keysFor, type ModelRegion, type ModelVolume, nodeOf, now, quorumOf, type Scenario, tick, type World } from "./world.ts";
 
 export interface Event {
   readonly label: string;
@@ -45,13 +33,13 @@ export function possibleEvents(world: World, scenario: Scenario, bounds: Bounds)
   ];
 }
 
-type Change = (world: World) => string | undefined;
+type Change = (world: World) => void;
 
 function event(world: World, kind: Event["kind"], label: string, change: Change): Event {
   const next = copyWorld(world);
-  const breach = change(next);
+  change(next);
   if (kind === "fault") next.faults += 1;
-  return { label, kind, next, breach };
+  return { label, kind, next, breach: undefined };
 }
 
 /** Progress that cluster, processes and chain make by themselves. */
@@ -62,33 +50,24 @@ export function progressEvents(world: World, scenario: Scenario): readonly Event
   if (world.checkpoint?.state === "pending")
     add(`${world.checkpoint.name} is saved`, (next) => {
       if (next.checkpoint) next.checkpoint = { ...next.checkpoint, state: "saved" };
-      return undefined;
     });
   for (const [r, region] of world.regions.entries()) {
     for (const [i, pod] of region.pods.entries()) {
-      if (pod.state === "unscheduled" && !pod.deleting && freeNode(region))
-        add(`${pod.name} starts`, (next) => startPod(next, editRegion(next, r), i, scenario));
+      if (pod.state === "unscheduled" && !pod.deleting && freeNode(region)) {
+        const next = copyWorld(world);
+        const breach = startPod(next, editRegion(next, r), i, scenario);
+        found.push({ label: `${pod.name} starts`, kind: "progress", next, breach });
+      }
       const node = nodeOf(region, pod.node);
-      if (pod.state === "running" && pod.deleting && node?.state === "up")
-        add(`${pod.name} ended`, (next) => endPod(editRegion(next, r), i));
-      if (
-        pod.state === "running" &&
-        !pod.deleting &&
-        node?.drained &&
-        node.state === "up" &&
-        mayEvict(world, region, pod)
-      )
-        add(`${pod.name} is evicted`, (next) => {
-          const evicted = editRegion(next, r).pods[i];
-          if (evicted) evicted.deleting = true;
-          return undefined;
-        });
+      if (pod.state !== "running" || node?.state !== "up") continue;
+      if (pod.deleting) add(`${pod.name} ended`, (next) => endPod(editRegion(next, r), i));
+      else if (node.drained && mayEvict(world, region, pod))
+        add(`${pod.name} is evicted`, (next) => Object.assign(editRegion(next, r).pods[i] ?? {}, { deleting: true }));
     }
     for (const [i, volume] of region.volumes.entries())
       if (mayFollow(world, region, volume))
         add(`${volume.name} catches up`, (next) => {
           Object.assign(editRegion(next, r).volumes[i] ?? {}, { synced: true });
-          return undefined;
         });
     for (const { name, deleting } of region.volumes)
       if (deleting && region.pods.every((pod) => pod.name !== name))
@@ -119,7 +98,6 @@ function crashEvents(world: World, scenario: Scenario): readonly Event[] {
   const late = found.filter(({ flaw, member }) => flaw === "dies late" && member);
   const ends = (list: typeof found) => (next: World) => {
     for (const { r, i } of list) crash(next, r, i);
-    return undefined;
   };
   const members = world.chain?.current.members.length ?? 0;
   return [
@@ -175,17 +153,15 @@ function startPod(world: World, region: ModelRegion, index: number, { releases }
 
 const mayMatter = (world: World, key: string) => key !== "" && (world.chain === undefined || !world.deleting);
 
-function endPod(region: ModelRegion, index: number): undefined {
+function endPod(region: ModelRegion, index: number): void {
   const pod = region.pods[index];
-  if (!pod) return undefined;
+  if (!pod) return;
   pod.state = "ended";
   region.processes = region.processes.filter(({ podUid }) => podUid !== pod.uid);
-  return undefined;
 }
 
-function dropVolume(region: ModelRegion, name: string): undefined {
+function dropVolume(region: ModelRegion, name: string): void {
   region.volumes = region.volumes.filter((volume) => volume.name !== name);
-  return undefined;
 }
 
 function chainProgress(world: World, scenario: Scenario): readonly Event[] {
@@ -195,13 +171,12 @@ function chainProgress(world: World, scenario: Scenario): readonly Event[] {
     return [
       event(world, "progress", `epoch ${chain.pending.epoch} begins`, (begun) => {
         const { chain: next } = begun;
-        if (!next?.pending) return undefined;
+        if (!next?.pending) return;
         next.current = next.pending;
         next.pending = undefined;
         next.refused = [];
         for (const { r, i, flaw, member } of flawedPods(begun, scenario))
           if (flaw === "dies" && member) crash(begun, r, i);
-        return undefined;
       }),
     ];
   const set = execute(chain);
@@ -209,10 +184,9 @@ function chainProgress(world: World, scenario: Scenario): readonly Event[] {
   return [
     event(world, "progress", `the chain takes up ${chain.mempool[0]?.id}`, ({ chain: next }) => {
       const transaction = next?.mempool.shift();
-      if (!next || !transaction || !set) return undefined;
+      if (!next || !transaction || !set) return;
       if (isForbidden(chain, set)) next.refused.push(transaction.id);
       else Object.assign(next, keysAfter(chain, set), { pending: set });
-      return undefined;
     }),
   ];
 }
@@ -223,66 +197,33 @@ function chainProgress(world: World, scenario: Scenario): readonly Event[] {
  */
 function epochEnds(world: World): readonly Event[] {
   if (world.memory?.refused?.epoch !== world.chain?.current.epoch) return [];
-  return [
-    event(world, "progress", "the epoch ends", ({ chain }) => {
-      if (chain) chain.pending = { ...chain.current, epoch: chain.current.epoch + 1 };
-      return undefined;
-    }),
-  ];
+  return [event(world, "progress", "the epoch ends", closeEpoch)];
+}
+
+function closeEpoch({ chain }: World): void {
+  if (chain) chain.pending = { ...chain.current, epoch: chain.current.epoch + 1 };
 }
 
 /** Ends of temporary faults. */
 export function healEvents(world: World): readonly Event[] {
-  const heard = event(world, "heal", "all institutions vote again", (next) => {
-    next.silent = [];
-    return undefined;
-  });
-  const inRegions = world.regions.flatMap((region, r) => [
-    ...region.nodes.flatMap((node, i) => {
-      const mended = (next: World) => editRegion(next, r).nodes[i];
-      const back = event(
-        world,
-        "heal",
-        node.state === "cut" ? `node ${node.name} is back` : `${node.name} is seen again`,
-        (next) => {
-          const its = mended(next);
-          if (its) Object.assign(its, { state: "up", since: 0 });
-          return undefined;
-        },
-      );
-      const uncordoned = event(world, "heal", `node ${node.name} is uncordoned`, (next) => {
-        const its = mended(next);
-        if (its) Object.assign(its, { cordoned: false, drained: false });
-        return undefined;
-      });
-      return [
-        ...(node.state === "cut" || node.state === "hidden" ? [back] : []),
-        ...(node.cordoned || node.drained ? [uncordoned] : []),
-      ];
-    }),
-    ...region.pods.flatMap((pod, i) =>
-      pod.state === "running" &&
-      (!pod.healthy || pod.wedged) &&
-      !pod.crashed &&
-      region.processes.some(({ podUid }) => podUid === pod.uid)
-        ? [
-            event(world, "heal", `${pod.name} is ready again`, (next) => {
-              Object.assign(editRegion(next, r).pods[i] ?? {}, { healthy: true, wedged: false });
-              return undefined;
-            }),
-          ]
-        : [],
-    ),
-    ...(region.mute.length > 0
-      ? [
-          event(world, "heal", `${region.name} reports again`, (next) => {
-            editRegion(next, r).mute = [];
-            return undefined;
-          }),
-        ]
-      : []),
-  ]);
-  return world.silent.length > 0 ? [...inRegions, heard] : inRegions;
+  const found: Event[] = [];
+  const add = (label: string, change: Change) => found.push(event(world, "heal", label, change));
+  for (const [r, region] of world.regions.entries()) {
+    for (const [i, { name, state, cordoned, drained }] of region.nodes.entries()) {
+      const set = (change: object) => (next: World) => Object.assign(editRegion(next, r).nodes[i] ?? {}, change);
+      if (state === "cut") add(`node ${name} is back`, set({ state: "up", since: 0 }));
+      if (state === "hidden") add(`${name} is seen again`, set({ state: "up", since: 0 }));
+      if (cordoned || drained) add(`node ${name} is uncordoned`, set({ cordoned: false, drained: false }));
+    }
+    for (const [i, pod] of region.pods.entries()) {
+      const isUnready = pod.state === "running" && (!pod.healthy || pod.wedged) && !pod.crashed;
+      if (isUnready && region.processes.some(({ podUid }) => podUid === pod.uid))
+        add(`${pod.name} is ready again`, (next) => Object.assign(editRegion(next, r).pods[i] ?? {}, { healthy: true, wedged: false }));
+    }
+    if (region.mute.length > 0) add(`${region.name} reports again`, (next) => Object.assign(editRegion(next, r), { mute: [] }));
+  }
+  if (world.silent.length > 0) add("all institutions vote again", (next) => Object.assign(next, { silent: [] }));
+  return found;
 }
 
 /** Lets time pass: every recent moment becomes an old one. */
@@ -346,13 +287,7 @@ const emptied = {
 
 function faultEvents(world: World): readonly Event[] {
   const found: Event[] = [];
-  const add = (label: string, change: (next: World) => void) =>
-    found.push(
-      event(world, "fault", label, (next) => {
-        change(next);
-        return undefined;
-      }),
-    );
+  const add = (label: string, change: Change) => found.push(event(world, "fault", label, change));
   for (const [r, region] of world.regions.entries()) {
     const its = (next: World) => editRegion(next, r);
     for (const [i, pod] of region.pods.entries()) {
@@ -401,9 +336,7 @@ function faultEvents(world: World): readonly Event[] {
       if (transaction.epoch === chain?.current.epoch) next.chain?.refused.push(transaction.id);
     });
     if (!chain?.pending)
-      add("the epoch ends without it", ({ chain: its }) => {
-        if (its) its.pending = { ...its.current, epoch: its.current.epoch + 1 };
-      });
+      add("the epoch ends without it", closeEpoch);
   }
   return found;
 }
@@ -416,13 +349,11 @@ function specChangeEvents(world: World, scenario: Scenario): readonly Event[] {
       : [
           event(world, "change", `spec ${spec}`, (next) => {
             Object.assign(next, { spec, changes: next.changes + 1, generation: next.generation + 1 });
-            return undefined;
           }),
         ],
   );
   const deleted = event(world, "change", "the swarm is deleted", (next) => {
     Object.assign(next, { deleting: true, changes: next.changes + 1 });
-    return undefined;
   });
   return scenario.deletes ? [...found, deleted] : found;
 }

@@ -7,7 +7,7 @@ import { converge, diffFromSpec } from "./converge.ts";
 import { explore } from "./explore.ts";
 import { mutants } from "./mutants/mutants.ts";
 import { runRandomWalk } from "./random-walks.ts";
-import { runningWorld, scenariosOf } from "./scenarios.ts";
+import { findScenario, runningWorld, scenariosOf } from "./scenarios.ts";
 import { copyWorld, editRegion, emptyWorld } from "./world.ts";
 import { createWorldCache } from "./world-cache.ts";
 
@@ -23,8 +23,7 @@ describe("every reachable state of four seats", () => {
   });
 
   test("from nothing", () => {
-    const [scenario] = scenarios;
-    if (!scenario) throw new Error("there are scenarios");
+    const scenario = findScenario("repair");
     const { finding, states } = explore(scenario, emptyWorld(scenario), { faults: 0, changes: 0, maxStates: 800 });
     expect(finding).toBeUndefined();
     expect(states).toBeGreaterThan(50);
@@ -56,13 +55,12 @@ test.each([
   // A rollout waited for the green of a seat that the spec no longer asks for.
   ["blue-green and scale", 5, 5015],
 ] as const)("regression: %s, %i seats, walk %i", (name, seats, seed) => {
-  const scenario = scenariosOf(seats).find((each) => each.name === name);
-  if (!scenario) throw new Error(`there is no scenario ${name}`);
+  const scenario = findScenario(name, seats);
   expect(runRandomWalk(createWorldCache(scenario), runningWorld(scenario), seed, 120).finding).toBeUndefined();
 });
 
 describe("the search itself", () => {
-  const scenario = scenarios[0] ?? { name: "", specs: [], nodes: 0, deletes: false, namespaced: false };
+  const scenario = findScenario("repair");
   const view = createWorldCache(scenario);
 
   test("worlds that differ only by a permutation of regions are equal", () => {
@@ -77,13 +75,9 @@ describe("the search itself", () => {
   });
 
   test("a world that cannot converge is found", () => {
-    const world = runningWorld(scenario);
-    const stranger = copyWorld(world);
-    stranger.chain = stranger.chain && {
-      ...stranger.chain,
-      current: { ...stranger.chain.current, learners: [{ id: "x", peerKey: "x" }] },
-    };
-    expect(converge(stranger, view, new Set()).kind).toBe("stuck");
+    const world = copyWorld(runningWorld(scenario));
+    if (world.chain) world.chain.current = { ...world.chain.current, learners: [{ id: "x", peerKey: "x" }] };
+    expect(converge(world, view, new Set()).kind).toBe("stuck");
   });
 
   test.each(mutants)("mutant $name still fits the source", ({ edits, scenario: name }) => {

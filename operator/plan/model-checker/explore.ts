@@ -111,11 +111,7 @@ export function ruleOf(breach: string): string {
   return "power within the budget";
 }
 
-interface Successor {
-  readonly label: string;
-  readonly next: World;
-  readonly breach: string | undefined;
-}
+type Successor = Omit<Event, "kind">;
 
 /**
  * Yields the operator's plan up to each of its actions, and every event. After each it also yields the earlier plan, as

@@ -49,16 +49,15 @@ export function performPrefix(
     performed += 1;
     const after = votingPower(next, true);
     const quorum = quorumOf(next, scenario);
-    const excused = lenient || world.deleting || scenario.specs[world.spec]?.hibernate === true;
-    if (after < before && after < quorum && !excused && !isBlindFix(world, action, scenario))
-      breach ??= `${action.kind} left ${after} of the ${quorum} power that a quorum needs`;
     const spec = scenario.specs[world.spec];
+    const isExcused = () => lenient || world.deleting || spec?.hibernate || isBlindFix(world, action, scenario);
+    if (after < before && after < quorum && !isExcused())
+      breach ??= `${action.kind} left ${after} of the ${quorum} power that a quorum needs`;
     const uncovered = covered.filter((region) => !coveredRegions(next).includes(region));
     if (
       uncovered.length > 0 &&
       spec?.allowSettlementPause === false &&
-      !excused &&
-      !isBlindFix(world, action, scenario)
+      !isExcused()
     )
       breach ??= `${action.kind} left required region ${uncovered[0]} without the power that settlement asks of it`;
     breach ??= checkCanaryBounds(next, action, scenario) ?? checkRotation(next, action, scenario);

@@ -19,10 +19,10 @@ const refused: Performed = { changed: false, breach: undefined };
 export function perform(world: World, action: Action): Performed {
   switch (action.kind) {
     case "add-finalizer":
-      return set(world, "finalizer", true);
+      return setFinalizer(world, true);
     case "remove-finalizer":
       world.gone = true;
-      return set(world, "finalizer", false);
+      return setFinalizer(world, false);
     case "create-service":
       if (world.services.includes(action.service)) return refused;
       world.services = [...world.services, action.service].sort();
@@ -75,9 +75,9 @@ export function perform(world: World, action: Action): Performed {
   }
 }
 
-function set<Key extends "finalizer">(world: World, key: Key, value: World[Key]): Performed {
-  if (world[key] === value) return refused;
-  world[key] = value;
+function setFinalizer(world: World, value: boolean): Performed {
+  if (world.finalizer === value) return refused;
+  world.finalizer = value;
   return applied;
 }
 

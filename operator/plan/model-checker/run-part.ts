@@ -2,22 +2,19 @@
  * Runs one part of an exploration: a scenario within its bounds, up to the state limit, then random walks beyond them.
  */
 import type { UncoveredRanges } from "./coverage.ts";
-import { explore, type Violation } from "./explore.ts";
+import { type Result, explore, type Violation } from "./explore.ts";
 import { runRandomWalk } from "./random-walks.ts";
-import { runningWorld, scenariosOf } from "./scenarios.ts";
+import { findScenario, runningWorld } from "./scenarios.ts";
 import { emptyWorld } from "./world.ts";
 import { createWorldCache } from "./world-cache.ts";
+import type { Bounds } from "./events.ts";
 
-export interface Part {
+export interface Part extends Bounds {
   readonly scenario: string;
   /** 4 to 7. */
   readonly seats: number;
   /** `empty` begins with no objects, so that it includes bootstrap. */
   readonly start: "running" | "empty";
-  /** Maximum faults on one path. */
-  readonly faults: number;
-  /** Maximum spec changes on one path. */
-  readonly changes: number;
   readonly maxStates: number;
   /** Number of random walks. */
   readonly walks: number;
@@ -30,14 +27,8 @@ export interface Part {
 }
 
 /** Result of a part; child processes print it as one line of JSON. */
-export interface PartResult {
+export interface PartResult extends Omit<Result, "reasons"> {
   readonly kind: "held" | "violated";
-  readonly states: number;
-  readonly transitions: number;
-  /** Number of states from which only a person could help, and the status said so. */
-  readonly lost: number;
-  /** Whether every state within the bounds was visited. */
-  readonly complete: boolean;
   readonly finding: (Violation & { readonly where: string }) | undefined;
   /** Ranges of the planner that never ran. */
   readonly cold: UncoveredRanges;
@@ -45,8 +36,7 @@ export interface PartResult {
 
 /** Explores the part. `tick` receives the numbers of states done and open, every thousand states. */
 export function runPart(part: Part, tick: (states: number, open: number) => void): Omit<PartResult, "cold"> {
-  const scenario = scenariosOf(part.seats).find(({ name }) => name === part.scenario);
-  if (!scenario) throw new Error(`there is no scenario ${part.scenario}`);
+  const scenario = findScenario(part.scenario, part.seats);
   const start = part.start === "empty" ? emptyWorld(scenario) : runningWorld(scenario);
   const { faults, changes, maxStates, safety } = part;
   const result = explore(scenario, start, { faults, changes, maxStates, safetyOnly: safety, progress: tick });

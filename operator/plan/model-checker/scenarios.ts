@@ -42,20 +42,15 @@ export function specOf(weights: readonly number[], replicas: number, change: Par
   };
 }
 
+export function createScenario(name: string, specs: readonly Desired[], more: Partial<Scenario> = {}): Scenario {
+  return { name, specs, nodes: 2, deletes: false, namespaced: false, ...more };
+}
+
 const equal = (regions: number, weight: number) => Array.from({ length: regions }, () => weight);
 
 /** All scenarios for `seats` from 4 to 7, with equal and unequal powers. */
 export function scenariosOf(seats: number): readonly Scenario[] {
-  const weights = equal(4, 2);
-  const base = specOf(weights, seats);
-  const scenario = (name: string, specs: readonly Desired[], more: Partial<Scenario> = {}): Scenario => ({
-    name,
-    specs,
-    nodes: 2,
-    deletes: false,
-    namespaced: false,
-    ...more,
-  });
+  const base = specOf(equal(4, 2), seats);
   const bank = { id: "bank-1", power: 2, region: "bank", zones: [], ...keysFor("key bank-1") };
   const three = specOf(equal(3, 2), seats - 1, { members: [bank] });
   // The first region has at least two seats, and settlement waits for one of them.
@@ -66,14 +61,65 @@ export function scenariosOf(seats: number): readonly Scenario[] {
     requiredRegions: { r0: 1 },
     allowSettlementPause: false,
   };
+  return [
+    createScenario("repair", [base]),
+    createScenario("replacement", [
+      base,
+      { ...base, replaced: ["s-r0-0-g1", "s-r1-0-g1"] },
+      { ...base, replaced: ["s-r1-0-g1"] },
+    ]),
+    createScenario("rollout", [base, { ...base, podRevision: "b" }]),
+    createScenario("an image that does not exist", [base, { ...base, podRevision: "b" }, { ...base, podRevision: "c" }], { releases: { b: "never starts" },
+    }),
+    createScenario("restart", [base, { ...base, restart: "once" }, { ...base, restart: "again" }]),
+    createScenario("scale", [base, { ...base, replicas: seats + 1 }]),
+    createScenario(
+      "parameters and sleep",
+      [base, { ...base, parameters: { epochBlocks: 200 }, protocolVersion: 2 }, { ...base, hibernate: true }],
+      { deletes: true },
+    ),
+    createScenario(
+      "paused, and deleted with volumes kept",
+      [
+        { ...base, retainPolicy: "Retain" },
+        { ...base, retainPolicy: "Retain", podRevision: "b", paused: true },
+      ],
+      { deletes: true },
+    ),
+    createScenario("one namespace", [base, { ...base, podRevision: "b" }], { namespaced: true }),
+    createScenario("consortium", [three, { ...three, podRevision: "b" }, { ...three, members: [{ ...bank, power: 1 }] }]),
+    createScenario("weights and regions", [
+      specOf(equal(4, 4), seats),
+      specOf([5, 4, 4, 4], seats, { requiredRegions: { r0: 4, r1: 1 } }),
+      specOf(equal(5, 4), Math.max(5, seats), { requiredRegions: { r0: 1, r4: 1 } }),
+    ]),
+    createScenario("settlement kept", [
+      { ...covered, replicas: seats + 1 },
+      { ...covered, replicas: seats + 1, podRevision: "b" },
+      // This power allows at most eight seats.
+      { ...covered, replicas: seats < 7 ? seats + 2 : seats },
+    ]),
+    createScenario("crash model", [
+      specOf([2, 2, 2], Math.max(3, seats - 1), { faultModel: "Crash" }),
+      specOf([2, 2, 2], Math.max(3, seats - 1), { faultModel: "Crash", podRevision: "b" }),
+    ]),
+    ...releaseScenarios(base),
+    createScenario("unequal", [
+      specOf([3, 2, 2, 2, 2], Math.max(5, seats)),
+      specOf([3, 2, 2, 2, 2], Math.max(5, seats), { podRevision: "b" }),
+    ]),
+  ];
+}
+
+/** Canary trials and blue-green rollouts. */
+function releaseScenarios(base: Desired): readonly Scenario[] {
   const analysis = [{ metric: "ViewTimeouts" as const, maxIncreasePercent: 10, minSamples: 300 }];
-  const trial = (name: string, podRevision: string, tried: number, duration = tick) => ({
+  const trial = (name: string, podRevision: string, duration = tick) => ({
     ...base,
     podRevision,
-    canary: {
-      trial: name,
+    canary: { trial: name,
       terms: "",
-      seats: tried,
+      seats: 1,
       revision: `${podRevision} watched`,
       promotedRevision: "b",
       duration,
@@ -85,92 +131,50 @@ export function scenariosOf(seats: number): readonly Scenario[] {
     podRevision,
     rollout: { ...base.rollout, strategy: "BlueGreen", ...change },
   });
+  const upgrade = [blueGreen("a"), blueGreen("b")];
+  const analysed = [blueGreen("a"), blueGreen("b", { analysis })];
+  const withCanary = { ...trial("one", "a"), rollout: blueGreen("a").rollout };
   return [
-    scenario("repair", [base]),
-    scenario("replacement", [
-      base,
-      { ...base, replaced: ["s-r0-0-g1", "s-r1-0-g1"] },
-      { ...base, replaced: ["s-r1-0-g1"] },
-    ]),
-    scenario("rollout", [base, { ...base, podRevision: "b" }]),
-    scenario("an image that does not exist", [base, { ...base, podRevision: "b" }, { ...base, podRevision: "c" }], {
-      releases: { b: "never starts" },
-    }),
-    scenario("restart", [base, { ...base, restart: "once" }, { ...base, restart: "again" }]),
-    scenario("scale", [base, { ...base, replicas: seats + 1 }]),
-    scenario(
-      "parameters and sleep",
-      [base, { ...base, parameters: { epochBlocks: 200 }, protocolVersion: 2 }, { ...base, hibernate: true }],
-      { deletes: true },
-    ),
-    scenario(
-      "paused, and deleted with volumes kept",
-      [
-        { ...base, retainPolicy: "Retain" },
-        { ...base, retainPolicy: "Retain", podRevision: "b", paused: true },
-      ],
-      { deletes: true },
-    ),
-    scenario("one namespace", [base, { ...base, podRevision: "b" }], { namespaced: true }),
-    scenario("consortium", [three, { ...three, podRevision: "b" }, { ...three, members: [{ ...bank, power: 1 }] }]),
-    scenario("weights and regions", [
-      specOf(equal(4, 4), seats),
-      specOf([5, 4, 4, 4], seats, { requiredRegions: { r0: 4, r1: 1 } }),
-      specOf(equal(5, 4), Math.max(5, seats), { requiredRegions: { r0: 1, r4: 1 } }),
-    ]),
-    scenario("settlement kept", [
-      { ...covered, replicas: seats + 1 },
-      { ...covered, replicas: seats + 1, podRevision: "b" },
-      // This power allows at most eight seats.
-      { ...covered, replicas: seats < 7 ? seats + 2 : seats },
-    ]),
-    scenario("crash model", [
-      specOf([2, 2, 2], Math.max(3, seats - 1), { faultModel: "Crash" }),
-      specOf([2, 2, 2], Math.max(3, seats - 1), { faultModel: "Crash", podRevision: "b" }),
-    ]),
     // The canary is promoted, written into the spec, and replaced by another trial.
-    scenario("canary", [base, trial("one", "a", 1), trial("one", "b", 1), trial("two", "c", 1)], {
-      measured: "as good",
+    createScenario("canary", [base, trial("one", "a"), trial("one", "b"), trial("two", "c")], { measured: "as good",
     }),
-    scenario("canary that is worse", [base, trial("one", "a", 1, 2 * tick), trial("two", "c", 1, 2 * tick)], {
-      measured: "worse",
+    createScenario("canary that is worse", [base, trial("one", "a", 2 * tick), trial("two", "c", 2 * tick)], { measured: "worse",
     }),
-    scenario("canary without samples", [base, trial("one", "a", 1), trial("two", "a", 1)]),
+    createScenario("canary without samples", [base, trial("one", "a"), trial("two", "a")]),
     // The rollout is taken back, or replaced by another before it has ended.
-    scenario("blue-green", [blueGreen("a"), blueGreen("b"), blueGreen("c")], { checkpoints: true }),
-    scenario("blue-green that computes another state", [blueGreen("a"), blueGreen("b")], {
-      releases: { b: "differs" },
+    createScenario("blue-green", [blueGreen("a"), blueGreen("b"), blueGreen("c")], { checkpoints: true }),
+    createScenario("blue-green that computes another state", upgrade, { releases: { b: "differs" },
     }),
-    scenario("blue-green that crashes", [blueGreen("a"), blueGreen("b")], { releases: { b: "crashes" } }),
-    scenario("blue-green that stalls", [blueGreen("a"), blueGreen("b")], { releases: { b: "stalls" } }),
-    scenario("blue-green that dies of a seat", [blueGreen("a"), blueGreen("b")], { releases: { b: "dies" } }),
-    scenario("blue-green that dies at last", [blueGreen("a"), blueGreen("b")], { releases: { b: "dies late" } }),
-    scenario("blue-green in steps that are analysed", [blueGreen("a"), blueGreen("b", { analysis })], {
-      measured: "as good",
+    createScenario("blue-green that crashes", upgrade, { releases: { b: "crashes" } }),
+    createScenario("blue-green that stalls", upgrade, { releases: { b: "stalls" } }),
+    createScenario("blue-green that dies of a seat", upgrade, { releases: { b: "dies" } }),
+    createScenario("blue-green that dies at last", upgrade, { releases: { b: "dies late" } }),
+    createScenario("blue-green in steps that are analysed", analysed, { measured: "as good",
     }),
-    scenario("blue-green that is measured to be worse", [blueGreen("a"), blueGreen("b", { analysis })], {
-      measured: "worse",
+    createScenario("blue-green that is measured to be worse", analysed, { measured: "worse",
     }),
-    scenario("blue-green with manual commands", [
+    createScenario("blue-green with manual commands", [
       blueGreen("a"),
       blueGreen("b", { auto: false }),
       blueGreen("b", { auto: false, order: { word: "promote", revision: "b", at: "" } }),
       blueGreen("b", { order: { word: "pause", revision: "b", at: "" } }),
       blueGreen("b", { order: { word: "rollback", revision: "b", at: "" } }),
     ]),
-    scenario(
+    createScenario(
       "blue-green beside a canary",
-      [blueGreen("a"), { ...trial("one", "a", 1), rollout: blueGreen("a").rollout }, blueGreen("b")],
-      {
-        measured: "as good",
+      [blueGreen("a"), withCanary, blueGreen("b")],
+      { measured: "as good",
       },
     ),
-    scenario("blue-green and scale", [blueGreen("a"), blueGreen("b"), { ...blueGreen("b"), replicas: seats + 1 }]),
-    scenario("unequal", [
-      specOf([3, 2, 2, 2, 2], Math.max(5, seats)),
-      specOf([3, 2, 2, 2, 2], Math.max(5, seats), { podRevision: "b" }),
-    ]),
+    createScenario("blue-green and scale", [...upgrade, { ...blueGreen("b"), replicas: base.replicas + 1 }]),
   ];
+}
+
+/** Throws when no scenario has this name. */
+export function findScenario(name: string, seats = 4): Scenario {
+  const found = scenariosOf(seats).find((each) => each.name === name);
+  if (!found) throw new Error(`there is no scenario ${name}`);
+  return found;
 }
 
 /** The world in which the scenario's first spec has started without faults. */

@@ -1,4 +1,5 @@
 /** Generates arbitrary values of every structure that the codecs know, for properties and fuzzing. */
+import { unwrap } from "./unwrap.ts";
 import fc from "fast-check";
 import type {
   BatchReference,
@@ -145,14 +146,8 @@ function messagesOf(zone: fc.Arbitrary<number>): fc.Arbitrary<PaymentMessage> {
   return fc
     .tuple(fields, fc.array(records, { minLength: 1, maxLength: 5 }), bytesOf(64))
     .map(([header, payments, signature]) =>
-      checkedMessage(buildMessage(header, packRecords(payments), () => signature)),
+      unwrap(checkMessage(buildMessage(header, packRecords(payments), () => signature))),
     );
-}
-
-function checkedMessage(bytes: Uint8Array): PaymentMessage {
-  const checked = checkMessage(bytes);
-  if (checked.kind === "refused") throw new Error(checked.error.reason);
-  return checked.value;
 }
 
 const entries = fc
@@ -169,7 +164,7 @@ function bundlesOf(zone: fc.Arbitrary<number>): fc.Arbitrary<PaymentMessage> {
   });
   return fc
     .tuple(fields, fc.array(entries, { minLength: 1, maxLength: 5 }), bytesOf(64))
-    .map(([header, each, signature]) => checkedMessage(buildBundle(header, concat(...each), () => signature)));
+    .map(([header, each, signature]) => unwrap(checkMessage(buildBundle(header, concat(...each), () => signature))));
 }
 
 const anyOf = (zone: fc.Arbitrary<number>) => fc.oneof(messagesOf(zone), bundlesOf(zone));

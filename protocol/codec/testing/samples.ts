@@ -1,4 +1,5 @@
 /** One fixed value of every structure that is signed or hashed, for the golden vectors. */
+import { unwrap } from "./unwrap.ts";
 import type {
   Ballot,
   Block,
@@ -126,30 +127,16 @@ function sampleMessage(id: string, records: readonly PaymentRecord[], root: Uint
     expiry: 1_767_312_000_000,
     privateRoot: root,
   };
-  const checked = checkMessage(buildMessage(fields, packed, () => sequentialBytes(0x80, 64)));
-  if (checked.kind === "refused") throw new Error(checked.error.reason);
-  return checked.value;
+  return unwrap(checkMessage(buildMessage(fields, packed, () => sequentialBytes(0x80, 64))));
 }
 
 export const samplePayments: PaymentMessage = sampleMessage("MSG-1", sampleRecords, privateRoot(samplePrivate));
 const sampleEntries = sampleRecords.map((record, i) => {
   return writeEntry({ record, messageKey: messageKey(`ROW-${i}`), institution: i, expiry: 1_767_312_000_000 + i });
 });
-const checkedBundle = checkMessage(
-  buildBundle(
-    {
-      chainId: sampleChain,
-      zone: 1,
-      delegate: sequentialBytes(0x20, 32),
-      signedAt: 1_767_308_400_000,
-      privateRoot: privateRoot(samplePrivate),
-    },
-    concat(...sampleEntries),
-    () => sequentialBytes(0x80, 64),
-  ),
-);
-if (checkedBundle.kind === "refused") throw new Error(checkedBundle.error.reason);
-export const sampleBundle: PaymentMessage = checkedBundle.value;
+const bundleFields = { chainId: sampleChain, zone: 1, delegate: sequentialBytes(0x20, 32), signedAt: 1_767_308_400_000, privateRoot: privateRoot(samplePrivate) };
+const bundleBytes = buildBundle(bundleFields, concat(...sampleEntries), () => sequentialBytes(0x80, 64));
+export const sampleBundle: PaymentMessage = unwrap(checkMessage(bundleBytes));
 
 export const sampleBatch: Batch = buildBatch(
   1,

@@ -85,7 +85,6 @@ interface Node {
   up: boolean;
   /** Coverage state in the node's ledger. */
   coverage: CoverageState;
-  executedHeight: number;
   readonly timers: Map<Timer, symbol>;
   readonly disk: {
     votes: Map<string, Vote>;
@@ -134,7 +133,6 @@ export function createCluster(options: ClusterOptions): Cluster {
     state: startEpoch(config, seatIndex(i), initialExecuted),
     up: true,
     coverage: initialCoverage,
-    executedHeight: 0,
     timers: new Map(),
     disk: { votes: new Map(), proposals: new Map(), blocks: new Map(), final: [] },
   }));
@@ -152,13 +150,6 @@ export function createCluster(options: ClusterOptions): Cluster {
       const delivered = options.intercept ? options.intercept(node.seat, peer.seat, message) : message;
       if (delivered) at(1 + 4 * random(), () => feed(peer, toInput(node.seat, delivered)));
     }
-  }
-
-  function toInput(from: SeatIndex, message: Broadcast): Input {
-    if (message.kind === "vote") return { kind: "vote", from, vote: message.vote };
-    if (message.kind === "region-vote") return { kind: "region-vote", from, vote: message.vote };
-    if (message.kind === "certificate") return { kind: "certificate", from, certificate: message.certificate };
-    return { kind: "proposal", from, proposal: asVerified(message.proposal) };
   }
 
   const later = (node: Node, input: Input) => at(0, () => feed(node, input));
@@ -249,20 +240,14 @@ export function createCluster(options: ClusterOptions): Cluster {
 
   function execute(node: Node, block: Block): void {
     if (!node.up) return;
-    node.executedHeight = block.header.height;
     for (const change of block.body.coverage) {
       if (change.certificate.modeSeq !== node.coverage.modeSeq) continue;
       const others = node.coverage.degraded.filter((region) => region !== change.region);
       const degraded = change.kind === "degrade-region" ? [...others, change.region].sort() : others;
       node.coverage = { modeSeq: node.coverage.modeSeq + 1, degraded };
     }
-    feed(node, {
-      kind: "executed",
-      height: block.header.height,
-      root: hashOf(`root ${block.header.height}`),
-      coverage: node.coverage,
-      sequence: 0,
-    });
+    const { height } = block.header;
+    feed(node, { kind: "executed", height, root: hashOf(`root ${height}`), coverage: node.coverage, sequence: 0 });
   }
 
   function restart(node: Node): void {
@@ -348,6 +333,13 @@ function createTimeline() {
       return true;
     },
   };
+}
+
+function toInput(from: SeatIndex, message: Broadcast): Input {
+  if (message.kind === "vote") return { kind: "vote", from, vote: message.vote };
+  if (message.kind === "region-vote") return { kind: "region-vote", from, vote: message.vote };
+  if (message.kind === "certificate") return { kind: "certificate", from, certificate: message.certificate };
+  return { kind: "proposal", from, proposal: asVerified(message.proposal) };
 }
 
 type VerifierEffect = Extract<Effect, { kind: "assemble" | "extend" | "verify-certificate" | "verify-vote" }>;

@@ -58,6 +58,8 @@ export function createMember(self: SeatIndex, epochConfig: EpochConfig = config,
   };
 }
 
+export type TestMember = ReturnType<typeof createMember>;
+
 export const leaderOfFirst = electLeader(config, view(1));
 /** A member that does not lead view 1, so that the test can play its leader. */
 export const self = seatIndex((leaderOfFirst + 1) % 4);
@@ -86,6 +88,12 @@ export function block(
     ...fields,
   };
   return { hash: hashOf(header), header, body };
+}
+
+/** Returns a block of the next view and height, by default 1 ms after its parent. */
+export function childOf({ hash, header }: Block, options: Parameters<typeof block>[1] = {}): Block {
+  const position = { height: height(header.height + 1), parentView: header.view, parent: hash };
+  return block(header.view + 1, { ...position, time: header.time + 1, ...options });
 }
 
 export const proposal = (of: Block): Proposal => ({
@@ -120,6 +128,10 @@ export const certificate = (
   signers,
   signature: new Uint8Array(96),
 });
+/** Returns the input by which the driver reports a verified certificate. */
+export function certified(...args: Parameters<typeof certificate>): Input {
+  return { kind: "certificate-verified", certificate: asVerified(certificate(...args)) };
+}
 export const casts = (effects: readonly Effect[]) =>
   effects.filter((effect) => effect.kind === "cast").map((effect) => `${effect.ballot.kind} ${effect.ballot.view}`);
 export const startMember = (epochConfig?: EpochConfig, seat = self, begin?: State) => {

@@ -23,7 +23,7 @@ import {
 import { asVerified, hashOf } from "./cluster.ts";
 import { block, certificate, config, coverage, proposal, self, vote } from "./member.ts";
 
-const nameOf = (seat: SeatIndex) => "abcd"[seat] ?? "nobody";
+const nameOf = (seat: SeatIndex) => "abcd"[seat] ?? "unknown";
 const seatOf = (name: string) => seatIndex("abcd".indexOf(name));
 const certificateNames = { notarize: "notarization", nullify: "nullification", finalize: "finalization" } as const;
 
@@ -37,7 +37,7 @@ export function runTranscript(text: string): string {
     .split("\n")
     .filter((line) => !line.startsWith("    "))
     .flatMap((line) =>
-      line.startsWith("> ") ? [line, ...interpret(line.slice(2)).map((did) => `    ${did}`)] : [line],
+      line.startsWith("> ") ? [line, ...interpret(line.slice(2)).map((reaction) => `    ${reaction}`)] : [line],
     )
     .join("\n");
 }
@@ -78,10 +78,8 @@ function createInterpreter(): (line: string) => readonly string[] {
         return { kind: "assembled", certificate: asVerified(signedBy(effect.ballot, effect.votes)) };
       case "extend": {
         const signers = [...effect.certificate.signers, ...effect.votes.map(({ signer }) => signer)];
-        return {
-          kind: "assembled",
-          certificate: asVerified({ ...effect.certificate, signers: signers.sort((x, y) => x - y) }),
-        };
+        signers.sort((x, y) => x - y);
+        return { kind: "assembled", certificate: asVerified({ ...effect.certificate, signers }) };
       }
       case "verify-certificate":
         return { kind: "certificate-verified", certificate: asVerified(effect.certificate) };
@@ -158,15 +156,11 @@ function createInterpreter(): (line: string) => readonly string[] {
   }
 
   function buildBlock(name: string, at: number, parentName: string | undefined, content: string | undefined): Block {
-    const parent = parentName === undefined ? undefined : blockOf(parentName).header;
+    const parent = parentName === undefined ? undefined : blockOf(parentName);
     const made = block(at, {
       body: { batches: (content ?? "").split(", ").filter(Boolean).map(batchOf) },
       time: 1_000 + 100 * at + name.length,
-      ...(parent && {
-        height: height(parent.height + 1),
-        parentView: parent.view,
-        parent: blockOf(parentName ?? "").hash,
-      }),
+      ...(parent && { height: height(parent.header.height + 1), parentView: parent.header.view, parent: parent.hash }),
     });
     blocks.set(name, made);
     return made;

@@ -1,4 +1,6 @@
 /** A small chain for tests and benchmarks: institutions with keys, accounts, blocks of payment messages. */
+import { unwrap } from "../../codec/testing/unwrap.ts";
+import { type ActionDocument, buildTransaction } from "../governance-transaction.ts";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { runToCompletion } from "../../../lib/async/cooperative-scheduler.ts";
 import { type Batch, buildBatch } from "../../codec/batch.ts";
@@ -15,8 +17,7 @@ import {
   recordLength,
   writeRecord,
 } from "../../codec/payment-message.ts";
-import type { Block, Body, Digest } from "../../consensus/types.ts";
-import { epoch, height, seatIndex, view } from "../../consensus/types.ts";
+import { type Block, type Body, type Digest, epoch, height, seatIndex, view } from "../../consensus/types.ts";
 import { createLedger, type SettlementLedger } from "../execute.ts";
 import { type Genesis, type GenesisDocument, parseGenesis } from "../genesis.ts";
 import type { LedgerCrypto } from "../governance-execution.ts";
@@ -70,6 +71,21 @@ export const rulesOfTwo: RuleBook = new Map([
   ...[...ruleBook.values()].map((rules) => [2, { ...rules, transferEach: transferAll }] as const),
 ]);
 
+/** Accepts every signature: cryptography has its own tests. */
+export const acceptingCrypto = { verifyEd25519: () => true, verifyBls: () => true, provesPossession: () => true };
+
+/** Signs as the first governance key, for a ledger with `acceptingCrypto`. */
+export const governor = { key: 0, sign: () => new Uint8Array(64) };
+
+/** Builds a transaction of `governor`, by default with the chain's next sequence number. */
+export const signAction = (chain: TestChain, action: ActionDocument, sequence?: number) =>
+  buildTransaction(chain.chainId, sequence ?? chain.ledger.state.governance.sequence, action, [governor]);
+
+/** Returns the options for a second ledger of the chain, without executed keys. */
+export function ledgerOptionsOf({ genesis, chainId }: TestChain) {
+  return { genesis, chainId, keys: createMemoryKeys(), crypto: acceptingCrypto };
+}
+
 export interface TestChain {
   readonly ledger: SettlementLedger;
   readonly genesis: Genesis;
@@ -90,7 +106,7 @@ export interface TestChain {
   readonly blocks: readonly Block[];
 }
 
-/** Creates a chain for tests. `verify` accepts every signature by default: cryptography has its own tests. */
+/** Creates a chain for tests. By default it accepts every signature. */
 export function testChain(
   changes: Partial<GenesisDocument> = {},
   options: {
@@ -101,19 +117,9 @@ export function testChain(
   } = {},
 ): TestChain {
   const { genesis, chainId } = testGenesis(changes);
-  const accepting = {
-    verifyEd25519: options.verify ?? (() => true),
-    verifyBls: () => true,
-    provesPossession: () => true,
-  };
-  const crypto = options.crypto ?? accepting;
-  const ledger = createLedger({
-    genesis,
-    chainId,
-    keys: options.keys ?? createMemoryKeys(),
-    crypto,
-    rules: options.rules,
-  });
+  const { keys = createMemoryKeys(), verify = () => true, rules } = options;
+  const crypto = options.crypto ?? { ...acceptingCrypto, verifyEd25519: verify };
+  const ledger = createLedger({ genesis, chainId, keys, crypto, rules });
   const blocks: Block[] = [];
   let time = genesis.time;
   return {
@@ -204,9 +210,7 @@ export function message(
     privateRoot: new Uint8Array(32),
     ...changes,
   };
-  const checked = checkMessage(buildMessage(fields, records(payments), () => new Uint8Array(64)));
-  if (checked.kind === "refused") throw new Error(checked.error.reason);
-  return checked.value;
+  return unwrap(checkMessage(buildMessage(fields, records(payments), () => new Uint8Array(64))));
 }
 
 /** Signs for every institution of a chain made with `delegating`. */
@@ -241,16 +245,9 @@ export function bundle(
     return writeEntry({ record: readRecord(records([payment]), 0), messageKey: messageKey(id), institution, expiry });
   });
   const { chainId = chain.chainId, zone = 0, signedAt = chain.genesis.time } = changes;
-  const fields = {
-    chainId,
-    zone,
-    signedAt,
-    delegate: hexToBytes(changes.delegate ?? delegate),
-    privateRoot: new Uint8Array(32),
-  };
-  const checked = checkMessage(buildBundle(fields, concat(...made), () => new Uint8Array(64)));
-  if (checked.kind === "refused") throw new Error(checked.error.reason);
-  return checked.value;
+  const key = hexToBytes(changes.delegate ?? delegate);
+  const fields = { chainId, zone, signedAt, delegate: key, privateRoot: new Uint8Array(32) };
+  return unwrap(checkMessage(buildBundle(fields, concat(...made), () => new Uint8Array(64))));
 }
 
 export const batchOf = (...messages: Parameters<typeof buildBatch>[1]): Batch =>

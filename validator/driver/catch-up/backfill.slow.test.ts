@@ -8,16 +8,10 @@ import { decodeOutcome, encodeOutcome } from "../../../protocol/ledger/outcome.t
 import { verifyProof } from "../../../protocol/ledger/proof.ts";
 import type { PaymentState, ProofResult } from "../services.ts";
 import { createSwarm, type Swarm, type SwarmOptions } from "../testing/swarm.ts";
-import { allMembers, expectSameRoots, tamperWithReplies } from "../testing/swarm-helpers.ts";
+import { awaitResult, allMembers, expectSameRoots, tamperWithReplies } from "../testing/swarm-helpers.ts";
 import { anchorOf } from "../testing/trust-anchor.ts";
 
-async function answerOf<T>(swarm: Swarm, asked: Promise<T>): Promise<T> {
-  const answers: T[] = [];
-  void asked.then((answer) => answers.push(answer));
-  await swarm.until(() => answers.length > 0, 1_000);
-  return answers[0] as T;
-}
-
+const answerOf = <T>(swarm: Swarm, query: Promise<T>) => awaitResult(swarm, query, 1_000);
 const optionsOf = (id: string) => ({ id, payments: 10, private: "a name" });
 
 /** Expects node `index` to answer for a payment and to prove it to a reader that has only genesis. */
@@ -132,10 +126,10 @@ test("a peer whose settlement waits for a region serves fewer old blocks, and is
   const swarm = await oldSwarm({});
   // No region is suspected here, so nothing settles without all of them.
   swarm.crash(3);
-  const { settledHeight } = swarm.driver(0).services.status();
+  const { settledHeight } = swarm.status(0);
   const sent = swarm.submit(0, swarm.message({ id: "b" }));
   await swarm.until(() => sent.result?.kind === "accepted", 10_000);
-  await swarm.until(() => swarm.driver(0).services.status().executedHeight > settledHeight + 10, 60_000);
+  await swarm.until(() => swarm.status(0).executedHeight > settledHeight + 10, 60_000);
   await swarm.start(4);
   await swarm.world.runFor(10_000);
   const { events } = swarm.nodes[4]!;

@@ -58,11 +58,11 @@ test("an endless checkpoint delays a syncing validator for seconds only", async 
   });
   for (const i of allMembers) await swarm.start(i);
   await swarm.until(
-    () => allMembers.every((i) => swarm.driver(i).services.status().executedHeight > lowest + 14),
+    () => allMembers.every((i) => swarm.status(i).executedHeight > lowest + 14),
     2_000_000,
   );
   await swarm.start(4);
-  await swarm.until(() => swarm.driver(4).services.status().executedHeight > 0, 25_000);
+  await swarm.until(() => swarm.status(4).executedHeight > 0, 25_000);
   expect(new Set(asked).size).toBe(2);
   const reason = "it stopped answering, or is too slow";
   expect(refused(swarm)).toContainEqual({ kind: "checkpoint-refused", peer: swarm.nodes[asked[0]!]!.name, reason });
@@ -87,13 +87,13 @@ async function syncFromByzantinePeer(partAfter: (truth: Uint8Array) => Uint8Arra
   });
   for (const i of allMembers) await swarm.start(i);
   await swarm.until(
-    () => allMembers.every((i) => swarm.driver(i).services.status().executedHeight > lowest + 14),
+    () => allMembers.every((i) => swarm.status(i).executedHeight > lowest + 14),
     2_000_000,
   );
   const { disk, events } = swarm.nodes[4]!;
   disk.capacity = 8 << 20;
   await swarm.start(4);
-  await swarm.until(() => swarm.driver(4).services.status().executedHeight > 0, 700_000);
+  await swarm.until(() => swarm.status(4).executedHeight > 0, 700_000);
   expect(events.filter(({ kind }) => kind === "disk")).toEqual([]);
   await expectSameRoots(swarm, [...allMembers, 4]);
   return refused(swarm).filter(

@@ -14,7 +14,7 @@ const coverage = { modeSeq: 0, degraded: [] };
 const self = seatIndex(2);
 
 /** Creates a core behind its signing guard, and collects the ballots that it requests. */
-function member() {
+function createMember() {
   const signers = memberSigners(blsSigner(new Uint8Array(32).fill(1)), ed25519Signer(new Uint8Array(32).fill(2)));
   const signingGuard = createSigningGuard(signers, { ballots: [], proposals: [], finalized: undefined });
   const asked: Ballot[] = [];
@@ -69,7 +69,7 @@ function chainOf(length: number): readonly Block[] {
 }
 
 test("a checkpoint within the epoch preserves own votes: a nullified view is not finalized after it", () => {
-  const core = member();
+  const core = createMember();
   const [, , third, fourth] = chainOf(4) as [Block, Block, Block, Block];
   core.feed({ kind: "start" });
   for (const { hash, header } of chainOf(3))
@@ -90,7 +90,7 @@ test("a checkpoint within the epoch preserves own votes: a nullified view is not
 });
 
 test("a ballot that is still being written is remembered through a checkpoint, and not sent", () => {
-  const core = member();
+  const core = createMember();
   const [first] = chainOf(1) as [Block];
   core.feed({ kind: "start" });
   core.writes = false;

@@ -2,16 +2,15 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { memberKeys } from "../../../protocol/crypto/bls.ts";
 import { createProofs, type ProofsOptions } from "../queries/settlement-proofs.ts";
-import { createSwarm } from "../testing/swarm.ts";
+import { startSwarm, createSwarm } from "../testing/swarm.ts";
 import { allMembers, submitUntilAccepted } from "../testing/swarm-helpers.ts";
 import { encodeHandovers, followHandovers } from "./handover-transfer.ts";
 
 /** Builds a chain of several epochs, and a member that serves its handovers from an epoch on. */
 async function chainOfEpochs() {
-  const swarm = createSwarm({ seed: 37, parameters: { epochBlocks: 8, checkpointInterval: 5, idleInterval: 50 } });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 37, parameters: { epochBlocks: 8, checkpointInterval: 5, idleInterval: 50 } });
   for (let i = 0; i < 6; i++) await submitUntilAccepted(swarm, i % 4, `a${i}`);
-  await swarm.until(() => allMembers.every((i) => swarm.driver(i).services.status().epoch > 3), 120_000);
+  await swarm.until(() => allMembers.every((i) => swarm.status(i).epoch > 3), 120_000);
   await swarm.until(() => swarm.nodes[0]!.store!.handovers.has(3), 20_000);
   const handovers = [...swarm.nodes[0]!.store!.handovers].map(([, bytes]) => bytes);
   return { chain: swarm.chain, keys: memberKeys(swarm.genesisConfig), handovers };
@@ -51,8 +50,8 @@ test("stops when a peer has no more handovers, or sends an invalid one", async (
   const whole = encodeHandovers(handovers.slice(0, 3));
   // An honest peer may lack the sets that lead from the asker's to these.
   const { members } = createSwarm({ seed: 37, members: 8 }).genesisConfig;
-  const strangers = memberKeys({ ...keys.config, members: members.slice(4) });
-  expect(await followHandovers(3, strangers, async () => whole)).toEqual({ kind: "none" });
+  const unrelatedKeys = memberKeys({ ...keys.config, members: members.slice(4) });
+  expect(await followHandovers(3, unrelatedKeys, async () => whole)).toEqual({ kind: "none" });
   await fc.assert(
     fc.asyncProperty(fc.nat(whole.length - 1), fc.integer({ min: 1, max: 255 }), async (at, change) => {
       const broken = whole.slice();

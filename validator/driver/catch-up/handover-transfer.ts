@@ -64,7 +64,7 @@ export async function followHandovers(
     for (const bytes of list) {
       const handover = decodeHandover(bytes);
       if (!handover || !bytesEqual(encodeHandover(handover), bytes))
-        return { kind: "byzantine", reason: "a handover that is invalid layout" };
+        return { kind: "byzantine", reason: "a handover that has an invalid layout" };
       if (handover.header.epoch <= trusted.epoch) continue;
       const result = verifyHandover({ config: trusted, ...crypto }, trusted, handover);
       if (result.kind === "refused") {

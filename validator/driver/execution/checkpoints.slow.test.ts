@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createSwarm } from "../testing/swarm.ts";
+import { startSwarm, createSwarm } from "../testing/swarm.ts";
 import { allMembers, allSettled, expectSameRoots } from "../testing/swarm-helpers.ts";
 
 test("more payments than the volumes hold settle between two regular checkpoints", async () => {
@@ -25,8 +25,7 @@ test("more payments than the volumes hold settle between two regular checkpoints
 
 test("a payment that reached no leader while many blocks passed is still there after a restart", async () => {
   const parameters = { checkpointInterval: 5, idleInterval: 100 };
-  const swarm = createSwarm({ seed: 62, segmentBytes: 1 << 13, batchGrace: 8, parameters });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 62, segmentBytes: 1 << 13, batchGrace: 8, parameters });
   const [mute, ...others] = swarm.nodes.map(({ name }) => name);
   // This member receives the others' messages, but its own are dropped.
   for (const other of others) swarm.network.link(mute!, other, { up: false });

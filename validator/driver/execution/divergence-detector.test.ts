@@ -116,7 +116,7 @@ describe("a process whose ledger has diverged", () => {
     await swarm.startAll();
     await swarm.world.runFor(2_000);
     const report = async (node: number) => swarm.driver(node).services.chainReport(0, []);
-    const status = () => swarm.driver(4).services.status();
+    const status = () => swarm.status(4);
     expect((await report(4)).shadow).toMatchObject({ mismatch: undefined });
     expect(status().role).toBe("learner");
     await submitUntilAccepted(swarm, 0, "m1");
@@ -149,13 +149,13 @@ describe("a process whose ledger has diverged", () => {
     await submitUntilSettled(swarm, 1, "m2");
     await swarm.world.runFor(5_000);
     expect(events.slice(seen).filter(({ kind }) => kind === "vote-cast")).toEqual([]);
-    expect(swarm.driver(3).services.status()).toMatchObject({ role: "quarantined", voting: false });
+    expect(swarm.status(3)).toMatchObject({ role: "quarantined", voting: false });
     const mismatch = (await swarm.driver(3).services.chainReport(0, [])).shadow.mismatch;
     expect(mismatch?.computed).not.toBe(mismatch?.expected);
     // The process stays quarantined after a restart, because the ledger on its volume still differs.
     swarm.crash(3);
     await swarm.start(3);
     await submitUntilAccepted(swarm, 0, "m3");
-    await swarm.until(() => swarm.driver(3).services.status().role === "quarantined", 10_000);
+    await swarm.until(() => swarm.status(3).role === "quarantined", 10_000);
   });
 });

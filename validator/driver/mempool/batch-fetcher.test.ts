@@ -10,8 +10,9 @@ import { type BatchFetcherOptions, createBatchFetcher } from "./batch-fetcher.ts
 import type { BatchReceiver } from "./batch-receiver.ts";
 import { referenceOf } from "./batch-store.ts";
 
+const batch = buildBatch(samplePayments.header.zone, [samplePayments]);
+
 test("a needed batch that is on the volume is given to the core without a request to any peer", async () => {
-  const batch = buildBatch(samplePayments.header.zone, [samplePayments]);
   const fed: Input[] = [];
   const asked: string[] = [];
   const options: unknown = {
@@ -32,7 +33,6 @@ test("a needed batch that is on the volume is given to the core without a reques
  * A member in virtual time that has one batch without its private payloads. `answer`: what a peer says to a request.
  */
 function lackingPrivates(answer: (peer: string) => Promise<unknown>) {
-  const batch = buildBatch(samplePayments.header.zone, [samplePayments]);
   const config = testConfig({ powers: [1, 1, 1, 1] });
   const world = createSimWorld(1);
   const fed: Input[] = [];
@@ -63,7 +63,7 @@ function lackingPrivates(answer: (peer: string) => Promise<unknown>) {
   };
   const batchFetcher = createBatchFetcher(options as BatchFetcherOptions);
   batchFetcher.fetch([batch], []);
-  return { batch, config, world, fed, log, batchFetcher };
+  return { config, world, fed, log, batchFetcher };
 }
 
 const nothing = { kind: "ok", bytes: encodeBatches([]) };
@@ -86,7 +86,7 @@ function lackingAll(
     batchReceiver: { isProcessing: () => false, receiveFetched },
     state: () => ({
       finalBatches: new Map(),
-      fetchingBatches: { has: (digest: Digest) => digest !== batchOfSample.digest, get: () => undefined },
+      fetchingBatches: { has: (digest: Digest) => digest !== batch.digest, get: () => undefined },
     }),
     quotas: { hasCapacity: () => true },
     limits: { replyBatches: 16, requestTimeoutMs: 5_000, batchBytes: 1, batchPrivateBytes: 1 },
@@ -99,8 +99,7 @@ function lackingAll(
   };
 }
 
-const batchOfSample = buildBatch(samplePayments.header.zone, [samplePayments]);
-const sample = { kind: "ok", bytes: encodeBatches([{ batch: batchOfSample.bytes, privates: [] }]) };
+const sample = { kind: "ok", bytes: encodeBatches([{ batch: batch.bytes, privates: [] }]) };
 const digestOf = (n: number) => digest(`0${n}`.repeat(32));
 
 test("the announcer of a batch is charged for it, even if it arrives after the last fetch attempt", async () => {
@@ -112,11 +111,11 @@ test("the announcer of a batch is charged for it, even if it arrives after the l
       return sample;
     },
     async (_push, _isWanted, { payerOf }) => {
-      paying.push(payerOf(batchOfSample.digest));
+      paying.push(payerOf(batch.digest));
       return { kind: "held" };
     },
   );
-  announced(seatIndex(6), batchOfSample.digest, [seatIndex(6)]);
+  announced(seatIndex(6), batch.digest, [seatIndex(6)]);
   await world.runFor(6_000);
   expect(paying).toEqual([peers[6]]);
 });
@@ -151,7 +150,7 @@ test("after a restart a batch is held only once it was read and lacks no private
       lacks: () => (isRead ? "" : undefined),
       async load() {
         isRead = true;
-        return { batch: batchOfSample, authenticUnder: [] };
+        return { batch, authenticUnder: [] };
       },
     },
     state: () => ({
@@ -164,9 +163,9 @@ test("after a restart a batch is held only once it was read and lacks no private
     guard: { persist: async () => {} },
     feed: (input: Input) => fed.push(input),
   });
-  fetch([batchOfSample], [seatIndex(1)]);
+  fetch([batch], [seatIndex(1)]);
   await world.runFor(100);
-  expect(fed).toEqual([{ kind: "batch-partial", batch: referenceOf(batchOfSample, "") }]);
+  expect(fed).toEqual([{ kind: "batch-partial", batch: referenceOf(batch, "") }]);
   expect(asked.length).toBeGreaterThan(0);
 });
 
@@ -237,7 +236,7 @@ test("a member is not late because its batches take long to check", async () => 
 
 test("a silent peer delays giving up on a notarized block's private payloads by a second at most", async () => {
   const silent = testConfig({ powers: [1, 1, 1, 1] }).members[3]?.peerKey;
-  const { batch, world, fed } = lackingPrivates((peer) =>
+  const { world, fed } = lackingPrivates((peer) =>
     peer === silent ? new Promise(() => {}) : Promise.resolve(nothing),
   );
   await world.runFor(900);
@@ -249,7 +248,7 @@ test("a silent peer delays giving up on a notarized block's private payloads by 
 
 test("a slow or unhelpful member does not block a fetch, and is ranked lower", async () => {
   const asked: string[] = [];
-  const { batch, config, world, log, batchFetcher } = lackingPrivates((peer) => {
+  const { config, world, log, batchFetcher } = lackingPrivates((peer) => {
     asked.push(peer);
     if (asked.length === 3) log.hasAll = true;
     return asked.length === 1 ? new Promise(() => {}) : Promise.resolve(nothing);

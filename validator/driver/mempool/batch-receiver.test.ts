@@ -151,14 +151,14 @@ test("a batch that a block needs does not wait for signatures in others", async 
     chain: () => ({ zoneName: () => "", keysAt, time: 0 }),
     batches: batchesIn(new Map()),
   });
-  const take = (messages: number) => {
+  const receiveBatch = (messages: number) => {
     const { bytes } = buildBatch(samplePayments.header.zone, Array(messages).fill(samplePayments));
     const push = { batch: bytes, privates: pushOf(samplePrivate).privates };
     return receiveFetched(push, () => true, ofBlock);
   };
-  await Promise.all(Array.from({ length: 60 }, (_, i) => take(100 + i)));
+  await Promise.all(Array.from({ length: 60 }, (_, i) => receiveBatch(100 + i)));
   const began = time;
-  await take(99);
+  await receiveBatch(99);
   expect(time - began).toBeLessThan(10);
 });
 

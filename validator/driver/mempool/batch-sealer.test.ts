@@ -38,7 +38,7 @@ function pending(count: number, zone = "", privateBytes = 0, institution = 0): P
   return { submission, since: 0, batch: undefined, acceptedAt: undefined, waiting: [] };
 }
 
-function sealer(changes: { readonly inFlight?: number; readonly hasCapacity?: () => boolean } = {}) {
+function createTestSealer(changes: { readonly inFlight?: number; readonly hasCapacity?: () => boolean } = {}) {
   const made: SealedBatch[] = [];
   const sealing = createSealer({
     clock,
@@ -56,7 +56,7 @@ function sealer(changes: { readonly inFlight?: number; readonly hasCapacity?: ()
 }
 
 test("a single message is sealed at once; those that arrive while it is in flight are batched", async () => {
-  const { add, arrives, sizes } = sealer();
+  const { add, arrives, sizes } = createTestSealer();
   add(pending(1));
   await world.runFor(0);
   expect(sizes()).toEqual([1]);
@@ -68,7 +68,7 @@ test("a single message is sealed at once; those that arrive while it is in fligh
 });
 
 test("a full batch does not wait for the others, up to the in-flight limit", async () => {
-  const { add, arrives, sizes } = sealer({ inFlight: 2 });
+  const { add, arrives, sizes } = createTestSealer({ inFlight: 2 });
   add(pending(1));
   await world.runFor(0);
   for (let i = 0; i < 7; i++) add(pending(50));
@@ -84,7 +84,7 @@ test("a full batch does not wait for the others, up to the in-flight limit", asy
 });
 
 test("zones never share a batch", async () => {
-  const { add, arrives, made } = sealer();
+  const { add, arrives, made } = createTestSealer();
   add(pending(1, "EU"));
   add(pending(2));
   add(pending(4, "EU"));
@@ -97,7 +97,7 @@ test("zones never share a batch", async () => {
 });
 
 test("a payment is in the next batch of its zone, whatever others of the zone and other zones have piled up", async () => {
-  const { add, arrives, made } = sealer({ inFlight: 2 });
+  const { add, arrives, made } = createTestSealer({ inFlight: 2 });
   for (let i = 0; i < 100; i++) add(pending(40));
   await world.runFor(0);
   add(pending(1, "", 0, 1));
@@ -112,7 +112,7 @@ test("a payment is in the next batch of its zone, whatever others of the zone an
 
 test("without capacity nothing is sealed, and the waiting messages fill one batch", async () => {
   let room = false;
-  const { add, sealDue, sizes } = sealer({ hasCapacity: () => room });
+  const { add, sealDue, sizes } = createTestSealer({ hasCapacity: () => room });
   for (let i = 0; i < 10; i++) add(pending(3));
   await world.runFor(0);
   expect(sizes()).toEqual([]);
@@ -122,7 +122,7 @@ test("without capacity nothing is sealed, and the waiting messages fill one batc
 });
 
 test("a payment does not wait for a file in flight", async () => {
-  const { add, arrives, made } = sealer({ inFlight: 1 });
+  const { add, arrives, made } = createTestSealer({ inFlight: 1 });
   const file = 2_000_000;
   for (let i = 0; i < 5; i++) add(pending(1, "", file));
   await world.runFor(0);

@@ -6,14 +6,14 @@ import { encodeBatchPush } from "../../../protocol/codec/peer-requests.ts";
 import { digest, type Member } from "../../../protocol/consensus/types.ts";
 import { createSimClock, createSimWorld, type SimWorld } from "../../simulator/ports/sim-clock.ts";
 import { createBatchInjector, storedBytes } from "../testing/batch-injector.ts";
-import { createSwarm, type Swarm } from "../testing/swarm.ts";
+import { startSwarm, createSwarm, type Swarm } from "../testing/swarm.ts";
 import { submitAndAwait } from "../testing/swarm-helpers.ts";
 import { type BatchUsage, createQuotas } from "./quotas.ts";
 
 const limits = { pendingBytesPerPeer: 20_000, batchBytes: 2_000, batchPrivateBytes: 1_000 };
 
 /** Runs a swarm whose last member has 200 batches to give, more than the others take at a time. */
-async function begin(of: { readonly signed?: boolean } = {}) {
+async function startFixture(of: { readonly signed?: boolean } = {}) {
   const giver = createBatchInjector(3);
   const swarm = createSwarm({ seed: 1, limits, port: giver.port });
   await swarm.startAll();
@@ -28,7 +28,7 @@ async function begin(of: { readonly signed?: boolean } = {}) {
 }
 
 test("announced batches are charged to their announcer, together with those that it pushes", async () => {
-  const { swarm, batches, announceAll } = await begin();
+  const { swarm, batches, announceAll } = await startFixture();
   const [first, , , last] = swarm.nodes;
   // Nothing is ordered meanwhile.
   swarm.network.tap((from, _to, bytes) => (from === last!.name ? bytes : undefined));
@@ -43,8 +43,7 @@ test("announced batches are charged to their announcer, together with those that
 });
 
 test("a zone's private payloads count towards their author's quota outside the zone too", async () => {
-  const swarm = createSwarm({ seed: 1, limits, zones: [[], ["EU"], ["EU"], ["EU"]] });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 1, limits, zones: [[], ["EU"], ["EU"], ["EU"]] });
   const [outside, , , maker] = swarm.nodes;
   // Nothing is ordered meanwhile.
   swarm.network.tap(() => undefined);
@@ -60,14 +59,14 @@ test("a zone's private payloads count towards their author's quota outside the z
 });
 
 test("final blocks release the quota", async () => {
-  const { swarm, announceAll } = await begin();
+  const { swarm, announceAll } = await startFixture();
   await announceAll();
   expect(storedBytes(swarm, 0)).toBeGreaterThan(2 * limits.pendingBytesPerPeer);
   expect(await submitAndAwait(swarm, 0, "another")).toMatchObject({ kind: "accepted" });
 });
 
 test("final blocks do not release the quota of forged batches", async () => {
-  const { swarm, announceAll } = await begin({ signed: false });
+  const { swarm, announceAll } = await startFixture({ signed: false });
   await announceAll();
   expect(storedBytes(swarm, 0)).toBeGreaterThan(limits.pendingBytesPerPeer / 2);
   expect(storedBytes(swarm, 0)).toBeLessThan(2 * limits.pendingBytesPerPeer);

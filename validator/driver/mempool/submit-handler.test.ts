@@ -1,10 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { decodeGossip } from "../../../protocol/codec/gossip.ts";
 import { messageHash, messageKey } from "../../../protocol/codec/payment-message.ts";
-import type { MessageState, PrivateResult, SubmitResult } from "../services.ts";
+import type { PrivateResult, SubmitResult } from "../services.ts";
 import { createBatchInjector } from "../testing/batch-injector.ts";
 import type { MessageOptions } from "../testing/messages.ts";
-import { createSwarm, type Swarm } from "../testing/swarm.ts";
+import { startSwarm, createSwarm, type Swarm } from "../testing/swarm.ts";
+import { awaitResult } from "../testing/swarm-helpers.ts";
 
 async function submitAndWait(swarm: Swarm, index: number, of: MessageOptions, limitMs = 20_000): Promise<SubmitResult> {
   const sent = swarm.submit(index, swarm.message(of), swarm.privateOf(of));
@@ -14,8 +15,7 @@ async function submitAndWait(swarm: Swarm, index: number, of: MessageOptions, li
 
 describe("refusals at admission", () => {
   test("each with its reason code", async () => {
-    const swarm = createSwarm({ seed: 30, zones: [["EU"], [], [], []] });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 30, zones: [["EU"], [], [], []] });
     const codeOf = async (index: number, message: Uint8Array, privatePayload?: Uint8Array) => {
       const sent = swarm.submit(index, message, privatePayload);
       await swarm.until(() => sent.result !== undefined, 1_000);
@@ -43,22 +43,20 @@ describe("refusals at admission", () => {
 
 describe("back-pressure", () => {
   test("a full queue says so and keeps nothing; it empties once blocks come again", async () => {
-    const swarm = createSwarm({ seed: 31, limits: { queuePayments: 100 } });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 31, limits: { queuePayments: 100 } });
     const first = swarm.submit(0, swarm.message({ id: "a", payments: 60 }));
     expect(await submitAndWait(swarm, 0, { id: "b", payments: 60 })).toMatchObject({
       kind: "overloaded",
       retryAfterMs: 250,
     });
-    expect(swarm.driver(0).services.status().queuedPayments).toBe(60);
-    await swarm.until(() => swarm.driver(0).services.status().queuedPayments === 0, 2_000);
+    expect(swarm.status(0).queuedPayments).toBe(60);
+    await swarm.until(() => swarm.status(0).queuedPayments === 0, 2_000);
     expect(first.result?.kind).toBe("accepted");
     expect(await submitAndWait(swarm, 0, { id: "b", payments: 60 })).toMatchObject({ kind: "accepted" });
   });
 
   test("one institution's queued messages leave capacity for the others", async () => {
-    const swarm = createSwarm({ seed: 36, limits: { queuePayments: 100 } });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 36, limits: { queuePayments: 100 } });
     const many = ["a", "b", "c"].map((id) => swarm.submit(0, swarm.message({ id, payments: 30 })));
     const other = swarm.submit(0, swarm.message({ id: "d", payments: 30, institution: 1 }));
     await swarm.until(() => [...many, other].every(({ result }) => result !== undefined), 2_000);
@@ -87,13 +85,12 @@ describe("back-pressure", () => {
     pushes.resolve();
     await swarm.until(() => sent.every(({ result }) => result?.kind === "accepted"), 5_000);
     await swarm.world.runFor(6_000);
-    expect(swarm.driver(1).services.status().queuedPayments).toBe(0);
+    expect(swarm.status(1).queuedPayments).toBe(0);
     expect(await submitAndWait(swarm, 1, { id: "next" })).toMatchObject({ kind: "accepted" });
   });
 
   test("without F + 1 power a message is not accepted; it stays queued and is once members are back", async () => {
-    const swarm = createSwarm({ seed: 32, limits: { acceptTimeoutMs: 1_000 } });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 32, limits: { acceptTimeoutMs: 1_000 } });
     for (const i of [1, 2, 3]) swarm.crash(i);
     const message = swarm.message({ id: "a" });
     const ask = async () => {
@@ -102,7 +99,7 @@ describe("back-pressure", () => {
       return sent.result;
     };
     expect(await ask()).toMatchObject({ kind: "not-ready" });
-    expect(swarm.driver(0).services.status().queuedPayments).toBe(1);
+    expect(swarm.status(0).queuedPayments).toBe(1);
     for (const i of [1, 2, 3]) await swarm.start(i);
     expect(await ask()).toMatchObject({ kind: "accepted" });
     await swarm.until(() => [0, 1, 2, 3].every((i) => swarm.settled(i) === 1), 20_000);
@@ -124,8 +121,8 @@ test("a message that came by another member is accepted once a block has it, wha
   });
   await swarm.startAll();
   swarm.network.tap((_from, _to, bytes) => {
-    const said = decodeGossip(bytes);
-    return said.kind === "ok" && said.value.kind === "batch" ? bytes : undefined;
+    const gossip = decodeGossip(bytes);
+    return gossip.kind === "ok" && gossip.value.kind === "batch" ? bytes : undefined;
   });
   const message = swarm.message({ id: "a" });
   swarm.submit(3, message);
@@ -162,8 +159,7 @@ test("a message that a member shows the others without its private payload is ta
 });
 
 test("a message of which every payment was rejected has its outcome after a restart too, when it comes again", async () => {
-  const swarm = createSwarm({ seed: 12 });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 12 });
   const poor = { id: "poor", amount: 2_000_000_000 };
   const message = swarm.message(poor);
   const sent = swarm.submit(0, message);
@@ -171,51 +167,38 @@ test("a message of which every payment was rejected has its outcome after a rest
   await swarm.world.runFor(2_000);
   for (const i of [0, 1, 2, 3]) swarm.crash(i);
   await swarm.startAll();
-  await swarm.until(() => [0, 1, 2, 3].every((i) => swarm.driver(i).services.status().notReady === ""), 10_000);
+  await swarm.until(() => [0, 1, 2, 3].every((i) => swarm.status(i).notReady === ""), 10_000);
   // Another message takes the same id in the meantime, and is rejected too.
   const other = swarm.submit(1, swarm.message({ ...poor, amount: 3_000_000_000 }));
   await swarm.until(() => other.result !== undefined, 2_000);
   await swarm.world.runFor(2_000);
   const again = swarm.submit(2, message);
   await swarm.until(() => again.result !== undefined, 2_000);
-  const states: MessageState[] = [];
-  void swarm
-    .driver(2)
-    .services.message(0, messageKey("poor"))
-    .then((state) => states.push(state));
-  await swarm.until(() => states.length > 0, 1_000);
-  expect(states[0]).toMatchObject({ kind: "settled", outcome: { settled: 0, messageHash: messageHash(message) } });
+  const state = await awaitResult(swarm, swarm.driver(2).services.message(0, messageKey("poor")), 1_000);
+  expect(state).toMatchObject({ kind: "settled", outcome: { settled: 0, messageHash: messageHash(message) } });
   // A repeated submission gets the height of its outcome.
-  expect(again.result).toEqual({ ...sent.result, height: states[0]?.kind === "settled" && states[0].height });
-  expect(swarm.driver(2).services.status().queuedPayments).toBe(0);
+  expect(again.result).toEqual({ ...sent.result, height: state.kind === "settled" && state.height });
+  expect(swarm.status(2).queuedPayments).toBe(0);
 });
 
 describe("private payloads", () => {
   async function privateAt(swarm: Swarm, index: number): Promise<PrivateResult> {
-    const results: PrivateResult[] = [];
     const stream = swarm.stream(index, 1);
     await swarm.until(() => stream.blocks.length > 0, 10_000);
     stream.stop();
     const hash = stream.blocks[0]?.messages[0]?.messageHash ?? new Uint8Array(32);
-    void swarm
-      .driver(index)
-      .services.privatePayload(hash)
-      .then((result) => results.push(result));
-    await swarm.until(() => results.length > 0, 1_000);
-    return results[0] as PrivateResult;
+    return awaitResult(swarm, swarm.driver(index).services.privatePayload(hash), 1_000);
   }
 
   test("of a settled message that commits to none is there, and empty", async () => {
-    const swarm = createSwarm({ seed: 13 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 13 });
     await submitAndWait(swarm, 0, { id: "bare" });
     for (const i of [0, 1, 2, 3])
       expect(await privateAt(swarm, i)).toMatchObject({ kind: "found", content: new Uint8Array(0), institution: 0 });
   });
 
   test("reach every member without a zone, after a restart too", async () => {
-    const swarm = createSwarm({ seed: 33 });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 33 });
     const of = { id: "a", payments: 3, private: "Erika Mustermann" };
     expect(await submitAndWait(swarm, 0, of)).toMatchObject({ kind: "accepted" });
     await swarm.until(() => [0, 1, 2, 3].every((i) => swarm.settled(i) === 3), 5_000);
@@ -227,8 +210,7 @@ describe("private payloads", () => {
   });
 
   test("of a zone stay in it: others order and execute the message and hold nothing of it", async () => {
-    const swarm = createSwarm({ seed: 34, zones: [["EU"], ["EU"], ["EU"], []] });
-    await swarm.startAll();
+    const swarm = await startSwarm({ seed: 34, zones: [["EU"], ["EU"], ["EU"], []] });
     const of = { id: "a", zone: 1, private: "Erika Mustermann" };
     expect(await submitAndWait(swarm, 0, of)).toMatchObject({ kind: "accepted" });
     await swarm.until(() => [0, 1, 2, 3].every((i) => swarm.settled(i) === 1), 5_000);
@@ -238,16 +220,16 @@ describe("private payloads", () => {
 
   test("never enter gossip, nor the disks in clear", async () => {
     const swarm = createSwarm({ seed: 35 });
-    const said: string[] = [];
+    const broadcasts: string[] = [];
     swarm.network.tap((_from, _to, bytes) => {
-      said.push(Buffer.from(bytes).toString("latin1"));
+      broadcasts.push(Buffer.from(bytes).toString("latin1"));
       return bytes;
     });
     await swarm.startAll();
     expect(await submitAndWait(swarm, 0, { id: "a", private: "Erika Mustermann" })).toMatchObject({ kind: "accepted" });
     await swarm.until(() => [0, 1, 2, 3].every((i) => swarm.settled(i) === 1), 5_000);
-    expect(said.length).toBeGreaterThan(10);
-    expect(said.filter((text) => text.includes("Mustermann"))).toEqual([]);
+    expect(broadcasts.length).toBeGreaterThan(10);
+    expect(broadcasts.filter((text) => text.includes("Mustermann"))).toEqual([]);
     for (const { disk } of swarm.nodes) {
       for (const [path, size] of disk.files()) {
         const file = await disk.open(path, { create: false });

@@ -1,11 +1,10 @@
 /** A bank's useless messages are charged to its own quota, not to a validator's or another bank's. */
 import { expect, test } from "vitest";
 import type { MessageOptions } from "../testing/messages.ts";
-import { createSwarm, type Swarm } from "../testing/swarm.ts";
+import { startSwarm, type Swarm } from "../testing/swarm.ts";
 
-async function begin(): Promise<Swarm> {
-  const swarm = createSwarm({ seed: 1, limits: { queueBytes: 10_000, pendingBytesPerPeer: 20_000 } });
-  await swarm.startAll();
+async function startFixture(): Promise<Swarm> {
+  const swarm = await startSwarm({ seed: 1, limits: { queueBytes: 10_000, pendingBytesPerPeer: 20_000 } });
   return swarm;
 }
 
@@ -32,7 +31,7 @@ const ways: [string, (round: number, amount: number) => MessageOptions][] = [
 ];
 
 test.each(ways)("a bank that %s uses up its own quota, and none of the quotas between validators", async (_, way) => {
-  const swarm = await begin();
+  const swarm = await startFixture();
   let answers: unknown[] = [];
   for (let round = 0; round < 40; round++) {
     const useless = [1, 2, 3].map((i) => [i, swarm.message({ ...way(round, 1 + i), payments: 20 })] as const);
@@ -46,7 +45,7 @@ test.each(ways)("a bank that %s uses up its own quota, and none of the quotas be
 });
 
 test("a bank that sends each message to every validator loses no quota", async () => {
-  const swarm = await begin();
+  const swarm = await startFixture();
   for (let round = 0; round < 20; round++) {
     const message = swarm.message({ id: `${round}`, payments: 20 });
     // Each validator has another payment as well, so that their batches differ.

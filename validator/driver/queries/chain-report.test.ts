@@ -13,7 +13,7 @@ import {
   type TrustedSet,
 } from "../../../protocol/ledger/proof-report.ts";
 import type { ChainReport } from "../services.ts";
-import { createSwarm } from "../testing/swarm.ts";
+import { startSwarm } from "../testing/swarm.ts";
 import { submitUntilAccepted } from "../testing/swarm-helpers.ts";
 
 const crypto: ReportCrypto = {
@@ -30,28 +30,27 @@ function follow(trusted: TrustedSet, report: ChainReport): TrustedSet {
 }
 
 test("a report leads from genesis to the set, the governance set and the outcomes under its newest final header", async () => {
-  const swarm = createSwarm({ seed: 41 });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 41 });
   const { genesis, chainId } = swarm.chain;
   const first = genesisSet(genesis, chainId, crypto);
   await submitUntilAccepted(swarm, 0, "a");
   const report = (from: number, hashes: readonly Uint8Array[] = []) =>
     swarm.driver(1).services.chainReport(from, hashes);
-  await swarm.until(() => swarm.driver(1).services.status().finalizedHeight >= 2, 20_000);
+  await swarm.until(() => swarm.status(1).finalizedHeight >= 2, 20_000);
   const before = await report(0);
   expect(before).toMatchObject({ handovers: [], final: { header: { epoch: 0 } } });
   expect(crypto.verifyCertificate(before.final!.finalization, first.config)).toBe(true);
 
-  const granted = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 400 } });
+  const valid = swarm.governance(0, { kind: "set-parameters", parameters: { idleInterval: 400 } });
   // Only execution can refuse this one, so it gets into a block and has an outcome.
   const refused = swarm.governance(1, { kind: "activate-protocol", version: 3, height: 500 });
-  const hashes = [granted, refused].map(({ bytes }) => sha256(bytes));
-  for (const [i, { bytes }] of [granted, refused].entries()) {
+  const hashes = [valid, refused].map(({ bytes }) => sha256(bytes));
+  for (const [i, { bytes }] of [valid, refused].entries()) {
     await swarm.driver(0).services.submitGovernance(bytes);
-    await swarm.until(() => swarm.driver(1).services.status().epoch === i + 1, 20_000);
+    await swarm.until(() => swarm.status(1).epoch === i + 1, 20_000);
   }
   await submitUntilAccepted(swarm, 0, "b");
-  await swarm.until(() => swarm.driver(1).services.status().settledPayments === 20, 20_000);
+  await swarm.until(() => swarm.status(1).settledPayments === 20, 20_000);
 
   const after = await report(0, [...hashes, new Uint8Array(32)]);
   const { header, finalization } = after.final!;
@@ -60,17 +59,17 @@ test("a report leads from genesis to the set, the governance set and the outcome
   expect(second.config.epoch).toBe(2);
   expect(second.set).toMatchObject({ parameters: { idleInterval: 400 } });
   expect(crypto.verifyCertificate(finalization, second.config)).toBe(true);
-  const outcomes = after.outcomes.map(({ hash, granted: said, reason }) => ({ hash: Buffer.from(hash), said, reason }));
+  const outcomes = after.outcomes.map(({ hash, granted, reason }) => ({ hash: Buffer.from(hash), granted, reason }));
   expect(outcomes).toEqual([
-    { hash: hashes[0], said: true, reason: "" },
-    { hash: hashes[1], said: false, reason: "version 1 is in force, and 2 the next" },
+    { hash: hashes[0], granted: true, reason: "" },
+    { hash: hashes[1], granted: false, reason: "version 1 is in force, and 2 the next" },
   ]);
-  for (const { hash, granted: said, receipt } of after.outcomes) {
-    expect(provesOutcome(header, { hash, granted: said }, receipt)).toBe(true);
-    expect(provesOutcome(header, { hash, granted: !said }, receipt)).toBe(false);
-    expect(provesOutcome(header, { hash: new Uint8Array(32), granted: said }, receipt)).toBe(false);
+  for (const { hash, granted, receipt } of after.outcomes) {
+    expect(provesOutcome(header, { hash, granted }, receipt)).toBe(true);
+    expect(provesOutcome(header, { hash, granted: !granted }, receipt)).toBe(false);
+    expect(provesOutcome(header, { hash: new Uint8Array(32), granted }, receipt)).toBe(false);
     for (let at = 0; at < receipt.length; at += 7)
-      expect(provesOutcome(header, { hash, granted: said }, receipt.with(at, receipt[at]! ^ 1))).toBe(false);
+      expect(provesOutcome(header, { hash, granted }, receipt.with(at, receipt[at]! ^ 1))).toBe(false);
   }
   expect(provenGovernance(header, after.components!)).toMatchObject({ sequence: 2, threshold: 1 });
   expect(provenCoverage(header, after.components!)).toMatchObject({ degraded: [] });
@@ -80,13 +79,12 @@ test("a report leads from genesis to the set, the governance set and the outcome
 });
 
 test("a silent member is no longer reported as live after eight views, also across an epoch change", async () => {
-  const swarm = createSwarm({ seed: 42, parameters: { epochBlocks: 6, idleInterval: 50 } });
-  await swarm.startAll();
-  const heard = () => swarm.driver(0).services.status().heard;
+  const swarm = await startSwarm({ seed: 42, parameters: { epochBlocks: 6, idleInterval: 50 } });
+  const heard = () => swarm.status(0).heard;
   await swarm.until(() => heard().length === 4, 20_000);
   swarm.crash(3);
-  const { epoch } = swarm.driver(0).services.status();
-  await swarm.until(() => swarm.driver(0).services.status().epoch > epoch, 20_000);
+  const { epoch } = swarm.status(0);
+  await swarm.until(() => swarm.status(0).epoch > epoch, 20_000);
   // The next epoch inherits the last one's liveness data, so a voting member is never reported as silent.
   expect(heard().slice(0, 3)).toEqual(["seat-0", "seat-1", "seat-2"]);
   await swarm.until(() => !heard().includes("seat-3"), 20_000);

@@ -1,14 +1,13 @@
 import { expect, test } from "vitest";
 import { blockHash } from "../../../protocol/codec/block.ts";
 import { finalityDocument, verifyFinality } from "../../../protocol/ledger/proof-finality.ts";
-import { createSwarm } from "../testing/swarm.ts";
+import { startSwarm } from "../testing/swarm.ts";
 import { anchorOf } from "../testing/trust-anchor.ts";
 
 test("every final block is shown with its proof, through the ends of epochs too, and the same by every member", async () => {
-  const swarm = createSwarm({ seed: 44, parameters: { epochBlocks: 4, idleInterval: 50 } });
-  await swarm.startAll();
-  const newest = () => swarm.driver(0).services.status().finalizedHeight;
-  await swarm.until(() => newest() >= 11 && swarm.driver(1).services.status().finalizedHeight >= 11, 60_000);
+  const swarm = await startSwarm({ seed: 44, parameters: { epochBlocks: 4, idleInterval: 50 } });
+  const newest = () => swarm.status(0).finalizedHeight;
+  await swarm.until(() => newest() >= 11 && swarm.status(1).finalizedHeight >= 11, 60_000);
   const anchor = anchorOf(swarm);
   async function shown(node: number, height: number) {
     const proof = await swarm.driver(node).services.finality(height);

@@ -70,7 +70,7 @@ const offenders = (swarm: Swarm) =>
   );
 
 test.each(Object.keys(lies))(
-  "who %s, and tells each member only one of it, is found out and loses its power",
+  "who %s, and sends each member only one version, is detected and loses its power",
   async (name) => {
     const swarm = createByzantineSwarm(byzantine, lies[name]!, {
       seed: 51,
@@ -146,7 +146,7 @@ test("certificates that contradict each other end the process only after members
 });
 
 test.each(["before", "after"])(
-  "who nullifies a view and tells others to finalize it is found out, also if the nullify vote comes %s a quorum's votes",
+  "who nullifies a view and sends others a finalize vote is detected, also if the nullify vote comes %s a quorum's votes",
   (order) => {
     const { one, other, signedVote, found } = createDetectors();
     other.receiveDirect("byzantine", signedVote("aa", "finalize"));

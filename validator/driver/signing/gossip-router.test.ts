@@ -23,7 +23,7 @@ const nextIteration = () => new Promise((resolve) => setImmediate(resolve));
 /**
  * A member in a view that has timed out. `taken`: the core's inputs; `checked`: transactions looked at in proposals.
  */
-function receiver(runCooperatively = createCooperativeScheduler(clock)) {
+function createReceiver(runCooperatively = createCooperativeScheduler(clock)) {
   const executed = { height: height(0), root: zeroDigest, coverage: { degraded: [], modeSeq: 0 }, sequence: 0 };
   let state = startEpoch(config, seatIndex(0), executed);
   state = { ...state, rounds: new Map([[turn, { ...roundOf(state, turn), giveUp: "timeout" }]]) };
@@ -64,7 +64,7 @@ function proposal(proposer: SeatIndex, at: number, number: number): Uint8Array {
 test("of a leader's proposals only those of its turn are checked, and only until one is refused", async () => {
   const byzantine = electLeader(config, turn);
   const other = seatIndex((byzantine + 1) % 4);
-  const { push, checked, taken } = receiver();
+  const { push, checked, taken } = createReceiver();
   for (const number of [1, 2, 3]) {
     push(`${other}`, proposal(other, turn, number));
     push(`${byzantine}`, proposal(byzantine, 1_000_000, number));
@@ -75,7 +75,7 @@ test("of a leader's proposals only those of its turn are checked, and only until
 });
 
 test("messages that cost their sender nothing wait for its time share, and do not delay votes", async () => {
-  const { push, taken } = receiver(() => new Promise(() => {}));
+  const { push, taken } = createReceiver(() => new Promise(() => {}));
   const ballot = { epoch: config.epoch, view: turn, block: zeroDigest } as const;
   const send = (from: string, message: Gossip) => push(from, encodeGossip(message));
   const certificate = { ...ballot, kind: "nullify", signers: [0, 1, 2].map(seatIndex), signature: new Uint8Array(96) };

@@ -7,13 +7,13 @@ import { epochEnding } from "../../simulator/strategies/epoch-ending.ts";
 import { createByzantineSwarm } from "../testing/byzantine.ts";
 import { buildKeyRotation, evidenceAgainst } from "../testing/governance-transactions.ts";
 import { seeded } from "../testing/messages.ts";
-import { createSwarm, type Swarm } from "../testing/swarm.ts";
+import { startSwarm, createSwarm, type Swarm } from "../testing/swarm.ts";
 import { allMembers, allSettled, submitUntilAccepted, submitUntilSettled } from "../testing/swarm-helpers.ts";
 
 const parameters = { idleInterval: 50 };
 const submit = (swarm: Swarm, { bytes }: { readonly bytes: Uint8Array }, node = 0) =>
   swarm.driver(node).services.submitGovernance(bytes);
-const epochs = (swarm: Swarm) => allMembers.map((node) => swarm.driver(node).services.status().epoch);
+const epochs = (swarm: Swarm) => allMembers.map((node) => swarm.status(node).epoch);
 /** Returns these members' votes against a leader's block. */
 const refusals = (swarm: Swarm, nodes: readonly number[] = allMembers) =>
   nodes.flatMap((node) =>
@@ -32,8 +32,7 @@ async function untilEachHasLed(swarm: Swarm, nodes: readonly number[] = allMembe
 }
 
 test("a pending transaction of a replaced governance set is void, and blocks no leader", async () => {
-  const swarm = createSwarm({ seed: 41, parameters });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 41, parameters });
   const keys = [bytesToHex(ed25519Signer(new Uint8Array(32).fill(7)).publicKey)];
   const replace = swarm.governance(0, { kind: "set-governance", threshold: 1, keys });
   const fund = swarm.governance(1, { kind: "fund", institution: "QSWADEFFXXX", currency: "EUR", amount: 1000 });
@@ -47,8 +46,7 @@ test("a pending transaction of a replaced governance set is void, and blocks no 
 });
 
 test("pending evidence against a seat's replaced keys is void, and blocks no leader", async () => {
-  const swarm = createSwarm({ seed: 42, parameters, learners: 1 });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 42, parameters, learners: 1 });
   const [old, next] = [swarm.signersOf(3), swarm.signersOf(4)];
   const evidence = evidenceAgainst(swarm, 3);
   const rotate = swarm.governance(0, {
@@ -67,7 +65,7 @@ test("pending evidence against a seat's replaced keys is void, and blocks no lea
   port.send(swarm.nodes[1]!.name, encodeGossip({ kind: "governance", transaction: evidence.bytes }));
   port.send(swarm.nodes[2]!.name, encodeGossip({ kind: "governance", transaction: evidence.bytes }));
   const nodes = [0, 1, 2, 4];
-  await swarm.until(() => nodes.every((node) => swarm.driver(node).services.status().epoch === 1), 5_000);
+  await swarm.until(() => nodes.every((node) => swarm.status(node).epoch === 1), 5_000);
   await submitUntilAccepted(swarm, 1, "after");
   await swarm.until(allSettled(swarm, 10, nodes), 1_000);
   await untilEachHasLed(swarm, nodes);
@@ -109,8 +107,7 @@ test("what a seat's owner signed for a later epoch waits for that one, and ends 
 test("an owner who signed for every epoch ahead leaves others the time to sign for one", async () => {
   const [hasty, other] = [owner, ed25519Signer(new Uint8Array(32).fill(10))];
   const owners = (seat: number) => ({ owner: bytesToHex((seat === 2 ? hasty : other).publicKey) });
-  const swarm = createSwarm({ seed: 47, parameters: { idleInterval: 500 }, owners });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 47, parameters: { idleInterval: 500 }, owners });
   const request = (seat: number, epoch: number) => {
     const signer = { key: 0, sign: (bytes: Uint8Array) => (seat === 2 ? hasty : other).sign(bytes) };
     const delegate = (epoch + 1).toString(16).padStart(64, "0");
@@ -129,8 +126,7 @@ test("an owner who signed for every epoch ahead leaves others the time to sign f
 });
 
 test("a bank that floods requests is throttled, and crowds out neither evidence nor another bank", async () => {
-  const swarm = createSwarm({ seed: 45, parameters });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 45, parameters });
   const answers = await Promise.all(Array.from({ length: 66 }, (_, n) => submit(swarm, buildKeyRotation(swarm, 0, n))));
   expect(answers.filter(({ kind }) => kind === "accepted")).toHaveLength(64);
   expect(answers.at(-1)).toEqual({ kind: "overloaded", retryAfterMs: 1_000 });
@@ -138,15 +134,14 @@ test("a bank that floods requests is throttled, and crowds out neither evidence 
   expect((await submit(swarm, buildKeyRotation(swarm, 1, 99))).kind).toBe("accepted");
   expect((await submit(swarm, evidence)).kind).toBe("accepted");
   // The bank's requests fill eight blocks.
-  const heights = () => allMembers.map((node) => swarm.driver(node).services.status().executedHeight);
+  const heights = () => allMembers.map((node) => swarm.status(node).executedHeight);
   await swarm.until(() => heights().every((height) => height >= 3), 5_000);
   expect(Math.max(...heights())).toBeLessThan(6);
   for (const node of allMembers) expect(await submit(swarm, evidence, node)).toMatchObject({ kind: "refused" });
 });
 
 test("evidence convicts its member even if all validators restart before a block has it", async () => {
-  const swarm = createSwarm({ seed: 46, parameters });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 46, parameters });
   const evidence = evidenceAgainst(swarm, 3);
   for (const node of [2, 3]) swarm.crash(node);
   expect((await submit(swarm, evidence)).kind).toBe("accepted");
@@ -154,13 +149,12 @@ test("evidence convicts its member even if all validators restart before a block
   for (const node of [0, 1]) swarm.crash(node);
   await swarm.startAll();
   await submitUntilSettled(swarm, 1, "after");
-  await swarm.until(() => allMembers.every((node) => swarm.driver(node).services.status().executedHeight > 8), 20_000);
+  await swarm.until(() => allMembers.every((node) => swarm.status(node).executedHeight > 8), 20_000);
   for (const node of allMembers) expect(await submit(swarm, evidence, node)).toMatchObject({ kind: "refused" });
 });
 
 test("requests that a Byzantine member sends to one member only are relayed, so that it times out on no leader", async () => {
-  const swarm = createSwarm({ seed: 48 });
-  await swarm.startAll();
+  const swarm = await startSwarm({ seed: 48 });
   await swarm.world.runFor(1_000);
   const [lonely, byzantine] = [swarm.nodes[0]!, swarm.nodes[3]!];
   const { sign } = ed25519Signer(seeded("institution 0"));
@@ -171,6 +165,6 @@ test("requests that a Byzantine member sends to one member only are relayed, so 
     byzantine.port.send(lonely.name, encodeGossip({ kind: "governance", transaction }));
     await swarm.world.runFor(500);
   }
-  expect(swarm.driver(1).services.status().executedHeight).toBeGreaterThan(9);
+  expect(swarm.status(1).executedHeight).toBeGreaterThan(9);
   expect(lonely.events.filter((event) => event.kind === "vote-cast" && event.vote === "nullify")).toEqual([]);
 });

@@ -56,15 +56,6 @@ export function createOutbox(options: OutboxOptions): Outbox {
     network.broadcast(bytes, path);
   }
 
-  /**
-   * Reports a refusal by the signing guard. It means that the core has a bug; the core continues with what is allowed.
-   */
-  function unwrapAdmission<T>(admission: Admission<T>): (() => T | undefined) | undefined {
-    if (admission.kind === "admitted") return admission.sign;
-    observe({ kind: "signing-refused", asked: admission.asked, against: admission.against });
-    return undefined;
-  }
-
   /** Updates the signing guard's finalized view before each request, so that it refuses signatures below that view. */
   function syncFinalizedView(): void {
     const { config, finalized } = state();
@@ -75,7 +66,7 @@ export function createOutbox(options: OutboxOptions): Outbox {
     const { self } = membership();
     if (self === undefined) return;
     syncFinalizedView();
-    const sign = unwrapAdmission(signingGuard.vote(keys().config, self, ballot));
+    const sign = unwrapAdmission(signingGuard.vote(keys().config, self, ballot), observe);
     if (!sign) return;
     const entries: Entry[] = [{ kind: "ballot", ballot }];
     if (block && block.hash !== written) entries.unshift({ kind: "block", block });
@@ -106,7 +97,7 @@ export function createOutbox(options: OutboxOptions): Outbox {
     const trail = store.trail?.head;
     const anchoring = trail ? { ...header, trail } : header;
     const block = sealBlock(anchoring, body, reveal ? signingGuard.reveal(keys().config, header) : undefined);
-    const sign = unwrapAdmission(signingGuard.proposal(keys(), { block, finalization }));
+    const sign = unwrapAdmission(signingGuard.proposal(keys(), { block, finalization }), observe);
     if (!sign) return;
     persistThen([{ kind: "proposal", proposal: { block, finalization } }], () => {
       const current = state();
@@ -119,4 +110,11 @@ export function createOutbox(options: OutboxOptions): Outbox {
   }
 
   return { cast, castRegion, propose, send, idle: () => tail };
+}
+
+/** Reports a refusal by the signing guard: a bug in the core, which continues with what is allowed. */
+function unwrapAdmission<T>(admission: Admission<T>, observe: OutboxOptions["observe"]) {
+  if (admission.kind === "admitted") return admission.sign;
+  observe({ kind: "signing-refused", asked: admission.asked, against: admission.against });
+  return undefined;
 }

@@ -8,7 +8,7 @@ import { createSwarm, type Swarm } from "../testing/swarm.ts";
 
 const subject = 2;
 const parameters = { idleInterval: 50 };
-const height = (swarm: Swarm, node: number) => swarm.driver(node).services.status().finalizedHeight;
+const height = (swarm: Swarm, node: number) => swarm.status(node).finalizedHeight;
 const votesOf = (swarm: Swarm) => swarm.nodes[subject]?.events.filter(({ kind }) => kind === "vote-cast").length ?? 0;
 
 /** Runs four validators and returns a copy of one's volume that is some blocks old. */

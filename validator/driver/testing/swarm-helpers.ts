@@ -13,7 +13,7 @@ export const allSettled =
 
 /** Runs until all these nodes have executed the same height, and compares their state roots there. */
 export async function expectSameRoots(swarm: Swarm, who: readonly number[] = allMembers): Promise<void> {
-  const statuses = () => who.map((i) => swarm.driver(i).services.status());
+  const statuses = () => who.map((i) => swarm.status(i));
   await swarm.until(() => new Set(statuses().map(({ executedHeight }) => executedHeight)).size === 1, 10_000);
   expect(new Set(statuses().map(({ stateRoot }) => stateRoot)).size).toBe(1);
 }
@@ -26,6 +26,17 @@ export const tamperWithReplies =
     onRequest: (handler) =>
       port.onRequest(async (from, protocol, bytes) => answer(index, protocol, await handler(from, protocol, bytes))),
   });
+
+/** Runs virtual time until the promise settles, and returns its result. Throws after the limit. */
+export async function awaitResult<Answer>(swarm: Swarm, pending: Promise<Answer>, limitMs = 20_000): Promise<Answer> {
+  let isAnswered = false;
+  const answer = pending.finally(() => {
+    isAnswered = true;
+  });
+  answer.catch(() => {});
+  await swarm.until(() => isAnswered, limitMs);
+  return answer;
+}
 
 export async function submitAndAwait(swarm: Swarm, index: number, id: string): Promise<SubmitResult | undefined> {
   const sent = swarm.submit(index, swarm.message({ id }));
@@ -48,7 +59,7 @@ export async function submitUntilAccepted(
 
 /** Submits a message and runs until the node has executed all that it accepted, and those blocks are settled. */
 export async function submitUntilSettled(swarm: Swarm, index: number, id: string, payments = 10): Promise<void> {
-  const status = () => swarm.driver(index).services.status();
+  const status = () => swarm.status(index);
   const before = swarm.settled(index);
   await submitUntilAccepted(swarm, index, id, payments);
   await swarm.until(() => status().queuedPayments === 0, 20_000);

@@ -29,7 +29,7 @@ import { type Driver, startDriver } from "../driver.ts";
 import { type Chain, ledgerFromGenesis } from "../execution/open-ledger.ts";
 import type { Limits } from "../limits.ts";
 import type { Network } from "../ports.ts";
-import type { DriverEvent, SettledBlock, SubmitResult } from "../services.ts";
+import type { DriverEvent, SettledBlock, SubmitResult, ValidatorStatus } from "../services.ts";
 import { createMessages, type MessageOptions, seeded } from "./messages.ts";
 import { trailOptions } from "./trail-options.ts";
 
@@ -137,6 +137,7 @@ export interface Swarm {
   signersOf(index: number): Signers;
   governance(sequence: number, action: ActionDocument): GovernanceTransaction;
   until(condition: () => boolean, limitMs: number): Promise<void>;
+  status(index: number): ValidatorStatus;
   settled(index: number): number;
   driver(index: number): Driver;
   /** Collects a node's stream of settled blocks from a height on. */
@@ -167,13 +168,8 @@ export function createSwarm(options: SwarmOptions): Swarm {
   const institutions = Array.from({ length: 4 }, (_, i) => ed25519Signer(seeded(`institution ${i}`)));
   const governor = ed25519Signer(seeded("governance"));
   const delegate = ed25519Signer(seeded("delegate"));
-  const parsed = parseGenesis(
-    genesisOf(
-      options,
-      { members: keys.slice(0, count), learners: keys.slice(count), institutions, governor, delegate },
-      world.now() + simEpochMs - 1_000,
-    ),
-  );
+  const genesisKeys = { members: keys.slice(0, count), learners: keys.slice(count), institutions, governor, delegate };
+  const parsed = parseGenesis(genesisOf(options, genesisKeys, world.now() + simEpochMs - 1_000));
   if (parsed.kind === "refused") throw new Error(parsed.reasons.join("\n"));
   const chain = { genesis: parsed.genesis, chainId: parsed.chainId };
 
@@ -293,23 +289,6 @@ export function createSwarm(options: SwarmOptions): Swarm {
     options.onStarted?.(index);
   }
 
-  /** Runs virtual time until the work is done: starting takes time if the disk is slow or execution yields. */
-  async function runUntilDone(work: Promise<void>): Promise<void> {
-    let done = false;
-    let failed: unknown;
-    work.then(
-      () => {
-        done = true;
-      },
-      (error: unknown) => {
-        failed = error;
-        done = true;
-      },
-    );
-    await world.until(() => done, 60_000);
-    if (failed) throw failed;
-  }
-
   const messages = createMessages({ chainId: chain.chainId, institutions, delegate, wall: () => trueTime(world) });
   const swarm: Swarm = {
     uetr: messages.uetr,
@@ -321,7 +300,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
     network,
     nodes,
     driver,
-    start: (index) => runUntilDone(startNode(index)),
+    start: (index) => runUntilDone(world, startNode(index)),
     async startAll() {
       for (const i of nodes.keys()) await swarm.start(i);
     },
@@ -345,9 +324,10 @@ export function createSwarm(options: SwarmOptions): Swarm {
       const reached = await world.until(() => condition() || nodes.some((node) => node.failures.length > 0), limitMs);
       const failure = nodes.flatMap((node) => node.failures)[0];
       if (failure) throw failure;
-      if (!reached) throw new Error(`not reached in ${limitMs} ms of virtual time:\n${describe(nodes)}`);
+      if (!reached) throw new Error(`not reached in ${limitMs} ms of virtual time:\n${describeNodes(nodes)}`);
     },
-    settled: (index) => driver(index).services.status().settledPayments,
+    status: (index) => driver(index).services.status(),
+    settled: (index) => swarm.status(index).settledPayments,
     stream(index, from) {
       const blocks: SettledBlock[] = [];
       const controller = new AbortController();
@@ -361,7 +341,31 @@ export function createSwarm(options: SwarmOptions): Swarm {
   return swarm;
 }
 
-function describe(nodes: readonly Node[]): string {
+/** Creates a swarm and starts all its nodes. Use `createSwarm` if a callback in the options needs the swarm. */
+export async function startSwarm(options: SwarmOptions): Promise<Swarm> {
+  const swarm = createSwarm(options);
+  await swarm.startAll();
+  return swarm;
+}
+
+/** Runs virtual time until the work is done: starting takes time if the disk is slow or execution yields. */
+async function runUntilDone(world: SimWorld, work: Promise<void>): Promise<void> {
+  let done = false;
+  let failed: unknown;
+  work.then(
+    () => {
+      done = true;
+    },
+    (error: unknown) => {
+      failed = error;
+      done = true;
+    },
+  );
+  await world.until(() => done, 60_000);
+  if (failed) throw failed;
+}
+
+function describeNodes(nodes: readonly Node[]): string {
   return nodes
     .map((node, i) => {
       if (!node.driver) return `node ${i}: down`;

@@ -80,11 +80,11 @@ describe("a swarm that disagrees", () => {
     const known = [a, beside, after].map((of) => [0, proposal(of)] as const);
     const final = all("finalize", 1, a.hash);
     const others = (of: Block) => all("notarize", 2, of.hash, [1, 2, 3]);
-    const heard = (of: Block, votes: number) =>
+    const violationsAfter = (of: Block, votes: number) =>
       found(...known.slice(0, 1), [3, proposal(beside)], [3, proposal(after)], ...final, ...others(of).slice(0, votes));
-    expect(heard(after, 3)).toEqual([]);
-    expect(heard(beside, 2)).toEqual([]);
-    expect(heard(beside, 3)).toEqual(["agreement"]);
+    expect(violationsAfter(after, 3)).toEqual([]);
+    expect(violationsAfter(beside, 2)).toEqual([]);
+    expect(violationsAfter(beside, 3)).toEqual(["agreement"]);
   });
 
   test("two blocks committed at one height", () => {

@@ -1,11 +1,10 @@
-import type { Ballot, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
 import {
   type ByzantineMember,
   createDeduplicator,
   type Misbehaviour,
   type Strategy,
-  signVote,
+  sendVote,
   splitPeers,
 } from "./strategy.ts";
 
@@ -17,11 +16,6 @@ export const conflictingVoter: Strategy = { name: "conflicting-voter", misbehave
 
 function misbehave(puppet: ByzantineMember): Misbehaviour {
   const fresh = createDeduplicator();
-
-  function sendVote(to: readonly SeatIndex[], ballot: Ballot): void {
-    const vote = signVote(puppet, ballot);
-    for (const seat of to) puppet.send(seat, { kind: "vote", vote });
-  }
 
   return {
     onSend(message, bytes) {
@@ -35,9 +29,9 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
       if (!fresh(`${epoch} ${view} ${block}`)) return;
       const [one, rest] = splitPeers(puppet);
       const everyone = [...one, ...rest];
-      sendVote(everyone, { kind: "notarize", epoch, view, block });
-      sendVote(puppet.random() < 0.5 ? everyone : one, { kind: "nullify", epoch, view, block: zeroDigest });
-      sendVote(puppet.random() < 0.5 ? everyone : rest, { kind: "finalize", epoch, view, block });
+      sendVote(puppet, everyone, { kind: "notarize", epoch, view, block });
+      sendVote(puppet, puppet.random() < 0.5 ? everyone : one, { kind: "nullify", epoch, view, block: zeroDigest });
+      sendVote(puppet, puppet.random() < 0.5 ? everyone : rest, { kind: "finalize", epoch, view, block });
     },
   };
 }

@@ -1,11 +1,10 @@
-import type { Ballot, SeatIndex } from "../../../protocol/consensus/types.ts";
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
 import {
   alterProposal,
   type ByzantineMember,
   type Misbehaviour,
   type Strategy,
-  signVote,
+  sendVote,
   splitPeers,
 } from "./strategy.ts";
 
@@ -25,11 +24,6 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
         ? [one.slice(1), one.slice(0, 1)]
         : [one, rest];
 
-  function sendVote(to: readonly SeatIndex[], ballot: Ballot): void {
-    const vote = signVote(puppet, ballot);
-    for (const seat of to) puppet.send(seat, { kind: "vote", vote });
-  }
-
   return {
     onSend(message, bytes) {
       if (message.kind === "proposal") {
@@ -38,8 +32,8 @@ function misbehave(puppet: ByzantineMember): Misbehaviour {
         for (const seat of some) puppet.send(seat, message);
         for (const seat of others) puppet.send(seat, { kind: "proposal", proposal: other });
       } else if (message.kind === "vote" && message.vote.kind === "finalize") {
-        sendVote(some, message.vote);
-        sendVote(others, { ...message.vote, kind: "nullify", block: zeroDigest });
+        sendVote(puppet, some, message.vote);
+        sendVote(puppet, others, { ...message.vote, kind: "nullify", block: zeroDigest });
       } else puppet.broadcast(bytes);
     },
   };

@@ -2,7 +2,7 @@
  * `npm run explore -- --mutants` patches each mutant into a copy of the planner, where the search must find it;
  * unmutated copies must pass.
  */
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempDisposableSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { patch } from "../../../../lib/testing/patch.ts";
@@ -28,7 +28,7 @@ interface Job extends Case {
  * Runs all mutants, or the named one, and prints a table. True when every mutant was caught and every control passed.
  */
 export async function runMutants(only: string | undefined): Promise<boolean> {
-  const folder = mkdtempSync(join(tmpdir(), "swarm-planner-mutants-"));
+  using temporary = mkdtempDisposableSync(join(tmpdir(), "swarm-planner-mutants-"));
   const failures: string[] = [];
   let count = 0;
   const row = (passed: boolean, name: string, text: string) => {
@@ -36,8 +36,7 @@ export async function runMutants(only: string | undefined): Promise<boolean> {
     console.log(`${passed ? "ok  " : "FAIL"}  ${name.padEnd(40)}  ${text}`);
     if (!passed) failures.push(name);
   };
-  try {
-    const control = copySource(folder, "control");
+    const control = copySource(temporary.path, "control");
     const jobs: Job[] = (only === undefined ? controls() : []).map((each) => ({
       ...each,
       title: `control ${each.scenario} ${each.faults} ${each.changes}`,
@@ -50,7 +49,7 @@ export async function runMutants(only: string | undefined): Promise<boolean> {
         row(false, mutant.name, `no longer applies: ${patched.reason}`);
         continue;
       }
-      const copy = copySource(folder, mutant.name.replaceAll(" ", "-"));
+      const copy = copySource(temporary.path, mutant.name.replaceAll(" ", "-"));
       for (const [file, content] of patched.files) writeFileSync(join(copy, file), content);
       jobs.push({ ...mutant, title: mutant.name, folder: copy, mutant });
     }
@@ -62,9 +61,6 @@ export async function runMutants(only: string | undefined): Promise<boolean> {
         : result.kind === "held";
       row(expected, title, describeResult(result));
     });
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
   console.log(`${count - failures.length} passed, ${failures.length} failed`);
   return count > 0 && failures.length === 0;
 }

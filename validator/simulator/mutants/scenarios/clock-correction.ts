@@ -10,7 +10,7 @@ export const clockCorrection: Scenario = {
     await swarm.startAll();
     for (const by of [20_000, -20_000]) {
       for (const node of swarm.nodes) node.clock.stepWall(by);
-      const heights = () => harness.correct.map((member) => swarm.driver(member).services.status().finalizedHeight);
+      const heights = () => harness.correct.map((member) => swarm.status(member).finalizedHeight);
       const before = Math.max(...heights());
       const goesOn = () => heights().every((height) => height > before + 1);
       await harness.until(goesOn, 8_000, "liveness", `blocks come after all clocks moved by ${by} ms`);

@@ -25,7 +25,7 @@ export const inflatedHeight: Scenario = {
     const { swarm } = harness;
     await swarm.startAll();
     await harness.runFor(1_000);
-    const reasons = () => [0, 1, 2].map((i) => swarm.driver(i).services.status().notReady);
+    const reasons = () => [0, 1, 2].map((i) => swarm.status(i).notReady);
     const isReady = () => reasons().every((reason) => reason === "");
     await harness.until(isReady, 10_000, "no single member is trusted", reasons().join("; "));
   },

@@ -13,7 +13,7 @@ export const longPartition: Scenario = {
     const harness = createHarness({ seed, faulty: [3], parameters: { maxTimeout: 200 } });
     const { swarm } = harness;
     for (const i of harness.correct) await swarm.start(i);
-    const status = (member: number) => swarm.driver(member).services.status();
+    const status = (member: number) => swarm.status(member);
     await harness.until(() => status(0).finalizedHeight > 0, 10_000, "liveness", "a first block is final");
     const [a, b, c, d] = swarm.nodes.map(({ name }) => name) as [string, string, string, string];
     swarm.network.partition([[a, b, d], [c]]);

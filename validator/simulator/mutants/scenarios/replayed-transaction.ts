@@ -14,7 +14,7 @@ export const replayedTransaction: Scenario = {
     });
     const { swarm } = harness;
     await swarm.startAll();
-    const epoch = () => Math.max(...harness.correct.map((member) => swarm.driver(member).services.status().epoch));
+    const epoch = () => Math.max(...harness.correct.map((member) => swarm.status(member).epoch));
     // After the second change the first would have an effect again, so only its sequence number stands against it.
     for (const [sequence, idleInterval] of [60, 70].entries()) {
       const change = swarm.governance(sequence, { kind: "set-parameters", parameters: { idleInterval } });

@@ -19,7 +19,7 @@ function adoptCheckpointOnVote(swarm: () => Swarm): Pick<HarnessOptions, "signin
     signingGuard(member, signingGuard) {
       const vote: typeof signingGuard.vote = (config, self, ballot) => {
         // Votes of views before the checkpoint's are forgotten with it.
-        if (member === away && ballot.view >= swarm().driver(0).services.status().view) resumeAdoption?.();
+        if (member === away && ballot.view >= swarm().status(0).view) resumeAdoption?.();
         return signingGuard.vote(config, self, ballot);
       };
       return { ...signingGuard, vote };

@@ -18,15 +18,12 @@ export const stalledExecution: Scenario = {
     const { random } = swarm.world;
     await swarm.startAll();
     await harness.runFor(1_000 + 2_000 * random());
-    let open = () => {};
-    const gate = new Promise<void>((resolve) => {
-      open = resolve;
-    });
+    const resumed = Promise.withResolvers<void>();
     let stalled = false;
-    // Execution yields between two batches. Here it then waits until the gate opens.
+    // Execution yields between two batches. Here it then waits until it is resumed.
     for (const { clock } of swarm.nodes)
-      clock.yield = () => (stalled ? gate : new Promise((resolve) => swarm.world.schedule(0, resolve)));
-    const heights = () => harness.correct.map((i) => swarm.driver(i).services.status().finalizedHeight);
+      clock.yield = () => (stalled ? resumed.promise : new Promise((resolve) => swarm.world.schedule(0, resolve)));
+    const heights = () => harness.correct.map((i) => swarm.status(i).finalizedHeight);
     const [before, began] = [Math.max(...heights()), swarm.world.now()];
     const ids = Array.from({ length: 20 }, (_, i) => `m${i}`);
     for (const [i, id] of ids.entries()) {
@@ -47,10 +44,10 @@ export const stalledExecution: Scenario = {
       "finality without execution",
       `every member finalizes block ${goal} while execution stalls`,
     );
-    if (harness.correct.some((i) => swarm.driver(i).services.status().executedHeight > goal - 2 * lag))
+    if (harness.correct.some((i) => swarm.status(i).executedHeight > goal - 2 * lag))
       throw new Error("execution did not stand still");
     stalled = false;
-    open();
+    resumed.resolve();
     await harness.settled(ids, 60_000, "liveness");
   },
 };

@@ -1,0 +1,25 @@
+import { withScaledTimeout } from "../lib/testing/scaled-clock.ts";
+
+/**
+ * Evaluates `holds` now and at each notification, and returns the milliseconds until it held. `subscribe` returns its
+ * own cancellation. Rejects with `describe()` after `timeoutMs` of scaled time.
+ */
+export async function waitForCondition(
+  subscribe: (listener: () => void) => () => void,
+  holds: () => boolean,
+  timeoutMs: number,
+  describe: () => string,
+): Promise<number> {
+  const started = performance.now();
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const check = () => holds() && resolve();
+  const unsubscribe = subscribe(check);
+  check();
+  await withScaledTimeout(timeoutMs, describe, promise).finally(unsubscribe);
+  return Math.round(performance.now() - started);
+}
+
+export const subscribeTo = (listeners: Set<() => void>) => (listener: () => void) => {
+  listeners.add(listener);
+  return () => listeners.delete(listener);
+};

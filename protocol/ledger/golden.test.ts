@@ -42,23 +42,23 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
     beacon: chain.ledger.epochConfig.beacon,
   }).toMatchInlineSnapshot(`
     {
-      "anchor": "66de63000f01f44eb308f8d78a212f5c4d119c70be2e4127925b5fee627ad26d",
-      "beacon": "9e75582f3e83d1167b47f9c1fb63100275e7f04c499debbb62c0c0449887ab3c",
-      "chainId": "47cd90614b29d6e39f9007d6e6efa9483cc0bfe9d26ccbe967dcef6c6cdb1536",
+      "anchor": "829633184affa979a068814377fa5375cb8171d67aeb904f554bdbfef380205c",
+      "beacon": "fb1ccab81ae42b1a0707e4baed06c572eec0d73f953e0432ea26885bf86d4d1a",
+      "chainId": "dbb8bdf7b3925ffec4628bd12f80d19db1377c8c0187d021a7d3df628fd7da17",
       "leaf": "52c746092bdd5f3b6c8b7f914a9ab6070e6597fcad87f4d502ffd9d1d62d6058",
       "receipts": [
         "7efaf8c0a920bb5bbad12844ccea72696e12b65a6190a8da235d0a24187bdeb6",
-        "6b5eb9cc026fd03fae3f466fb68cd5089c174b0656705bf032f7c6d2942e0b44",
+        "2fb464a1649713f30817ba680ff67015d1a684c01ac65fbc3cd3165c19fea560",
       ],
       "roots": [
-        "be348915aa6975aa3fb78bb8c252ab12f72e7949c3dbf90efd592813261ddf64",
-        "2d49c96054b798ad04e7e2ff1f1a8730b4a482392d962fade35074383cc89b8c",
-        "3ad4e9320128342dc11f314ffadac07fe4b7cc1f1844116979b879b97b670d2e",
+        "56893e47287eecd784129dfb714ab47ed81cfa5ae554bf9cadb98fe264b256e8",
+        "926b0f9b0c482367d9e157ae65d69242ceba4ecb221a09d30a7282005d1bbf8b",
+        "33697c64d12c4b28e269f480a15ec75ef2f9666a7ae01cac031013771754a0c7",
       ],
       "snapshot": [
-        "3f02717a915d33ec4b2477dc5d14c1ec52364394974cff194c0d7face079f127",
+        "feda830bbff46efaf2f30210d449de74f57842363495d8b99884ed02e09267e8",
       ],
-      "transaction": "92265958f34128c36de81987340b82cd5948fe6f34f9352078396cb0a669dc6c",
+      "transaction": "eff862d8ca4f6dd5be68b0a96bfecb0c479ac9661f1348de8ce6dfe819595421",
     }
   `);
 });

@@ -3,7 +3,7 @@
  * regions that settlement did not wait for, and what validators and people did in that time.
  */
 import { createCache } from "../../lib/cache.ts";
-import { decodeGossip } from "../codec/gossip.ts";
+import { decodeGossip, type Gossip } from "../codec/gossip.ts";
 import type { Block } from "../consensus/types.ts";
 import { type FinalBlock, maxHeaders } from "./chain-reader.ts";
 import { type AuditAction, type AuditRecord, parseAction } from "./record.ts";
@@ -66,6 +66,7 @@ const routine = /^(trail-|handover$|epoch$|more(-messages)?$)/;
 export function createIncidentAnalyzer(options: IncidentOptions): IncidentAnalyzer {
   const waits = createDelayTracker(options);
   const silences = createSilenceTracker();
+  const finality = createFinalityTracker();
   const bodies = createCache<string, Block["body"]>(4 * maxHeaders);
   const degraded: Incident["degraded"][number][] = [];
   let acts: Incident["acts"][number][] = [];
@@ -87,6 +88,7 @@ export function createIncidentAnalyzer(options: IncidentOptions): IncidentAnalyz
       const decoded = decodeGossip(record.content);
       if (decoded.kind !== "ok") return;
       const message = decoded.value;
+      finality.addMessage(message, time);
       if (message.kind === "proposal") {
         const { hash, body } = message.proposal.block;
         if (!bodies.peek(hash)) bodies.set(hash, body);
@@ -98,9 +100,9 @@ export function createIncidentAnalyzer(options: IncidentOptions): IncidentAnalyz
       const [since, last] = reached;
       // Payments accepted before then were not delayed.
       if (waits.isEmpty()) acts = acts.filter(({ time }) => time >= since - lookbackMs);
-      for (const { hash, header } of blocks) {
+      for (const { hash, header, finalAt } of finality.withTimes(blocks)) {
         const { batches, coverage } = bodies.peek(hash) ?? { batches: [], coverage: [] };
-        for (const { digest } of batches) waits.settle(digest, header.time);
+        for (const { digest } of batches) waits.settle(digest, finalAt);
         for (const change of coverage) applyCoverageChange(degraded, change, header.time);
       }
       reached = [last, Math.max(last, blocks.at(-1)?.header.time ?? 0)];
@@ -128,6 +130,32 @@ export function createIncidentAnalyzer(options: IncidentOptions): IncidentAnalyz
           .filter(({ time }) => time >= span.from - lookbackMs && time <= span.until)
           .sort((a, b) => a.time - b.time),
       };
+    },
+  };
+}
+
+/**
+ * Estimates when blocks became final. A header has the time of its proposal, which may be before an outage. The block
+ * was not final before the first finalize vote for it or for a descendant.
+ */
+function createFinalityTracker() {
+  const firstVotes = createCache<string, number>(4 * maxHeaders);
+  return {
+    addMessage(message: Gossip, time: number): void {
+      const ballot =
+        message.kind === "vote" ? message.vote : message.kind === "certificate" ? message.certificate : undefined;
+      if (ballot?.kind === "finalize" && firstVotes.peek(ballot.block) === undefined) firstVotes.set(ballot.block, time);
+    },
+    /** Adds `finalAt`, ms since the Unix epoch, to blocks in ascending order. */
+    withTimes(blocks: readonly FinalBlock[]) {
+      for (const { hash, header } of blocks.toReversed()) {
+        const time = firstVotes.peek(hash);
+        if (time !== undefined && firstVotes.peek(header.parent) === undefined) firstVotes.set(header.parent, time);
+      }
+      return blocks.map((block) => ({
+        ...block,
+        finalAt: Math.max(block.header.time, firstVotes.peek(block.hash) ?? 0),
+      }));
     },
   };
 }

@@ -152,13 +152,18 @@ test("a batch that a block needs does not wait for signatures in others", async 
     batches: batchesIn(new Map()),
   });
   const receiveBatch = (messages: number) => {
-    const { bytes } = buildBatch(samplePayments.header.zone, Array(messages).fill(samplePayments));
+    const { bytes } = buildBatch(
+      samplePayments.header.zone,
+      Array(messages).fill(samplePayments),
+      undefined,
+      privateLength,
+    );
     const push = { batch: bytes, privates: pushOf(samplePrivate).privates };
     return receiveFetched(push, () => true, ofBlock);
   };
   await Promise.all(Array.from({ length: 60 }, (_, i) => receiveBatch(100 + i)));
   const began = time;
-  await receiveBatch(99);
+  expect(await receiveBatch(99)).toEqual({ kind: "held" });
   expect(time - began).toBeLessThan(10);
 });
 
@@ -183,7 +188,12 @@ test("whatever one member pushes, no turn of the event loop is long, and no answ
     batches: batchesIn(new Map()),
   });
   const pushes = Array.from({ length: 20 }, (_, i) => {
-    const { bytes } = buildBatch(samplePayments.header.zone, Array(100 + i).fill(samplePayments));
+    const { bytes } = buildBatch(
+      samplePayments.header.zone,
+      Array(100 + i).fill(samplePayments),
+      undefined,
+      privateLength,
+    );
     return receivePushed(seatIndex(1), encodeBatchPush({ batch: bytes, privates: pushOf(samplePrivate).privates }));
   });
   let answered = 0;

@@ -12,12 +12,12 @@ import { type BatchUsage, createQuotas } from "./quotas.ts";
 
 const limits = { pendingBytesPerPeer: 20_000, batchBytes: 2_000, batchPrivateBytes: 1_000 };
 
-/** Runs a swarm whose last member has 200 batches to give, more than the others take at a time. */
+/** Runs a swarm whose last member has 300 batches to give, more than the others take at a time. */
 async function startFixture(of: { readonly signed?: boolean } = {}) {
   const giver = createBatchInjector(3);
   const swarm = createSwarm({ seed: 1, limits, port: giver.port });
   await swarm.startAll();
-  const batches = giver.make(swarm, 200, of);
+  const batches = giver.make(swarm, 300, of);
   const announceAll = async () => {
     for (let round = 0; round < 10; round++) {
       for (const batch of batches) giver.announce(swarm, batch);
@@ -61,7 +61,7 @@ test("a zone's private payloads count towards their author's quota outside the z
 test("final blocks release the quota", async () => {
   const { swarm, announceAll } = await startFixture();
   await announceAll();
-  expect(storedBytes(swarm, 0)).toBeGreaterThan(2 * limits.pendingBytesPerPeer);
+  expect(storedBytes(swarm, 0)).toBeGreaterThan(3 * limits.pendingBytesPerPeer);
   expect(await submitAndAwait(swarm, 0, "another")).toMatchObject({ kind: "accepted" });
 });
 
@@ -69,7 +69,8 @@ test("final blocks do not release the quota of forged batches", async () => {
   const { swarm, announceAll } = await startFixture({ signed: false });
   await announceAll();
   expect(storedBytes(swarm, 0)).toBeGreaterThan(limits.pendingBytesPerPeer / 2);
-  expect(storedBytes(swarm, 0)).toBeLessThan(2 * limits.pendingBytesPerPeer);
+  // Each of the three correct members may take other batches up to its quota, and order them as a leader.
+  expect(storedBytes(swarm, 0)).toBeLessThan(3 * limits.pendingBytesPerPeer);
 });
 
 test("old messages in new batches use their member's quota like forged ones", async () => {

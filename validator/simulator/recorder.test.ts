@@ -51,4 +51,4 @@ test("a member's settled blocks are still recorded after it restarted itself for
   const hasSettled = () => recorder.facts.some((fact) => fact.kind === "settled" && fact.node === newcomer);
   expect(await world.until(hasSettled, 3_000)).toBe(true);
   expect(swarm.driver(newcomer) === first).toBe(false);
-}, 20_000);
+});

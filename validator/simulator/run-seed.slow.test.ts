@@ -14,17 +14,12 @@ test.each(strategies.map(({ name }) => name))(
     expect(verdict.strategies).toEqual([name]);
     expect(broken(verdict)).toBe("");
   },
-  20_000,
 );
 
 /** `npm run simulate` runs other seeds, and longer. */
-test.each([1, 2, 3, 4])(
-  "seed %i is safe and heals",
-  async (seed) => {
-    expect(broken(await runSeed(seed, { rounds: 8 }))).toBe("");
-  },
-  20_000,
-);
+test.each([1, 2, 3, 4])("seed %i is safe and heals", async (seed) => {
+  expect(broken(await runSeed(seed, { rounds: 8 }))).toBe("");
+});
 
 test("a swarm stays safe and heals while the next protocol version comes into force", async () => {
   const verdict = await runSeed(5, { members: 4, upgrades: true });

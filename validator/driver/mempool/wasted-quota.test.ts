@@ -1,11 +1,28 @@
 /** A bank's useless messages are charged to its own quota, not to a validator's or another bank's. */
 import { expect, test } from "vitest";
 import type { MessageOptions } from "../testing/messages.ts";
-import { startSwarm, type Swarm } from "../testing/swarm.ts";
+import { createSwarm, type Swarm } from "../testing/swarm.ts";
 
-async function startFixture(): Promise<Swarm> {
-  const swarm = await startSwarm({ seed: 1, limits: { queueBytes: 10_000, pendingBytesPerPeer: 20_000 } });
-  return swarm;
+/** `pushes`: how the first validator answered each batch that was pushed to it. */
+type WatchedSwarm = Swarm & { readonly pushes: string[] };
+
+async function startFixture(): Promise<WatchedSwarm> {
+  const pushes: string[] = [];
+  const swarm: Swarm = createSwarm({
+    seed: 1,
+    limits: { queueBytes: 10_000, pendingBytesPerPeer: 20_000 },
+    port: (_, port) => ({
+      ...port,
+      async request(peer, protocol, ...rest) {
+        const reply = await port.request(peer, protocol, ...rest);
+        if (protocol === "batch" && peer === swarm.nodes[0]?.name)
+          pushes.push(reply.kind === "ok" ? "ok" : reply.failure.message);
+        return reply;
+      },
+    }),
+  });
+  await swarm.startAll();
+  return { ...swarm, pushes };
 }
 
 /** Lets validators take these messages, by their index, and returns their answers once blocks have the messages. */
@@ -17,11 +34,13 @@ async function submitAll(swarm: Swarm, messages: readonly (readonly [number, Uin
 }
 
 /** Expects that each of these validators accepts another bank's payment, and that the first one takes its batch. */
-async function expectCapacity(swarm: Swarm): Promise<void> {
+async function expectCapacity(swarm: WatchedSwarm): Promise<void> {
   for (const i of [1, 2, 3]) {
+    swarm.pushes.length = 0;
     const message = swarm.message({ id: `other ${i}`, institution: 1 });
     expect(await submitAll(swarm, [[i, message]])).toEqual(["accepted"]);
-    expect(swarm.nodes[0]!.events.findLast(({ kind }) => kind === "batch-stored")).toMatchObject({ source: "pushed" });
+    // The answer counts, not how the batch arrived: a fetch for its block may overtake the push.
+    expect(swarm.pushes).toEqual(["ok"]);
   }
 }
 
